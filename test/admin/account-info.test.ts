@@ -21,7 +21,7 @@ const roomWhere = (fault: StorageError): AdminContext =>
   }) as unknown as AdminContext;
 const request = { query: new Map(), who: { user: 'root', isRoot: true }, may: () => true } as unknown as AdminRequest;
 
-it('leaves out a bucket that somebody removes meanwhile, and no other that cannot be read', async () => {
+it('omits a bucket that is deleted concurrently, but not one that is unreadable', async () => {
   const gone = new StorageError('bucket-not-found', 'The bucket gone does not exist');
   expect(await accountInfo(roomWhere(gone), request)).toMatchObject({ json: { Buckets: [{ name: 'kept' }] } });
   const away = new StorageError('read-quorum', 'Too few drives answer');

@@ -62,8 +62,8 @@ const NOTHING = {
   cors: unset,
 };
 
-describe('an archive of MinIO', () => {
-  it('makes its buckets, and says what they have now; only replication stays behind', async () => {
+describe('a bucket archive exported by MinIO', () => {
+  it('creates its buckets and reports the imported settings, except replication', async () => {
     const all = {
       olock: set,
       versioning: set,
@@ -87,7 +87,7 @@ describe('an archive of MinIO', () => {
     );
   });
 
-  it('gives object lock to a bucket that is there without', async () => {
+  it('enables object lock on an existing bucket', async () => {
     await s3.createBucket('later-locked');
     const lock = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>';
     const files = { 'object-lock.xml': lock, 'versioning.xml': ofMinio['versioning.xml'] };
@@ -96,7 +96,7 @@ describe('an archive of MinIO', () => {
   });
 });
 
-it('what only mts has travels too', async () => {
+it('exports and imports settings that only mts supports', async () => {
   const block =
     '<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>';
   const statement = (principal: object, action: string): object => ({
@@ -172,7 +172,7 @@ it('neither creates nor changes a bucket that has a refused file, and imports th
   expect(await filesOf('valid')).toHaveProperty(['valid/lifecycle.xml']);
 });
 
-it('one bucket can be meant', async () => {
+it('can be limited to one bucket', async () => {
   const files = { ...inFolder('one', ofMinio), ...inFolder('two', ofMinio) };
   // As mc sends it: the whole archive.
   const answer = await s3.request({
@@ -188,7 +188,7 @@ it('one bucket can be meant', async () => {
   await expect(admin.exportBuckets('two')).rejects.toMatchObject({ code: 'NoSuchBucket' });
 });
 
-it('what is no archive is refused with the reason', async () => {
+it('refuses a body that is not an archive, with the reason', async () => {
   const damaged = archiveOf(inFolder('hurt', ofMinio));
   damaged[60]! ^= 1;
   const sent = s3.request({

@@ -56,7 +56,7 @@ describe('info', () => {
     expect(info.pools['0']?.['0']?.rawCapacity).toBe(4 * (info.servers[0]?.drives[0]?.totalspace ?? 0));
   });
 
-  it('tells a drive that has gone', async () => {
+  it('reports an offline drive', async () => {
     const [first = ''] = admin.drives;
     await rename(first, `${first}.away`);
     try {
@@ -75,7 +75,7 @@ describe('info', () => {
 });
 
 describe('storageinfo', () => {
-  it('has drives with the times of their calls, and one entry for each pool', async () => {
+  it('lists drives with their call latencies, and one entry for each pool', async () => {
     const storage = (await admin.call('GET', 'storageinfo')) as {
       Disks: {
         metrics: {
@@ -101,7 +101,7 @@ describe('storageinfo', () => {
 });
 
 describe('an admin call', () => {
-  it('that does not exist is answered as mc understands it', async () => {
+  it('that does not exist gets an error that mc understands', async () => {
     await expect(admin.call('GET', 'no-such-call')).rejects.toMatchObject({ status: 426 });
     const answer = await fetch(`${admin.server.url}/minio/admin/v2/info`);
     expect(answer.status).toBe(426);
@@ -113,7 +113,7 @@ describe('an admin call', () => {
     });
   });
 
-  it('whose path is not well-formed is the client’s mistake', async () => {
+  it('with a malformed path is a client error', async () => {
     const answer = await fetch(`${admin.server.url}/minio/admin/v3/%zz`);
     expect(answer.status).toBe(400);
   });
@@ -128,7 +128,7 @@ describe('an admin call', () => {
 });
 
 describe('get-config-kv', () => {
-  it('tells support commands, sealed with the caller’s secret, that the server is registered with nobody', async () => {
+  it('reports to support commands that the server is not registered, encrypted with the caller’s secret key', async () => {
     const sealed = await admin.bytes('get-config-kv', { key: 'subnet' });
     expect((await unsealPayload(admin.server.secretKey, sealed)).toString()).toBe('subnet license= api_key= proxy= \n');
     await expect(admin.bytes('get-config-kv', { key: 'apy' })).rejects.toMatchObject({
@@ -139,7 +139,7 @@ describe('get-config-kv', () => {
 });
 
 describe('inspect-data', () => {
-  it('gives the format.json of every drive, sealed', async () => {
+  it('returns the format.json of every drive, encrypted', async () => {
     const bytes = await admin.bytes('inspect-data', { volume: '.minio.sys', file: 'format.json' });
     expect(bytes[0]).toBe(1);
     const entries = await readZip(openChunks(bytes.subarray(1, 33), bytes.subarray(33)));
@@ -156,7 +156,7 @@ describe('inspect-data', () => {
     expect(manifest.files.map(({ drive }) => drive)).toEqual(admin.drives);
   });
 
-  it('says which drives lack the file', async () => {
+  it('reports the drives that lack the file', async () => {
     const bytes = await admin.bytes('inspect-data', { volume: 'nobucket', file: 'a/xl.meta' });
     const entries = await readZip(openChunks(bytes.subarray(1, 33), bytes.subarray(33)));
     expect(entries.map(({ name }) => name)).toEqual(['manifest.json']);
@@ -175,7 +175,7 @@ describe('metrics', () => {
   const good = (): string =>
     token(admin.server.secretKey, { exp: 4e9, iss: 'prometheus', sub: admin.server.accessKey });
 
-  it('need a token signed with the secret key of the one it names', async () => {
+  it('require a token signed with the secret key of its subject', async () => {
     expect((await ask(good())).status).toBe(200);
     const bad = [
       token('other-secret', { exp: 4e9, iss: 'prometheus', sub: admin.server.accessKey }),
@@ -189,7 +189,7 @@ describe('metrics', () => {
     expect((await fetch(`${admin.server.url}/minio/metrics/v3?list`)).status).toBe(403);
   });
 
-  it('have every name that the Grafana dashboards of MinIO ask for', async () => {
+  it("include every name that MinIO's Grafana dashboards query", async () => {
     await admin.call('GET', 'info');
     const names = async (kind: string): Promise<string[]> =>
       [...(await (await ask(good(), kind)).text()).matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name);
@@ -251,7 +251,7 @@ const DASHBOARD_NODE = [
   'minio_node_drive_used_bytes',
 ];
 
-it('a node that does not answer is told as offline, with its drives', () => {
+it('reports an unresponsive node and its drives as offline', () => {
   expect(offlineNode('10.0.0.2:9000', 'connection refused', [], 5)).toMatchObject({
     endpoint: '10.0.0.2:9000',
     state: 'offline',
@@ -263,7 +263,7 @@ it('a node that does not answer is told as offline, with its drives', () => {
 describe('bucket quotas', () => {
   const set = (quota: object, bucket = 'limited') => admin.call('PUT', 'set-bucket-quota', { bucket }, quota);
 
-  it('are refused where they could not be kept', async () => {
+  it('are refused if they cannot be enforced', async () => {
     for (const [quota, code] of [
       [{ quota: -5, quotatype: 'hard' }, 'XMinioAdminConfigBadJSON'],
       [{ quota: '5', quotatype: 'hard' }, 'XMinioAdminConfigBadJSON'],
@@ -279,7 +279,7 @@ describe('bucket quotas', () => {
   });
 });
 
-it('there are no access keys of an OpenID provider where none is set up, which is no error', async () => {
+it('lists no OpenID access keys, without an error, if no provider is configured', async () => {
   const sealed = await admin.bytes('idp/openid/list-access-keys-bulk', { all: 'true', listType: 'all' });
   expect(JSON.parse((await unsealPayload(admin.server.secretKey, sealed)).toString())).toEqual([
     { configName: '_', users: [] },
@@ -296,7 +296,7 @@ it.each([
     'The specified service account is not found (Specified service account does not exist)',
   ],
   ['get-config-kv', 'key', 'there is no target'],
-])('%s reports a missing entity in the words that provisioning tools look for', async (path, parameter, words) => {
+])('%s reports a missing entity with the message that provisioning tools match', async (path, parameter, words) => {
   await expect(admin.call('GET', path, { [parameter]: 'notify_webhook:old' })).rejects.toThrow(words);
 });
 

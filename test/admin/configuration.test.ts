@@ -33,7 +33,7 @@ afterAll(async () => {
 const originFor = async (origin: string): Promise<string | null> =>
   (await fetch(server.url, { headers: { origin } })).headers.get('access-control-allow-origin');
 
-it('count at once, and after a restart', async () => {
+it('take effect immediately and persist across a restart', async () => {
   const allowed = 'https://app.example.com';
   expect(await originFor('https://other.example.com')).toBe('https://other.example.com');
   expect(await configuration.set(`api cors_allow_origin=${allowed} requests_max=50`)).toEqual({
@@ -52,11 +52,11 @@ it('count at once, and after a restart', async () => {
   expect(await originFor('https://other.example.com')).toBe('https://other.example.com');
 });
 
-it('that need a restart say so', async () => {
+it('report when they need a restart', async () => {
   expect((await configuration.set('site region=eu-1')).isApplied).toBe(false);
 });
 
-it('can be made again from their history, and exported and imported', async () => {
+it('can be restored from the history, exported and imported', async () => {
   await configuration.set('scanner speed=slow');
   await configuration.set('scanner speed=fast');
   const history = await configuration.history(2);
@@ -74,7 +74,7 @@ it('can be made again from their history, and exported and imported', async () =
   expect(await configuration.history(10)).toEqual([]);
 });
 
-it('that are wrong are refused, and nothing is changed', async () => {
+it('are refused if invalid, and nothing is changed', async () => {
   const before = await configuration.export();
   // The sets have four drives.
   await expect(configuration.set('storage_class standard=EC:3')).rejects.toThrow('parity 3');

@@ -57,7 +57,7 @@ async function* endless(_target: HealTarget, { signal }: HealOptions): AsyncGene
     yield await new Promise<HealItem>((resolve) => setImmediate(() => resolve(itemOf(index))));
 }
 
-describe('heals that clients started', () => {
+describe('client-initiated heals', () => {
   it('keep their results until they are fetched, each once, numbered from 1', async () => {
     const { sequences } = open(() => some(3));
     const { token } = await sequences.start({ bucket: 'b' }, OPTIONS, { recursive: true }, false);
@@ -77,7 +77,7 @@ describe('heals that clients started', () => {
     });
   });
 
-  it('wait while 1,000 results are not fetched', async () => {
+  it('pause while 1,000 results are unfetched', async () => {
     const { sequences, given } = open(() => some(2500));
     const { token } = await sequences.start({}, OPTIONS, {}, false);
     await expect.poll(() => given.count).toBe(1000);
@@ -90,7 +90,7 @@ describe('heals that clients started', () => {
     expect(sequences.poll({}, token).items[0]?.id).toBe(2001);
   });
 
-  it('are joined on the same path, refused on an overlapping one, and allowed beside each other', async () => {
+  it('are joined on the same path, refused on an overlapping one, and run concurrently on disjoint ones', async () => {
     const { sequences } = open(endless);
     const first = await sequences.start({ bucket: 'photos', prefix: '2026/' }, OPTIONS, {}, false);
     expect((await sequences.start({ bucket: 'photos', prefix: '2026/' }, OPTIONS, {}, false)).token).toBe(first.token);
@@ -105,7 +105,7 @@ describe('heals that clients started', () => {
     await sequences.close();
   });
 
-  it('can be stopped, and started anew with force', async () => {
+  it('can be stopped, and restarted with force', async () => {
     const { sequences } = open(endless);
     const first = await sequences.start({}, OPTIONS, {}, false);
     const second = await sequences.start({}, OPTIONS, {}, true);
@@ -114,7 +114,7 @@ describe('heals that clients started', () => {
     expect(sequences.poll({}, second.token)).toMatchObject({ state: 'stopped', detail: '' });
   });
 
-  it('are known by their token only, and forgotten ten minutes after their end', async () => {
+  it('are identified only by their token, and discarded ten minutes after they end', async () => {
     const { sequences, clock } = open(() => some(1));
     const { token } = await sequences.start({ bucket: 'b' }, OPTIONS, {}, false);
     await expect.poll(() => sequences.poll({ bucket: 'b' }, token).state).toBe('finished');
@@ -130,7 +130,7 @@ describe('heals that clients started', () => {
     );
   });
 
-  it('say why they ended where the store could not go on', async () => {
+  it('report the reason if the store fails', async () => {
     const { sequences } = open(async function* () {
       yield await Promise.resolve(itemOf(0));
       throw new Error('too few drives of set 1 can be asked');
@@ -142,7 +142,7 @@ describe('heals that clients started', () => {
   });
 });
 
-describe('heals of several nodes', () => {
+describe('heals on several nodes', () => {
   /** Two nodes that can ask each other, with the locks of one cluster. */
   function twoNodes() {
     const locker = new LocalLocker();
@@ -162,7 +162,7 @@ describe('heals of several nodes', () => {
     return { sequences, start, close: () => Promise.all(sequences.map((one) => one.close())) };
   }
 
-  it('are refused where they overlap one of another node, and joined where they are the same', async () => {
+  it('are refused if they overlap a heal on another node, and joined if they are identical', async () => {
     const { start, close } = twoNodes();
     const first = await start(0, { bucket: 'photos' });
     for (const target of [{}, { bucket: 'photos', prefix: '2026/' }]) {
@@ -176,7 +176,7 @@ describe('heals of several nodes', () => {
     await close();
   });
 
-  it('end on the other node where they are started anew with force', async () => {
+  it('stop on the other node when restarted with force', async () => {
     const { sequences, start, close } = twoNodes();
     const first = await start(0, {});
     const second = await start(1, {}, true);
@@ -185,7 +185,7 @@ describe('heals of several nodes', () => {
     await close();
   });
 
-  it('start on one node only when both are asked at once', async () => {
+  it('start on only one node when requested on both concurrently', async () => {
     const { start, close } = twoNodes();
     const outcomes = await Promise.allSettled([
       start(0, {}),

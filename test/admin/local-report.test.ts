@@ -16,7 +16,7 @@ const replaced = {
 } as unknown as DriveStatus;
 
 describe('the report of a drive that was replaced', () => {
-  it('says that it must be healed until it is', async () => {
+  it('marks it as needing a heal until the heal completes', async () => {
     expect((await driveReport(replaced)).remark).toBe('it must be healed');
     expect((await driveReport({ ...replaced, isHealing: false })).remark).toBe('');
   });
@@ -48,7 +48,7 @@ describe('the report of a node', () => {
       },
     } as unknown as LocalNodeInfo);
 
-  it('does not pass for whole where nobody knows yet what its drives missed', async () => {
+  it('is not healthy while the missed writes of its drives are unknown', async () => {
     expect((await reportWith(() => Promise.resolve([]))).reason).toBe('');
     const unknown = "did not report the drives' missed writes in time; retry the request";
     expect((await reportWith(() => new Promise(() => undefined))).reason).toBe(unknown);

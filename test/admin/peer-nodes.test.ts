@@ -88,7 +88,7 @@ const drive = {
 } as const;
 
 describe('the nodes of a cluster', () => {
-  it('report under the names of the cluster, with their clocks', async () => {
+  it('report their cluster names and clocks', async () => {
     const other = node('m2:9000');
     const nodes = peerNodes({
       self: 'm1:9000',
@@ -110,7 +110,7 @@ describe('the nodes of a cluster', () => {
     ]);
   });
 
-  it('are told as offline where they do not answer, with the drives that this node knows of them', async () => {
+  it('are reported as offline if unresponsive, with the drives that this node has on record', async () => {
     const other = node('m2:9000');
     other.leave();
     const fake = {
@@ -145,7 +145,7 @@ describe('the nodes of a cluster', () => {
     expect(await nodes.announce('freeze')).toEqual([{ host: 'm2:9000', error: 'm2:9000 does not answer' }]);
   });
 
-  it('do what is announced to them', async () => {
+  it('apply broadcast changes', async () => {
     const other = node('m2:9000');
     const nodes = peerNodes({
       self: 'm1:9000',
@@ -158,7 +158,7 @@ describe('the nodes of a cluster', () => {
     await expect.poll(() => other.done).toEqual(['freeze']);
   });
 
-  it('can be followed: traces and logs of all come to who asks one', async () => {
+  it('stream their traces and logs to a client of any node', async () => {
     const other = node('m2:9000');
     const nodes = peerNodes({
       self: 'm1:9000',

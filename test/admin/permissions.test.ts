@@ -37,7 +37,7 @@ afterAll(async () => {
 
 const denied = { code: 'AccessDenied' };
 
-it('may do what their policies name, and nothing else', async () => {
+it('may perform only the actions in their policies', async () => {
   const watcher = clientOf('watcher', 'watcher-secret');
   expect((await new Admin(watcher).info()).mode).toBe('online');
   expect(await new Admin(watcher).metrics('cluster')).toContain('minio_cluster_nodes_online_total{');
@@ -51,7 +51,7 @@ it('may do what their policies name, and nothing else', async () => {
   await expect(policies.attach(['consoleAdmin'], { user: 'helper' })).rejects.toMatchObject(denied);
 });
 
-it('and everybody sees what he may do himself, and changes his own secret', async () => {
+it('can view their own permissions and change their own secret key', async () => {
   const reader = clientOf('reader', 'reader-secret');
   const answer = await reader.request({ method: 'GET', plainPath: '/minio/admin/v3/accountinfo', attempts: 1 });
   const chunks: Buffer[] = [];
@@ -69,7 +69,7 @@ it('and everybody sees what he may do himself, and changes his own secret', asyn
   });
 });
 
-it('makes no key with more rights than the one that asks for it', async () => {
+it('creates no access key with more permissions than the requester', async () => {
   const root = clientOf(admin.server.accessKey, admin.server.secretKey);
   const policy = {
     Version: '2012-10-17',

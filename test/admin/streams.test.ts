@@ -74,7 +74,7 @@ describe('a trace', () => {
     expect(line?.http?.response.headers?.['X-Amz-Request-Id']?.[0]).toMatch(/^[0-9A-F]{16}$/);
   });
 
-  it('shows only failures, or only what took long, where that is asked for', async () => {
+  it('shows only failures or only slow requests if requested', async () => {
     const work = async (): Promise<void> => {
       await s3.request({ method: 'HEAD', bucket: 'photos' });
       await s3.request({ method: 'HEAD', bucket: 'no-such-bucket' });
@@ -90,7 +90,7 @@ describe('a trace', () => {
     expect(fixture.drives.some((path) => call?.path.startsWith(path))).toBe(true);
   });
 
-  it('hides what gives its holder power', async () => {
+  it('redacts credentials', async () => {
     const url = s3.presign('GET', 'photos', 'key', 60);
     const isIt = ({ path }: TraceLine): boolean => path === '/photos/key';
     const line = (
@@ -106,7 +106,7 @@ describe('a trace', () => {
 });
 
 describe('the log', () => {
-  it('gives the last lines, then new ones', async () => {
+  it('returns the last lines, then streams new ones', async () => {
     const abort = new AbortController();
     const lines: LogLine[] = [];
     for await (const line of admin.logs({ limit: 100, kind: 'all', signal: abort.signal })) {
@@ -119,7 +119,7 @@ describe('the log', () => {
 });
 
 describe('realtime metrics', () => {
-  it('come as often as asked for; the last one says so', async () => {
+  it('are sent the requested number of times, and the last sample is marked as final', async () => {
     const answer = await s3.request({
       method: 'GET',
       plainPath: '/minio/admin/v3/metrics',
@@ -137,7 +137,7 @@ describe('realtime metrics', () => {
 });
 
 describe('a heal', () => {
-  it('answers in the shape that mc reads', async () => {
+  it('responds in the format that mc reads', async () => {
     await s3.request({ method: 'PUT', bucket: 'photos', key: 'h1', body: Buffer.alloc(200_000, 1) });
     rmSync(join(fixture.drives[0] ?? '', 'photos', 'h1'), { recursive: true });
     const { clientToken, startTime } = await admin.startHeal(
@@ -183,7 +183,7 @@ describe('a heal', () => {
     ]);
   });
 
-  it('of a strange token, or with contradicting flags, is refused', async () => {
+  it('with an unknown token or conflicting flags is refused', async () => {
     await expect(admin.pollHeal('photos', 'no-such-token')).rejects.toMatchObject({
       code: 'XMinioHealInvalidClientToken',
       status: 400,
@@ -196,7 +196,7 @@ describe('a heal', () => {
     await expect(fixture.call('POST', 'heal/', {}, [])).rejects.toMatchObject({ code: 'XMinioAdminConfigBadJSON' });
   });
 
-  it('is not offered where a drive is alone', async () => {
+  it('is not supported on a single drive', async () => {
     const single = await openAdmin(1);
     try {
       await expect(single.call('POST', 'background-heal/status')).rejects.toMatchObject({

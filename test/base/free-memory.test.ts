@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { freeMemory } from '../../src/base/index.js';
 
 describe('freeMemory', () => {
-  it('takes the memory of a buffer that has it alone', () => {
+  it('detaches a buffer that owns its memory', () => {
     const bytes = new Uint8Array(64 * 1024);
     freeMemory(bytes);
     expect(bytes.buffer.byteLength).toBe(0);
@@ -10,13 +10,13 @@ describe('freeMemory', () => {
     expect(bytes.length).toBe(0);
   });
 
-  it('gives it back at once, without a collection', () => {
+  it('releases the memory immediately, without garbage collection', () => {
     const before = process.memoryUsage().arrayBuffers;
     for (let i = 0; i < 64; i++) freeMemory(new Uint8Array(1024 * 1024));
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(8 * 1024 * 1024);
   });
 
-  it('leaves parts of a larger memory, and shared memory, alone', () => {
+  it('ignores views of a larger buffer, and shared memory', () => {
     const pooled = Buffer.from('pooled');
     freeMemory(pooled);
     expect(pooled.toString()).toBe('pooled');

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 
 import { mostFrequent } from '../../src/base/index.js';
 
-it('the most frequent value is the first of those that come most often', () => {
+it('returns the first of the most frequent values', () => {
   expect(mostFrequent([2, 1, 3, 1, 3])).toBe(1);
   expect(mostFrequent([])).toBeUndefined();
 });
 
-it('values are the same where their keys are', () => {
+it('treats values with equal keys as equal', () => {
   const votes = [
     { set: 1, object: 'a' },
     { set: 2, object: 'b' },

@@ -26,7 +26,7 @@ test.each(['--force=maybe', '--force=', '-r=no'])('%s is refused', (typed) => {
   expect(() => spellBooleans([typed], flags)).toThrow(/Invalid boolean value/);
 });
 
-test('of an option given again the last value counts, unless all do', () => {
+test('uses the last value of a repeated option, unless the option takes several', () => {
   const options = { name: { type: 'option' }, header: { type: 'option', multiple: true } } as const;
   expect(lenient(options).name).toMatchObject({ multiple: true });
   expect(lastValues({ name: ['a', 'b'], header: ['c', 'd'], force: true }, options)).toEqual({

@@ -59,7 +59,7 @@ async function versionsOf({ client }: TestNode): Promise<string[]> {
 }
 
 it(
-  'MinIO finds nothing to heal on drives of a cluster that was treated badly, and shows the same objects',
+  'MinIO finds nothing to heal on the drives of a cluster after faults, and lists the same objects',
   { timeout: 900_000 },
   async () => {
     await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, network: 'namespaces' });

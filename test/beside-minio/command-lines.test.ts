@@ -117,7 +117,7 @@ describe('the same command line', () => {
   });
 });
 
-describe('mc does to a server of mts what it does to MinIO', () => {
+describe('mc behaves the same against mts and MinIO', () => {
   let onMts: readonly Outcome[] = [];
   beforeAll(async () => {
     onMts = await outcomesOf('mc');

@@ -103,7 +103,7 @@ async function expectAll(s3: S3Client, expected: ReadonlyMap<string, Expected>):
   }
 }
 
-it('MinIO and mts read, copy and go on with what the other compressed, and MinIO finds nothing to heal', async () => {
+it("MinIO and mts read, copy and resume each other's compressed data, and MinIO finds nothing to heal", async () => {
   using folder = temporaryFolder('texts');
   const root = folder.toString();
   const expected = new Map<string, Expected>();

@@ -110,14 +110,18 @@ async function expectAll(s3: S3Client, expected: ReadonlyMap<string, Expected>):
   }
 }
 
-it('MinIO and mts read, copy and go on with what the other encrypted, and MinIO finds nothing to heal', () =>
+it("MinIO and mts read, copy and resume each other's encrypted data, and MinIO finds nothing to heal", () =>
   takeTurns(OWN_KEY));
 
-it.skipIf(KES === undefined)('they do so with the keys of a KES server', { tags: ['exhaustive'] }, async () => {
-  using folder = temporaryFolder('kes');
-  await using kes = await startKes(KES ?? '', folder.toString());
-  await takeTurns(kes.env);
-});
+it.skipIf(KES === undefined)(
+  "MinIO and mts read each other's data encrypted with the keys of a KES server",
+  { tags: ['exhaustive'] },
+  async () => {
+    using folder = temporaryFolder('kes');
+    await using kes = await startKes(KES ?? '', folder.toString());
+    await takeTurns(kes.env);
+  },
+);
 
 async function takeTurns(keys: Readonly<Record<string, string>>): Promise<void> {
   // The certificate is not made for the address.

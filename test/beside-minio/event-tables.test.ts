@@ -25,7 +25,7 @@ it.each<{ readonly name: string; readonly servers: readonly (typeof startMts)[];
   { name: 'mts', servers: [startMts, startMinio, startMts], kinds: ['redis', 'postgres', 'mysql'] },
   // It cannot make the table of objects in MariaDB.
   { name: 'MinIO', servers: [startMinio, startMts, startMinio], kinds: ['redis', 'postgres'] },
-])('$name makes them, and the other goes on', async ({ servers, kinds }) => {
+])('$name creates the event tables, and the other server continues to use them', async ({ servers, kinds }) => {
   using folder = temporaryFolder('event-tables');
   await using redis = await RedisServer.start();
   await using postgres = await PostgresServer.start();

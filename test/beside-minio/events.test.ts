@@ -17,7 +17,7 @@ import { startMinio, startMts } from './servers.js';
 const BUCKET = 'watched';
 const ARN = 'arn:minio:sqs::primary:webhook';
 
-it('in turns', async () => {
+it("MinIO and mts take over each other's notification rules and events", async () => {
   using folder = temporaryFolder('events-beside-minio');
   await using web = await WebAddress.start();
   const deployment = {

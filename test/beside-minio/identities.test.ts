@@ -102,7 +102,7 @@ async function make({ url }: ServerProcess, by: string): Promise<Record<string, 
   return keys;
 }
 
-it('have the same rights under both, whoever made them, and lose them under both', async () => {
+it('have the same permissions under both servers, whichever created them, and can be revoked under both', async () => {
   using folder = temporaryFolder('identities');
   const deployment = {
     manifest: {

@@ -37,7 +37,7 @@ it.each([
   },
   { name: 'mts', env: { MINIO_SCANNER_CYCLE: '1s' }, launch: {}, steps: stepsOfNow },
 ])(
-  '$name keeps what the model keeps, and lets go what the model lets go',
+  '$name retains and expires the same versions as the model',
   async ({ name, env, launch, steps }) => {
     using folder = temporaryFolder('model');
     await using server = await ServerProcess.start([join(folder.toString(), 'd1')], env, launch);

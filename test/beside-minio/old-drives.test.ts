@@ -27,7 +27,7 @@ const OLD = [
 ];
 
 describe.each(OLD)('drives of %s', (name) => {
-  it.each([4, 8])('converted to %i are served whole by MinIO, and stay as they were', async (count) => {
+  it.each([4, 8])('converted to %i are served completely by MinIO, and the source is unchanged', async (count) => {
     using folder = temporaryFolder('converted');
     const source = unpackFixture(name, folder.toString(), { isWhole: true });
     const [times, before] = [writeTimes(source), source.drives.map(snapshotOf)];
@@ -57,7 +57,7 @@ describe.each([
   '2025-pools',
   '2025-sse',
 ])('drives of %s', (name) => {
-  it('are served whole by mts and by MinIO after rescue format, once they had lost names and format.json', async () => {
+  it('are served completely by mts and MinIO after rescue format restores their names and format.json', async () => {
     using folder = temporaryFolder('rescued');
     const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
     const times = writeTimes(fixture);

@@ -55,7 +55,7 @@ async function takeTurns(
   expect(known).toHaveLength(3 * forms.length);
 }
 
-it('credentials of users of OpenID providers go on, by their claims and by their role', async () => {
+it('credentials of OpenID users stay valid, with policies from claims and from a role', async () => {
   await using provider = await OpenIdProvider.start({ ada: { policy: 'readwrite' } }, ['app', 'staff']);
   const of = (id: string, suffix = ''): Form => ({
     [`MINIO_IDENTITY_OPENID_CONFIG_URL${suffix}`]: provider.settingsUrl,
@@ -71,7 +71,7 @@ it('credentials of users of OpenID providers go on, by their claims and by their
   ]);
 });
 
-it('credentials of users of an LDAP directory go on, with the policies of their groups', async () => {
+it('credentials of LDAP users stay valid, with the policies of their groups', async () => {
   await using ldap = await LdapServer.start();
   const settings = Object.entries(ldap.settings).map(([key, value]) => [
     `MINIO_IDENTITY_LDAP_${key.toUpperCase()}`,

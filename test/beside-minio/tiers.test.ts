@@ -32,7 +32,7 @@ async function read(s3: S3, bucket: string, key: string): Promise<string> {
   return digest(Buffer.concat(chunks));
 }
 
-it('whether it was encrypted, compressed or neither', async () => {
+it("MinIO and mts read each other's tiered data, whether encrypted, compressed or neither", async () => {
   using folder = temporaryFolder('tiers');
   const root = folder.toString();
   const session = new Session({ configDir: root });

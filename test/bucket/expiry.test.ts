@@ -30,8 +30,8 @@ const rule = (more: Partial<LifecycleRule>): LifecycleRule => ({
 const gone = (rules: readonly LifecycleRule[], versions: readonly DatedVersion[], day: number): number[] =>
   dueNow(rules, 'logs/a', versions, noon(day)).map(({ version }) => versions.indexOf(version));
 
-describe('what is due', () => {
-  it('goes at the midnight after its last whole day', () => {
+describe('lifecycle expiration', () => {
+  it('is due at midnight after the last full day', () => {
     const expiration = { days: 3 };
     expect(expiries([rule({ expiration })], 'k', [object(100)])).toMatchObject([
       { dueMs: 104 * DAY_MS, takes: 'object', ruleId: 'r' },
@@ -42,13 +42,13 @@ describe('what is due', () => {
     expect(gone([rule({ expiration: { dateMs: 102 * DAY_MS } })], [object(101)], 102)).toEqual([0]);
   });
 
-  it('has a date also where a rule means never', () => {
+  it('has a valid date even for an extremely long period', () => {
     const [first] = expiries([rule({ expiration: { days: 99_999_999 } })], 'k', [object(20_000)]);
     expect(new Date(first!.dueMs).toISOString()).toMatch(/^\+275760/);
     expect(uploadDueMs([], 'k', 0)).toBe(Infinity);
   });
 
-  it('is what a rule names: by prefix, tags and size', () => {
+  it("applies to objects that match a rule's prefix, tags and size", () => {
     const of = (filter: Partial<LifecycleRule['filter']>, version = object(1)): number =>
       gone([rule({ expiration: { days: 1 }, filter: { tags: [], ...filter } })], [version], 9).length;
     const tagged = object(1, { tags: new Map([['a', '1'], ['b', '2'], ['c', '3']]) }); // prettier-ignore
@@ -58,14 +58,14 @@ describe('what is due', () => {
     expect([of({ sizeAbove: 9 }), of({ sizeAbove: 10 }), of({ sizeBelow: 10 }), of({ sizeBelow: 11 })]).toEqual([1, 0, 0, 1]); // prettier-ignore
   });
 
-  it('is an older version when it was replaced long enough ago, and enough newer ones stay', () => {
+  it('applies to a version that has been noncurrent long enough, if enough newer ones remain', () => {
     const versions = [object(50), object(40), object(30), object(20)];
     expect(gone([rule({ noncurrent: { days: 5 } })], versions, 48)).toEqual([3, 2]);
     expect(gone([rule({ noncurrent: { days: 5, newerVersions: 2 } })], versions, 90)).toEqual([3]);
     expect(gone([rule({ noncurrent: { newerVersions: 1 } })], versions, 90)).toEqual([3, 2]);
   });
 
-  it('is a delete marker once nothing is below it, or all of a key at once', () => {
+  it('applies to a delete marker without older versions, or to all versions of a key', () => {
     const markers = rule({ expiration: { deleteMarker: true } });
     expect(gone([markers], [marker(5)], 6)).toEqual([0]);
     expect(gone([markers], [marker(5), object(4)], 90)).toEqual([]);
@@ -75,39 +75,39 @@ describe('what is due', () => {
     expect(gone([rule({ expiration: { days: 3, allVersions: true } })], [object(5), object(4)], 9)).toEqual([1, 0]);
   });
 
-  it('is an upload that nobody completed in the days that it has', () => {
+  it('applies to a multipart upload that was not completed in time', () => {
     const rules = [rule({ abortUploadDays: 3 }), rule({ abortUploadDays: 1, filter: { prefix: 'tmp/', tags: [] } })];
     expect(uploadDueMs(rules, 'a', noon(5))).toBe(9 * DAY_MS);
     expect(uploadDueMs(rules, 'tmp/a', noon(5))).toBe(7 * DAY_MS);
     expect(uploadDueMs([], 'a', noon(5))).toBe(Infinity);
   });
 
-  it('goes sooner in a trial, where a day is over in seconds', () => {
+  it('is due earlier in test mode, where a day lasts seconds', () => {
     const due = (nowMs: number): number =>
       dueNow([rule({ expiration: { days: 1 } })], 'k', [object(0)], nowMs, 10_000).length;
     expect([due(noon(0) + 10_000), due(noon(0) + 20_001)]).toEqual([0, 1]);
     expect(uploadDueMs([rule({ abortUploadDays: 2 })], 'k', 25_000, 10_000)).toBe(50_000);
   });
 
-  it('is nothing without a time, and nothing by a rule that is disabled', () => {
+  it('does not apply without a time, or by a disabled rule', () => {
     const unknown = { ...object(0), modTimeMs: -62_135_596_800_000 };
     const all = { expiration: { days: 1 }, noncurrent: { days: 1 } };
     expect(gone([rule(all)], [unknown, unknown], 20_000)).toEqual([]);
     expect(gone([rule({ ...all, isEnabled: false })], [object(2), object(1)], 20_000)).toEqual([]);
   });
 
-  it('is no version that a rule wants to stay, where another rule takes newer ones', () => {
+  it('spares a version that one rule retains, although another rule expires newer ones', () => {
     const red = object(40, { tags: new Map([['color', 'red']]) });
     const ofRed = rule({ filter: { tags: [['color', 'red']] }, noncurrent: { days: 1 } });
     const butOne = rule({ noncurrent: { days: 1, newerVersions: 1 } });
     expect(gone([ofRed, butOne], [object(50), red, object(30), object(20)], 90)).toEqual([3, 1]);
   });
 
-  it('is a delete marker by the sooner of the two terms of its rule', () => {
+  it("applies to a delete marker after the shorter of its rule's two periods", () => {
     expect(gone([rule({ expiration: { days: 9 }, deleteMarkerDays: 3 })], [marker(5)], 10)).toEqual([0]);
   });
 
-  it('is what the model of a bucket lets go, of any versions by any rules', () => {
+  it('matches the bucket model for any versions and rules', () => {
     const days = fc.integer({ min: 1, max: 6 });
     const version = fc.record({
       daysAfter: fc.nat(4),

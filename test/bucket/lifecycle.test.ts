@@ -18,7 +18,7 @@ const refusal = (...rules: readonly string[]): unknown => {
 };
 
 describe('a lifecycle document', () => {
-  it('comes back as it was, in the order that MinIO writes, with what is not served', () => {
+  it("round-trips in MinIO's element order, including unsupported elements", () => {
     const rules = [
       '<ID>a</ID><Status>Enabled</Status><Filter><And><Prefix>logs/</Prefix><Tag><Key>k</Key><Value>v&amp;w</Value></Tag><ObjectSizeGreaterThan>5</ObjectSizeGreaterThan><ObjectSizeLessThan>50</ObjectSizeLessThan></And></Filter><Expiration><Days>3</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration><Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition><DelMarkerExpiration><Days>4</Days></DelMarkerExpiration><NoncurrentVersionExpiration><NoncurrentDays>5</NoncurrentDays><NewerNoncurrentVersions>6</NewerNoncurrentVersions></NoncurrentVersionExpiration><NoncurrentVersionTransition><NoncurrentDays>7</NoncurrentDays><StorageClass>COLD</StorageClass></NoncurrentVersionTransition><AbortIncompleteMultipartUpload><DaysAfterInitiation>8</DaysAfterInitiation></AbortIncompleteMultipartUpload>',
       '<ID>b</ID><Status>Disabled</Status><Prefix>old/</Prefix><Expiration><Date>2030-01-01T00:00:00Z</Date></Expiration>',
@@ -52,7 +52,7 @@ describe('a lifecycle document', () => {
     ['document-contradictory', [`${HEAD}${DAYS}`, `${HEAD}${DAYS}`]],
     ['document-contradictory', [`<ID>${'x'.repeat(256)}</ID><Status>Enabled</Status>${DAYS}`]],
     ['taken', [`${HEAD}${DAYS}`]],
-  ])('is refused where it does not parse or contradicts itself: %s', (code, rules) => {
+  ])('is refused if it is malformed or contradictory: %s', (code, rules) => {
     expect(refusal(...rules)).toBe(code);
   });
 });

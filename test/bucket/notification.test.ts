@@ -10,7 +10,7 @@ const filter = (...rules: readonly (readonly [name: string, value: string])[]): 
   `<Filter><S3Key>${rules.map(([name, value]) => `<FilterRule><Name>${name}</Name><Value>${value}</Value></FilterRule>`).join('')}</S3Key></Filter>`;
 const PUT = '<Event>s3:ObjectCreated:Put</Event>';
 
-describe('who is told of an event', () => {
+describe('a notification configuration', () => {
   const rules = parseNotification(
     document(
       rule(`<Id>1</Id>${filter(['prefix', 'photos/'], ['suffix', '.jpg'])}<Event>s3:ObjectCreated:*</Event>`),
@@ -51,7 +51,7 @@ describe('who is told of an event', () => {
     expect(() => parseNotification(document(entries), 'us-east-1')).toThrow(/[a-z]+ .*\.$/s);
   });
 
-  it('is heard by the other rules of a bucket where MinIO stored one that no key fits, or an event of later releases', () => {
+  it('applies its other rules if MinIO stored one that matches no key or names an unknown event', () => {
     const stored = document(
       rule(filter(['prefix', './logs/']) + PUT),
       rule('<Event>s3:ObjectMoved:*</Event>'),
@@ -61,7 +61,7 @@ describe('who is told of an event', () => {
     expect(targetsOf(found, 's3:ObjectCreated:Put', 'logs/1')).toEqual(['other:webhook']);
   });
 
-  it('tells of a rule that is there already in the words that mc looks for', () => {
+  it('reports a duplicate rule with the message that mc matches', () => {
     expect(() => parseNotification(document(rule(PUT) + rule(PUT)), '')).toThrow(
       'An object key name filtering rule defined with overlapping prefixes, overlapping suffixes, or overlapping combinations of prefixes and suffixes for the same event types',
     );

@@ -78,7 +78,7 @@ test('a request that is refused with a checksum too fails', async () => {
   });
 });
 
-test('an upload whose refusal is lost with the connection asks before it sends the body again', async () => {
+test('an upload whose rejection is lost with the connection probes before it resends the body', async () => {
   const received: number[] = [];
   const server = createServer((request) => request.socket.destroy()).on('checkContinue', (request, response) => {
     if (!('content-md5' in request.headers))

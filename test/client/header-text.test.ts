@@ -7,7 +7,7 @@ const typed = fc
   .string({ unit: 'grapheme', minLength: 1 })
   .filter((text) => !/[\p{C}]/u.test(text) && !text.includes('=?'));
 
-test('any text arrives as it was typed, as UTF-8 and as encoded words', () => {
+test('any text round-trips, as UTF-8 and as encoded words', () => {
   fc.assert(
     fc.property(typed, (text) => {
       expect(fromHeader(toHeader(text))).toBe(text);

@@ -36,7 +36,7 @@ test('a response whose root is named after its operation is understood', async (
   await withServer([reply], async (s3) => expect(await objects(s3)).toEqual(['a']));
 });
 
-describe('a listing is the whole, or an error', () => {
+describe('a listing is complete or fails', () => {
   const version = (key: string, id: string): string =>
     `<Version><Key>${key}</Key><VersionId>${id}</VersionId></Version>`;
   const upload = (key: string): string => `<Upload><Key>${key}</Key><UploadId>${key}1</UploadId></Upload>`;
@@ -92,7 +92,7 @@ describe('a listing is the whole, or an error', () => {
       'continuation-token=t',
       'a,b',
     ],
-  ] as const)('%s: goes on where the page ended', async (_, list, name, first, second, asks, expected) => {
+  ] as const)('%s: continues after the previous page', async (_, list, name, first, second, asks, expected) => {
     const page = (text: string): Reply => answer(200, `<${name}>${text}</${name}>`);
     await withServer([page(MORE + first), page(second)], async (s3, asked) => {
       expect((await list(s3)).join()).toBe(expected);
@@ -117,7 +117,7 @@ describe('a listing is the whole, or an error', () => {
     await withServer(replies, async (s3) => void (await expect(objects(s3)).rejects.toThrow(words)));
   });
 
-  test('tokens in a circle end', async () => {
+  test('stops at cyclic continuation tokens', async () => {
     let count = 0;
     const circle: Reply = (asked, response) => listing(token(`t${(count += 1) % 5}`))(asked, response);
     await withServer(
@@ -126,7 +126,7 @@ describe('a listing is the whole, or an error', () => {
     );
   });
 
-  test('keys outside the prefix that was asked for are not taken for what is in it', async () => {
+  test('ignores keys outside the requested prefix', async () => {
     await withServer([listing(row('other'))], async (s3) => {
       await expect(s3.listObjects('bkt', { prefix: 'tmp/' })).rejects.toThrow(
         /returned the key "other" for the prefix "tmp\/"/,
@@ -134,7 +134,7 @@ describe('a listing is the whole, or an error', () => {
     });
   });
 
-  test('nothing is compared with keys in another order than S3 has', async () => {
+  test('refuses to compare keys that are not in S3 order', async () => {
     await withServer([listing(row('b'), row('a'))], async (s3) => {
       const walk = walkObjectsInOrder(s3, 'bkt', '', new AbortController().signal);
       await expect(walk.next()).rejects.toThrow(/in key order/);
@@ -142,13 +142,13 @@ describe('a listing is the whole, or an error', () => {
     });
   });
 
-  test('a server that answers with objects when asked for versions has none to remove', async () => {
+  test('finds no versions to remove on a server that returns objects for a version listing', async () => {
     await withServer([listing(row('a'))], async (s3) => {
       await expect(versions(s3)).rejects.toThrow(/does not support listing versions/);
     });
   });
 
-  test('an answer that breaks off is asked for again', async () => {
+  test('retries a truncated response', async () => {
     const half: Reply = (_asked, response) => {
       response.writeHead(200, { 'content-length': '1000' }).write('<ListBucketResult>');
       setImmediate(() => response.destroy());
@@ -156,7 +156,7 @@ describe('a listing is the whole, or an error', () => {
     await withServer([half, listing(row('a'))], async (s3) => expect(await objects(s3)).toEqual(['a']));
   });
 
-  test('sizes that are left out are asked for', async () => {
+  test('requests sizes that the listing omits', async () => {
     await withServer(
       [
         listing(row('a', '')),
@@ -171,7 +171,7 @@ describe('a listing is the whole, or an error', () => {
   });
 });
 
-describe('keys are what the server says, in the way in which it says it', () => {
+describe('keys are decoded in the encoding that the server declares', () => {
   const URL_ENCODED = '<EncodingType>url</EncodingType>';
   test.each([
     ['as they are', '', ['a+b', 'c%41', 'd e'], ['a+b', 'c%41', 'd e']],
@@ -195,7 +195,7 @@ describe('keys are what the server says, in the way in which it says it', () => 
   });
 });
 
-describe('what was done is not called a failure because its answer was lost', () => {
+describe('a completed operation whose response was lost is not reported as failed', () => {
   test.each([
     ['mb', (s3: S3) => s3.createBucket('bkt'), 'BucketAlreadyOwnedByYou'],
     ['rb', (s3: S3) => s3.deleteBucket('bkt'), 'NoSuchBucket'],
@@ -207,7 +207,7 @@ describe('what was done is not called a failure because its answer was lost', ()
   });
 });
 
-test('a completion or copy that fails after its 200 is tried again', async () => {
+test('a completion or copy that fails after its 200 is retried', async () => {
   const replies = (name: string): Reply[] => [
     refusal(200, 'InternalError'),
     answer(200, `\n  <${name}><ETag>"e"</ETag></${name}>`),
@@ -223,7 +223,7 @@ test('a completion or copy that fails after its 200 is tried again', async () =>
 test.each([
   ['by its ETag', { etag: `"${compositeEtag(['aa'])}"` }],
   ['by its length and age', { etag: '"other"', 'content-length': '7' }],
-])('a completion whose answer was lost is known %s', async (_, headers) => {
+])('a completion whose response was lost is recognized %s', async (_, headers) => {
   const finish = (s3: S3) => s3.completeUpload('bkt', 'k', 'u', [{ partNumber: 1, etag: 'aa' }], { sizeBytes: 7 });
   const fresh = answer(200, '', { ...headers, 'last-modified': new Date().toUTCString() });
   await withServer([broken, refusal(404, 'NoSuchUpload'), fresh], async (s3) => {
@@ -248,7 +248,7 @@ test('a lost completion is recognized by the time of the first attempt', async (
 test.each([
   [404, 'neither does the object'],
   [403, 'cannot read the object to check'],
-])('a lost completion that HEAD answers with %d fails with the reason', async (status, reason) => {
+])('a lost completion fails with the reason if HEAD returns %d', async (status, reason) => {
   await withServer([broken, refusal(404, 'NoSuchUpload'), answer(status)], async (s3) => {
     await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(reason);
   });
@@ -267,7 +267,7 @@ test('keys that XML cannot carry are deleted one by one, the others in one reque
   });
 });
 
-describe('an ETag is an MD5 only where that is known', () => {
+describe('an ETag is treated as an MD5 only if it is known to be one', () => {
   const MD5 = 'd41d8cd98f00b204e9800998ecf8427e';
   test.each([
     ['in one piece', MD5, {}, MD5],
@@ -279,7 +279,7 @@ describe('an ETag is an MD5 only where that is known', () => {
   ])('%s', (_, etag, headers, md5) => expect(md5OfEtag(etag, headers)).toBe(md5));
 });
 
-test('keys are removed one by one where a server cannot remove many', async () => {
+test('keys are deleted one by one if the server lacks DeleteObjects', async () => {
   await withServer([answer(501), answer(204), refusal(403, 'AccessDenied')], async (s3, asked) => {
     const outcomes = await s3.deleteMany('bkt', [{ key: 'a' }, { key: 'b' }]);
     expect(outcomes.map(({ error }) => error?.code).sort()).toEqual(['AccessDenied', undefined]);
@@ -287,7 +287,7 @@ test('keys are removed one by one where a server cannot remove many', async () =
   });
 });
 
-test('a server that names only what it refused has removed the rest', async () => {
+test('keys count as deleted if a server lists only the failures', async () => {
   const refused = '<Error><Key>b</Key><Code>AccessDenied</Code></Error>';
   await withServer([answer(200, `<DeleteResult>${refused}</DeleteResult>`)], async (s3) => {
     expect(await s3.deleteMany('bkt', [{ key: 'a' }, { key: 'b' }])).toMatchObject([
@@ -297,7 +297,7 @@ test('a server that names only what it refused has removed the rest', async () =
   });
 });
 
-test('http to a server that speaks TLS, and https to one that does not, say so', async () => {
+test('reports http to a TLS server and https to a plain server as such', async () => {
   await withServer([answer(400, 'Client sent an HTTP request to an HTTPS server.')], async (s3) => {
     await expect(s3.headBucket('bkt')).rejects.toMatchObject({ code: 'BadRequest' });
     await expect(s3.listObjects('bkt')).rejects.toThrow(/requires TLS: .* https:\/\//);
@@ -324,7 +324,7 @@ test('http to a server that speaks TLS, and https to one that does not, say so',
   server.close();
 });
 
-test('a redirect to https says where to, and is not called another region', async () => {
+test('a redirect to https reports its target, and is not mistaken for a region redirect', async () => {
   await withServer([answer(301, '<html>moved', { location: 'https://h:9000/bkt/' })], async (s3) => {
     await expect(s3.headBucket('bkt')).rejects.toThrow(/redirects this request to https:\/\/h:9000\..*mts alias set/);
     await expect(s3.listObjects('bkt')).rejects.toThrow(/redirects this request/);

@@ -10,7 +10,7 @@ import { answer, withServer, type Reply } from './fake-server.js';
 const error = (code: string, more = ''): string =>
   `<?xml version="1.0"?><Error><Code>${code}</Code><Message>words</Message>${more}</Error>`;
 
-test('a server that is busy is asked again', async () => {
+test('retries a request to a busy server', async () => {
   await withServer([answer(503, error('SlowDown')), answer(500), answer(200, 'ok')], async (s3, asked) => {
     const { body } = await s3.get('bkt', 'k');
     body.resume();
@@ -18,14 +18,14 @@ test('a server that is busy is asked again', async () => {
   });
 });
 
-test('a connection that breaks before the answer is made again', async () => {
+test('reconnects if the connection breaks before the response', async () => {
   await withServer([(_asked, response) => void response.destroy(), answer(200)], async (s3, asked) => {
     await s3.headBucket('bkt');
     expect(asked).toHaveLength(2);
   });
 });
 
-test('a refusal is not repeated and keeps every field of the answer', async () => {
+test('does not retry a rejected request, and keeps every field of the error', async () => {
   const body = error(
     'AccessDenied',
     '<BucketName>bkt</BucketName><Key>k</Key><Resource>/bkt/k</Resource><RequestId>R</RequestId><HostId>H</HostId>',
@@ -52,21 +52,21 @@ test.each([
   ['a web page', '<html><body>Welcome</body></html>'],
   ['a listing that breaks off', '<?xml version="1.0"?><ListBucketResult><Contents><Key>a</Key>'],
   ['nothing', ''],
-])('%s is not taken for an empty bucket', async (_, body) => {
+])('%s is not mistaken for an empty bucket', async (_, body) => {
   await withServer([answer(200, body)], async (s3) => {
     await expect(s3.listObjects('bkt')).rejects.toThrow(/not a valid S3 response/);
     await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(/not a valid S3 response/);
   });
 });
 
-test('a HEAD without a body still says what is missing', async () => {
+test('a HEAD error without a body still identifies the missing resource', async () => {
   await withServer([answer(404)], async (s3) => {
     await expect(s3.head('bkt', 'k')).rejects.toMatchObject({ code: 'NoSuchKey' });
     await expect(s3.headBucket('bkt')).rejects.toMatchObject({ code: 'NoSuchBucket' });
   });
 });
 
-test('a bucket of another region is asked again with a signature for it, and from then on', async () => {
+test('signs again for the region of a bucket, and remembers the region', async () => {
   const wrong = answer(400, error('AuthorizationHeaderMalformed', '<Region>eu-north-1</Region>'));
   await withServer([wrong, answer(200)], async (s3, asked) => {
     await s3.delete('bkt', 'k');
@@ -75,7 +75,7 @@ test('a bucket of another region is asked again with a signature for it, and fro
   });
 });
 
-test('a HEAD that is refused without words finds the region out with a GET', async () => {
+test('discovers the region with a GET if a HEAD is rejected without details', async () => {
   await withServer(
     [answer(400), answer(400, error('AuthorizationHeaderMalformed', '<Region>eu-north-1</Region>')), answer(200)],
     async (s3, asked) => {
@@ -86,7 +86,7 @@ test('a HEAD that is refused without words finds the region out with a GET', asy
   );
 });
 
-test('a server that goes on naming other regions is not followed for ever', async () => {
+test('limits the number of region redirects', async () => {
   let count = 0;
   const wander = (_asked: unknown, response: { writeHead(status: number): { end(body: string): void } }): void => {
     response.writeHead(400).end(error('AuthorizationHeaderMalformed', `<Region>r-${(count += 1)}</Region>`));
@@ -97,7 +97,7 @@ test('a server that goes on naming other regions is not followed for ever', asyn
   });
 });
 
-test('keys with dots, slashes and odd characters go out exactly as they are signed', async () => {
+test('keys with dots, slashes and unusual characters are sent exactly as signed', async () => {
   await withServer([answer(200)], async (s3, asked) => {
     for (const key of ['a/../b', './a', 'a//b', 'ü (1)+%2F?#', 'a b']) await s3.put('bkt', key, Buffer.from('x'));
     expect(asked.map(({ url }) => url)).toEqual([
@@ -110,7 +110,7 @@ test('keys with dots, slashes and odd characters go out exactly as they are sign
   });
 });
 
-test('a stream over plain HTTP goes out in signed chunks of the declared length, and is opened again for another attempt', async () => {
+test('a stream over plain HTTP is sent in signed chunks of the declared length, and is reopened for a retry', async () => {
   const content = Buffer.alloc(150_000, 7);
   let opened = 0;
   const body = {
@@ -129,7 +129,7 @@ test('a stream over plain HTTP goes out in signed chunks of the declared length,
   });
 });
 
-test('a refusal that comes before the body was read ends the body too', async () => {
+test('an error response that precedes the end of the body closes the body', async () => {
   const source = new Readable({ read() {} });
   const closed = new Promise((resolve) => source.once('close', resolve));
   const server = createHttpServer((_request, response) => response.writeHead(403).end(error('AccessDenied')));
@@ -174,7 +174,7 @@ test('an alias without keys sends no signature', async () => {
   );
 });
 
-test('listings decode what XML cannot carry and go on from the token', async () => {
+test('listings decode characters that XML cannot carry, and continue from the token', async () => {
   const row = (key: string): string =>
     `<Contents><Key>${key}</Key><Size>5</Size><ETag>&quot;e&quot;</ETag><LastModified>2026-11-22T18:55:35.940Z</LastModified><StorageClass>STANDARD</StorageClass></Contents>`;
   const first = `<ListBucketResult><EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextContinuationToken>t+/=</NextContinuationToken>${row('a%01b+c')}<CommonPrefixes><Prefix>d%2F</Prefix></CommonPrefixes></ListBucketResult>`;
@@ -203,7 +203,7 @@ test('a completion that fails after its 200 is a failure', async () => {
   });
 });
 
-test('a bulk delete tells of each key what became of it', async () => {
+test('a bulk delete reports the result for each key', async () => {
   const body =
     '<DeleteResult><Deleted><Key>a&amp;b</Key><DeleteMarker>true</DeleteMarker><DeleteMarkerVersionId>m</DeleteMarkerVersionId></Deleted><Error><Key>c</Key><Code>AccessDenied</Code><Message>no</Message></Error></DeleteResult>';
   await withServer([answer(200, body)], async (s3, asked) => {
@@ -221,7 +221,7 @@ test('a bulk delete tells of each key what became of it', async () => {
   });
 });
 
-test('a refused connection is told in words, at once', async () => {
+test('a refused connection fails immediately with a readable message', async () => {
   const port = await reservePort();
   const s3 = new S3({
     name: 'x',
@@ -237,7 +237,7 @@ test('a refused connection is told in words, at once', async () => {
   expect((failure as Error).message).toBe(`Get "http://127.0.0.1:${port}/": connection refused`);
 });
 
-test('an upload that begins while its command is interrupted is removed again', async () => {
+test('an upload that starts while its command is interrupted is aborted', async () => {
   const interrupt = new AbortController();
   const begun: Reply = (asked, response) => {
     interrupt.abort();
@@ -253,7 +253,7 @@ test('an upload that begins while its command is interrupted is removed again', 
   });
 });
 
-test('an answer that is not XML, or absurdly deep, is no crash', async () => {
+test('handles a response that is not XML or is nested too deeply', async () => {
   await withServer([answer(500, 'oops'), answer(502, '<a>'.repeat(5000))], async (s3) => {
     await expect(s3.request({ method: 'GET', attempts: 1 })).rejects.toMatchObject({ status: 500 });
     await expect(s3.request({ method: 'GET', attempts: 1 })).rejects.toMatchObject({ status: 502 });
@@ -271,7 +271,7 @@ test.each([
   expect(s3.plainUrl('bkt', 'k')).toBe(expected);
 });
 
-test('a bucket with dots stays in the path under TLS, where no certificate would fit its name', () => {
+test('a bucket with dots stays in the path under TLS, because no certificate would match its host name', () => {
   const s3 = new S3({
     name: 'x',
     url: 'https://s3.amazonaws.com',

@@ -38,7 +38,7 @@ test('query names are sorted by their encoded form and undefined values left out
   expect(canonicalQuery({ b: '2', a: 'x y', 'a b': '', c: undefined })).toBe('a=x%20y&a%20b=&b=2');
 });
 
-test('keys are encoded but for unreserved characters and, where wanted, slashes', () => {
+test('keys are encoded except for unreserved characters and, optionally, slashes', () => {
   expect(encodeStrict("a/b c!'()*~+ü", true)).toBe('a/b%20c%21%27%28%29%2A~%2B%C3%BC');
   expect(encodeStrict('a/b')).toBe('a%2Fb');
 });
@@ -56,7 +56,7 @@ test('version 2 signs a GET as its documentation shows', () => {
   expect(signed['authorization']).toMatch(/^AWS AKIAIOSFODNN7EXAMPLE:[\w+/]{27}=$/);
 });
 
-test('version 2 links carry key, time and signature', () => {
+test('version 2 presigned URLs contain the access key, expiry and signature', () => {
   const request = { method: 'GET', host: 'h', path: '/b/k', query: { versionId: 'v' }, headers: {} };
   const query = presignQueryV2(request, credentials, new Date(1_000_000_000), '');
   expect(query).toMatchObject({ AWSAccessKeyId: credentials.accessKey, Expires: '1000000', versionId: 'v' });

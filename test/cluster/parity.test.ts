@@ -14,7 +14,7 @@ describe('parity', () => {
     expect(storageClasses({ setSizes: [4, 16] })).toEqual({ standard: 2, reduced: 1 });
     expect(() => storageClasses({ setSizes: [16, 4] })).toThrow('at most 2');
   });
-  it('of a single drive is none', () => expect(storageClasses({ setSizes: [1] })).toEqual({ standard: 0, reduced: 0 }));
+  it('of a single drive is zero', () => expect(storageClasses({ setSizes: [1] })).toEqual({ standard: 0, reduced: 0 }));
   it('follows the storage classes that are set', () => {
     expect(storageClasses({ setSizes: [8], standard: 'EC:3', reduced: 'EC:2' })).toEqual({ standard: 3, reduced: 2 });
     expect(storageClasses({ setSizes: [8], standard: 'EC:0' })).toEqual({ standard: 0, reduced: 0 });
@@ -30,21 +30,21 @@ describe('parity', () => {
   });
 });
 
-describe('the shape of a write', () => {
-  it('is that of the class while all drives are there', () =>
+describe('the erasure layout of a write', () => {
+  it('is that of the storage class while all drives are online', () =>
     expect(writeShape(12, 4, 0)).toEqual({ dataShards: 8, parityShards: 4 }));
-  it('has a parity shard more for each drive offline, and says so', () => {
+  it('has one more parity shard for each offline drive, and records the upgrade', () => {
     expect(writeShape(12, 4, 1)).toEqual({ dataShards: 7, parityShards: 5, upgradedFrom: 4 });
     expect(writeShape(12, 4, 5)).toEqual({ dataShards: 6, parityShards: 6, upgradedFrom: 4 });
     expect(writeShape(8, 4, 2)).toEqual({ dataShards: 4, parityShards: 4 });
   });
-  it('is none where half of the drives are gone', () => {
+  it('is undefined if half of the drives are offline', () => {
     expect(writeShape(4, 2, 3)).toBeUndefined();
     expect(writeShape(3, 1, 2)).toBeUndefined();
     expect(writeShape(1, 0, 1)).toBeUndefined();
   });
 
-  it('always lets reads and writes meet in a drive', () => {
+  it('always makes read and write quorums overlap', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 16 }), fc.nat(16), (size, offline) => {
         const shape = writeShape(size, defaultParity(size), offline);

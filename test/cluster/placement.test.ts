@@ -17,7 +17,7 @@ describe('the set of a key', () => {
     ['v/three', 0, 2, 1, 3],
     ['config/config.json', 1, 0, 1, 1],
     ['dir__XLDIR__', 0, 2, 1, 1],
-  ])('of %s is where real servers put it', (key, crc2, crc3, sip2, sip4) => {
+  ])('of %s is the one that MinIO chooses', (key, crc2, crc3, sip2, sip4) => {
     expect(setChooser('CRCMOD', ID, 2)(key)).toBe(crc2);
     expect(setChooser('CRCMOD', ID, 3)(key)).toBe(crc3);
     expect(setChooser('SIPMOD', ID, 2)(key)).toBe(sip2);
@@ -68,11 +68,11 @@ describe('the pool of a new object', () => {
   });
   const four = (info: DriveInfo) => [info, info, info, info];
 
-  it('is drawn by free space times sets', () => {
+  it('is chosen at random, weighted by free space times sets', () => {
     const pools = [pool(0, four(drive(50 * GiB))), pool(1, four(drive(50 * GiB)), { setCount: 3 })];
     expect([0, 0.24, 0.26, 0.99].map((fraction) => choosePool(pools, 1, fraction))).toEqual([0, 0, 1, 1]);
   });
-  it('is not one that is being emptied, nor one with a drive too full while another has room', () => {
+  it('is not being decommissioned, and has no nearly full drive while another pool has space', () => {
     expect(
       choosePool([pool(0, four(drive(50 * GiB)), { isSuspended: true }), pool(1, four(drive(20 * GiB)))], 1, 0),
     ).toBe(1);
@@ -86,8 +86,8 @@ describe('the pool of a new object', () => {
     ['too few inodes are free', pool(0, four(drive(50 * GiB, 100 * GiB, 999))), 1],
     ['a drive would be more than 99 % full', pool(0, four(drive(1 * GiB))), GiB],
     ['fewer than half of the drives are known', pool(0, [drive(50 * GiB), undefined, undefined, undefined]), 1],
-  ])('is none where %s', (_, candidate, size) => expect(choosePool([candidate], size, 0.5)).toBeUndefined());
-  it('may lie on file systems without an inode table', () => {
+  ])('is undefined if %s', (_, candidate, size) => expect(choosePool([candidate], size, 0.5)).toBeUndefined());
+  it('may be on file systems without an inode table', () => {
     expect(choosePool([pool(0, four({ ...drive(50 * GiB), totalInodes: 0, freeInodes: 0 }))], undefined, 0)).toBe(0);
   });
 });

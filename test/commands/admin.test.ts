@@ -36,19 +36,19 @@ describe('admin jobs and admin scanner', () => {
 });
 
 describe('admin info', () => {
-  it('shows the servers and the sentence that operators know', async () => {
+  it("shows the servers and mc's summary line", async () => {
     const { code, stdout } = await run('admin', 'info', 'loc');
     expect(code).toBe(0);
     expect(stdout).toContain('Drives: 4/4 OK');
     expect(stdout.trimEnd()).toMatch(/\n4 drives online, 0 drives offline, EC:2$/);
   });
 
-  it('gives the server’s own object with --json', async () => {
+  it('prints the server’s response with --json', async () => {
     const { objects } = await run('admin', 'info', '--json', 'loc/');
     expect(objects).toMatchObject([{ status: 'success', info: { mode: 'online', backend: { onlineDisks: 4 } } }]);
   });
 
-  it('fails for an alias that nobody knows', async () => {
+  it('fails for an unknown alias', async () => {
     expect(await run('admin', 'info', 'nosuch')).toMatchObject({
       code: 1,
       stderr: 'mts: <ERROR> Unable to initialize admin connection. No such alias `nosuch` found.\n',
@@ -57,7 +57,7 @@ describe('admin info', () => {
 });
 
 describe('heal', () => {
-  it('says what it would heal, heals it, and then finds nothing to heal', async () => {
+  it('reports damage in a dry run, heals it, and then finds nothing to heal', async () => {
     rmSync(join(admin.drives[1] ?? '', 'photos', 'a'), { recursive: true });
     rmSync(join(admin.drives[2] ?? '', 'photos', 'c'), { recursive: true });
     const dry = await run('heal', '-r', '--dry-run', 'loc/photos');
@@ -79,7 +79,7 @@ describe('heal', () => {
     });
   });
 
-  it('fails where something could not be healed', async () => {
+  it('fails if an item cannot be healed', async () => {
     for (const drive of admin.drives.slice(0, 3)) rmSync(join(drive, 'photos', 'b'), { recursive: true });
     const { code, stdout } = await run('heal', '-r', 'loc/photos');
     expect(code).toBe(1);
@@ -87,7 +87,7 @@ describe('heal', () => {
     expect(stdout).toContain('Failed:\t1 item');
   });
 
-  it('without a path says which drives are being healed', async () => {
+  it('without a path lists the drives that are being healed', async () => {
     expect(await run('heal', 'loc')).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^No active healing is detected for new drives\./) as string,
@@ -96,7 +96,7 @@ describe('heal', () => {
 });
 
 describe('cluster status', () => {
-  it('says with its exit status how the cluster is', async () => {
+  it("reports the cluster's health in its exit status", async () => {
     expect(await run('cluster', 'status', 'loc')).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^4 drives online, 0 drives offline, EC:2\n/) as string,
@@ -115,7 +115,7 @@ describe('cluster status', () => {
 });
 
 describe('admin trace', () => {
-  it('shows requests as they come, without what signs them', async () => {
+  it('streams requests without their signatures', async () => {
     const child = spawnMts(['admin', 'trace', '-v', '--json', '--funcname', 's3.HeadBucket', 'loc'], environment());
     let text = '';
     child.stdout?.on('data', (chunk: Buffer) => (text += chunk.toString()));
@@ -139,7 +139,7 @@ describe('admin trace', () => {
     expect(event.request.headers['Authorization']).toEqual(['*REDACTED*']);
   });
 
-  it('refuses a kind of call that there is not', async () => {
+  it('refuses an unknown call type', async () => {
     expect(await run('admin', 'trace', '--call', 'nosuch', 'loc')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('`nosuch` is not a valid call type') as string,
@@ -148,7 +148,7 @@ describe('admin trace', () => {
 });
 
 describe('admin prometheus', () => {
-  it('makes a configuration whose token the server takes', async () => {
+  it('generates a configuration whose token the server accepts', async () => {
     const { stdout } = await run('admin', 'prometheus', 'generate', 'loc', 'node');
     const token = /bearer_token: (\S+)/.exec(stdout)?.[1] ?? '';
     expect(stdout).toContain(`targets: ['${new URL(admin.server.url).host}']`);
@@ -158,7 +158,7 @@ describe('admin prometheus', () => {
     expect(answer.status).toBe(200);
   });
 
-  it('prints metrics that count what was asked', async () => {
+  it('prints metrics that count the requests', async () => {
     const { objects } = await run('admin', 'prometheus', 'metrics', '--json', 'loc');
     const families = objects[0] as unknown as {
       name: string;
@@ -188,7 +188,7 @@ describe('admin service', () => {
 });
 
 describe('admin quarantine', () => {
-  it('asks before it deletes for good', { tags: ['long'] }, async () => {
+  it('prompts before it deletes permanently', { tags: ['long'] }, async () => {
     expect(await run('admin', 'quarantine', 'list', 'loc')).toMatchObject({
       code: 0,
       stdout: 'The quarantine is empty.\n',
@@ -209,7 +209,7 @@ describe('admin quarantine', () => {
 });
 
 describe('dashboard', () => {
-  it('says what to use where there is no terminal', async () => {
+  it('suggests an alternative if there is no terminal', async () => {
     expect(await run('dashboard', 'loc')).toMatchObject({
       code: 1,
       stdout: '',

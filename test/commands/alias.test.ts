@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(async () => harness[Symbol.asyncDispose]());
 
-test('alias set tries the keys before it stores them', async () => {
+test('alias set verifies the credentials before it stores them', async () => {
   const { url, accessKey, secretKey } = harness.server;
   const refused = await harness.run('alias', 'set', 'mine', url, accessKey, 'wrong-secret');
   expect(refused.code).toBe(1);
@@ -31,7 +31,7 @@ test('alias set reads keys from standard input', async () => {
   expect(await ended(child)).toMatchObject({ code: 0, stdout: 'Added `piped` successfully.\n' });
 });
 
-test('what alias export writes alias import reads', async () => {
+test('alias import reads the output of alias export', async () => {
   await harness.run('alias', 'set', 'first', harness.server.url, harness.server.accessKey, harness.server.secretKey);
   const { stdout } = await harness.run('alias', 'export', 'first');
   const child = harness.spawn(['alias', 'import', 'second'], {}, 'pipe');
@@ -43,7 +43,7 @@ test('what alias export writes alias import reads', async () => {
   expect(aliases['second']).toEqual(aliases['first']);
 });
 
-test('alias list shows where an alias comes from, alias remove forgets it', async () => {
+test('alias list shows the source of an alias, and alias remove deletes it', async () => {
   await harness.run('alias', 'set', 'gone', harness.server.url, harness.server.accessKey, harness.server.secretKey);
   const { objects } = await harness.run('alias', 'list', '--json');
   expect(objects.find(({ alias }) => alias === 'loc')).toMatchObject({ src: 'env', URL: harness.server.url });
@@ -51,7 +51,7 @@ test('alias list shows where an alias comes from, alias remove forgets it', asyn
   expect(await harness.run('alias', 'rm', 'gone')).toMatchObject({ code: 1 });
 });
 
-test('a shared link works without keys, and is listed until it expires', async () => {
+test('a presigned URL works without credentials, and is listed until it expires', async () => {
   const { objects } = await harness.run('share', 'download', '--json', '-E', '1h', 'loc/bkt/a.txt');
   const answer = await fetch(objects[0]?.['share'] as string);
   expect(await answer.text()).toBe('hello\n');
@@ -62,7 +62,7 @@ test('a shared link works without keys, and is listed until it expires', async (
   );
 });
 
-test('a shared upload is a curl command that uploads without keys', { tags: ['system'] }, async () => {
+test('a shared upload is a curl command that uploads without credentials', { tags: ['system'] }, async () => {
   const { stdout } = await harness.run('share', 'upload', '-r', 'loc/bkt/in/');
   expect(stdout).toMatch(/\nShare: curl http\S+\/bkt\/ -F .* -F key=in\/<NAME> -F file=@<FILE>\n$/);
   expect((await harness.run('share', 'upload', 'loc/bkt/in/')).stderr).toContain('Use --recursive');
@@ -80,7 +80,7 @@ test('a shared upload is a curl command that uploads without keys', { tags: ['sy
   expect((await upload('x -F x-amz-meta-by=ann')).stdout).toContain('Extra input fields: x-amz-meta-by');
 });
 
-test('ping counts answers, ready asks the cluster', async () => {
+test('ping counts responses, and ready checks the cluster', async () => {
   const { code, objects } = await harness.run('ping', '--json', '-c', '2', '-i', '0', 'loc');
   expect(code).toBe(0);
   expect(objects).toHaveLength(3);
@@ -88,14 +88,14 @@ test('ping counts answers, ready asks the cluster', async () => {
   expect(await harness.run('ready', 'loc')).toMatchObject({ code: 0, stdout: "The cluster 'loc' is ready\n" });
 });
 
-test('ping ends after errors in a row, with a failure', async () => {
+test('ping fails after consecutive errors', async () => {
   const child = harness.spawn(['ping', '-e', '2', '-i', '0', 'dead'], { MC_HOST_dead: 'http://a:b@127.0.0.1:1' });
   const { code, stdout } = await ended(child);
   expect(code).toBe(1);
   expect(stdout).toContain('connection refused');
 });
 
-test('Ctrl-C ends with 130', async () => {
+test('Ctrl-C exits with 130', async () => {
   const child = harness.spawn(['ping', 'loc']);
   child.stdout?.once('data', () => child.kill('SIGINT'));
   expect((await ended(child)).code).toBe(130);
@@ -115,7 +115,7 @@ test('--version is one line', async () => {
   expect(out.toString()).toMatch(/^mts version \d+\.\d+\.\d+ \(node v\d+/);
 });
 
-test('a test suite, which has NODE_ENV=test, waits for no TypeScript compiler', async () => {
+test('does not load the TypeScript compiler under NODE_ENV=test', async () => {
   const tell = `import m from 'node:module'; process.on('exit', () => console.error(Object.keys(m._cache).filter((file) => file.includes('/node_modules/typescript/')).length))`;
   const child = harness.spawn(['alias', 'list'], {
     NODE_ENV: 'test',

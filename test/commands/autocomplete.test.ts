@@ -64,7 +64,7 @@ it.each([
   expect(await offered(line)).toEqual(words);
 });
 
-it.each(['bash', 'zsh'])('%s reads the script by the line for its profile', async (shell) => {
+it.each(['bash', 'zsh'])('%s loads the script with the suggested profile line', async (shell) => {
   const { code, stdout } = await runMts(['autocomplete', 'script', shell], environment);
   expect(code).toBe(0);
   expect(stdout).toContain(`=${join(root, 'cache/mts/autocomplete', `${shell}_setup`)} && `);

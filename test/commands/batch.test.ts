@@ -212,7 +212,7 @@ describe('expire', () => {
   });
 });
 
-it('keyrotate seals the keys again and changes nothing else', async () => {
+it('keyrotate rewraps the object keys and changes nothing else', async () => {
   await versionedBucket(s3, 'rotate');
   const headers = { 'x-amz-server-side-encryption': 'AES256', 'x-amz-tagging': 'a=b' };
   for (const size of [100, 300_000]) await s3.put('rotate', 'secret', content(size), { headers });

@@ -28,7 +28,7 @@ const run = (...words: string[]): Promise<Ended> =>
     MC_HOST_loc: admin.server.url.replace('://', `://${admin.server.accessKey}:${admin.server.secretKey}@`),
   });
 
-it('limits what a bucket may hold, until the quota is cleared', async () => {
+it('enforces a bucket quota until it is cleared', async () => {
   const put = (): Promise<unknown> => root.put('site', 'a', Buffer.from('hello'));
   expect(await run('quota', 'set', 'loc/site', '--size', '4')).toMatchObject({
     code: 0,
@@ -52,7 +52,7 @@ it('sets, shows and removes CORS rules', async () => {
   expect((await run('cors', 'get', '--json', 'loc/site')).objects).toEqual([{ status: 'not found' }]);
 });
 
-it('tags what a name means, and nothing beside it', async () => {
+it('tags only the named bucket or object', async () => {
   for (const key of ['live-1/a', 'live-1/b', 'live-10/a']) await root.put('site', key, Buffer.from('x'));
   expect(await run('tag', 'set', '-r', 'loc/site/live-1', 'kind=old&by=me%20too')).toMatchObject({ code: 0 });
   expect(await root.tagsOf('site', 'live-1/b')).toEqual({ kind: 'old', by: 'me too' });
@@ -68,7 +68,7 @@ it('tags what a name means, and nothing beside it', async () => {
   expect(await run('tag', 'list', '--versions', 'loc/site/absent')).toMatchObject({ code: 1 });
 });
 
-it('takes back what was done to objects last', async () => {
+it('undoes the latest changes of objects', async () => {
   await root.createBucket('kept');
   await root.setVersioning('kept', 'Enabled');
   for (const text of ['first', 'second']) await root.put('kept', 'logs/a', Buffer.from(text));

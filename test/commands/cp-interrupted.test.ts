@@ -21,7 +21,7 @@ describe('interrupted transfers', () => {
   const requests = (stderr: string, method: string): number =>
     stderr.split('\n').filter((line) => line.includes(`<DEBUG> ${method} /bkt/`)).length;
 
-  it('a reader that goes away leaves no upload either', async () => {
+  it('leaves no incomplete upload when the reader of the output exits', async () => {
     for (let index = 0; index < 30; index += 1) h.file(`many/${index}`, MIB / 2);
     const child = h.spawn(
       [
@@ -72,7 +72,7 @@ describe('interrupted transfers', () => {
     expect([temporaryFiles(), h.sessionLines()]).toEqual([[], 0]);
   });
 
-  it('an upload starts anew when the file has changed since', { tags: ['long'] }, async () => {
+  it('an upload restarts if the file has changed', { tags: ['long'] }, async () => {
     h.file('changing', 12 * MIB);
     const child = h.spawn(['cp', 'changing', 'loc/bkt/changed', '--limit-upload', '5MiB'], SMALL_PARTS);
     const end = ended(child);

@@ -15,7 +15,7 @@ describe('cp, mv, put and get', () => {
   });
   afterAll(() => h[Symbol.asyncDispose]());
 
-  it('says what it copies and adds up, for people and as JSON', async () => {
+  it('reports each copy and the totals, as text and as JSON', async () => {
     const people = await h.run('cp', 'a.txt', 'loc/bkt/said/');
     expect(people.stdout.split('\n').slice(0, 3)).toEqual([
       `\`${h.path('a.txt')}\` -> \`loc/bkt/said/a.txt\``,
@@ -43,7 +43,7 @@ describe('cp, mv, put and get', () => {
     ]);
   });
 
-  it('fails aloud for a file whose name is no text, and copies the others', async () => {
+  it('reports an error for a file whose name is not valid UTF-8, and copies the others', async () => {
     h.file('odd/b', '1');
     writeFileSync(Buffer.concat([Buffer.from(h.path('odd/a')), Buffer.from([0xff])]), '2');
     const { code, stderr } = await h.run('cp', '-r', 'odd', 'loc/bkt/');
@@ -98,7 +98,7 @@ describe('cp, mv, put and get', () => {
     expect(code).toBe(1);
   });
 
-  it('copies the rest when one item fails, and ends with 1', async () => {
+  it('copies the rest when one item fails, and exits with 1', async () => {
     await h.put('mixed/ok', '1');
     await h.put('mixed/file', '2');
     h.file('mixdown/file/in-the-way', 'x');
@@ -107,7 +107,7 @@ describe('cp, mv, put and get', () => {
     expect(stderr).toMatch(/`.*mixdown\/file` is a directory/);
   });
 
-  it('brings a tree down, and never outside the folder named', async () => {
+  it('downloads a tree, and never writes outside the target directory', async () => {
     expect((await h.run('cp', '-r', 'loc/bkt/T4', './down/')).code).toBe(0);
     expect(readFileSync(h.path('down/T4/data/sub/c.txt'), 'utf8')).toBe('x\n');
     expect(readdirSync(h.path('down/T4/data'))).toEqual(['b.txt', 'sub']);
@@ -132,7 +132,7 @@ describe('cp, mv, put and get', () => {
     expect(readdirSync(h.folder).filter((name) => name.includes('.part.'))).toEqual([]);
   });
 
-  it('takes metadata, a checksum and a content type along, also on copies', async () => {
+  it('sets metadata, a checksum and a content type, also on copies', async () => {
     await h.run(
       'cp',
       '--attr',
@@ -171,14 +171,14 @@ describe('cp, mv, put and get', () => {
     expect(statSync(h.path('old.down')).mode).toBe(statSync(h.path('old')).mode);
   });
 
-  it('leaves out what is too young or too old', async () => {
+  it('skips objects outside the age filters', async () => {
     await h.run('cp', '-r', '--older-than', '1d', 'data', 'loc/bkt/age/');
     expect(await h.keys('bkt', 'age/')).toEqual([]);
     await h.run('cp', '-r', '--newer-than', '1d', 'data', 'loc/bkt/age/');
     expect(await h.keys('bkt', 'age/')).toHaveLength(2);
   });
 
-  it('moves: the source is gone when its copy is there', async () => {
+  it('mv deletes the source once its copy exists', async () => {
     h.file('move-me', 'm');
     expect((await h.run('mv', 'move-me', 'loc/bkt/moved')).code).toBe(0);
     expect(existsSync(h.path('move-me'))).toBe(false);

@@ -36,7 +36,7 @@ it('a bucket encrypts new objects from `encrypt set` to `encrypt clear`', async 
   expect(defaultEncryption(await door.store.bucketSettings('photos'))).toBeUndefined();
 });
 
-it('a copy is encrypted where its flags say so', async () => {
+it('a copy is encrypted as its flags specify', async () => {
   using folder = temporaryFolder('sealed');
   const file = join(folder.toString(), 'cat.jpg');
   writeFileSync(file, 'hello');

@@ -47,7 +47,7 @@ it('rules are added, shown and removed one by one', async () => {
   expect((await run('list', 'srv/photos')).objects).toHaveLength(1);
 });
 
-it('who only hears that an object has not changed did not read it', async () => {
+it('a 304 response produces no access event', async () => {
   await server.mts('cp', import.meta.filename, 'srv/photos/same');
   await server.mts('anonymous', 'set', 'download', 'srv/photos');
   const read = (method: string, headers = {}): Promise<Response> =>
@@ -65,7 +65,7 @@ it('who only hears that an object has not changed did not read it', async () => 
   ]);
 });
 
-it('a target is tried when it is set up, and looked after', async () => {
+it('a target is tested when it is configured, and monitored afterwards', async () => {
   const { endpoint = '', auth_token: token = '' } = web.settings;
   const set = (address: string): Promise<Ended> =>
     runMts(
@@ -107,7 +107,7 @@ it('rejected events are counted, listed, replayed and removed', async () => {
   expect((await run('remove', 'srv', '--all', '--force')).stdout).toContain('Deleted 1 event.');
 });
 
-it('every request and the log are told, as soon as it is set', async () => {
+it('audit records and server logs are delivered as soon as a target is configured', async () => {
   await using records = await WebAddress.start();
   const { endpoint = '', auth_token: token = '' } = records.settings;
   for (const kind of ['audit_webhook', 'logger_webhook'])

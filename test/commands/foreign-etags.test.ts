@@ -14,7 +14,7 @@ import { saveAll } from '../offline/rescue-harness.js';
 const ETAG = '6c80d4d43256427da9a27bff7cc5b607';
 const objects = { small: Buffer.alloc(3000, 's'), large: Buffer.alloc(2_500_000, 'l') };
 
-describe('objects whose ETag is not made of their bytes', () => {
+describe('objects whose ETag is not derived from their content', () => {
   let root = '';
   let drives: string[] = [];
 
@@ -36,11 +36,11 @@ describe('objects whose ETag is not made of their bytes', () => {
   });
   afterAll(() => rmSync(root, { recursive: true }));
 
-  it('are downloaded, for they come twice alike', () => {
+  it('are downloaded if two reads return the same bytes', () => {
     for (const [key, bytes] of Object.entries(objects)) expect(readFileSync(join(root, 'got', key))).toEqual(bytes);
   });
 
-  it('are rescued, for their shards fit each other', async () => {
+  it('are rescued if their shards are consistent', async () => {
     const folder = join(root, 'saved');
     expect((await saveAll(drives, folder)).map(({ outcome }) => outcome)).toEqual(['copied', 'copied']);
     for (const [key, bytes] of Object.entries(objects))
@@ -61,7 +61,7 @@ describe('objects whose ETag is not made of their bytes', () => {
     expect(report).toMatchObject({ doneCount: 2, failures: [] });
   });
 
-  it('are not saved where too few shards are left to tell', async () => {
+  it('are not rescued if too few shards remain to verify them', async () => {
     for (const drive of drives.slice(2)) rmSync(drive, { recursive: true });
     const results = await saveAll(drives.slice(0, 2), join(root, 'doubtful'));
     expect(results.map(({ outcome }) => outcome)).toEqual(['lost', 'lost']);

@@ -56,7 +56,7 @@ describe('format rebuild with two free slots', () => {
   });
   afterAll(() => rmSync(root, { recursive: true }));
 
-  it('names --slot where nobody can be asked', async () => {
+  it('suggests --slot if it cannot prompt', async () => {
     const { code, stderr } = await runMts(words, {});
     expect([code, stderr]).toEqual([
       1,
@@ -65,7 +65,7 @@ describe('format rebuild with two free slots', () => {
     expect(existsSync(formatFile(drives[2]!))).toBe(false);
   });
 
-  it('asks on a terminal, shows what follows from the answer, and asks before it writes', async () => {
+  it('prompts for the slot on a terminal, shows the plan, and confirms before it writes', async () => {
     const down = '\u001b[B';
     const { code, screen } = await onTerminal(words, [
       [/Select the position.*1\/1\/2.*1\/1\/3/s, down],

@@ -8,7 +8,7 @@ import { unpackFixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { runMts, spawnMts } from './mts.js';
 
-test('an FS drive says so when it is served, and mts ls, cp, cat and admin info work with it', async () => {
+test('an FS drive is reported at startup, and works with mts ls, cp, cat and admin info', async () => {
   using folder = temporaryFolder('fs-command');
   const fixture = unpackFixture('2017-fs', folder.toString());
   const { accessKey, secretKey } = fixture.manifest.credentials;

@@ -42,7 +42,7 @@ const POLICY = JSON.stringify({
   Statement: [{ Effect: 'Allow', Action: ['s3:GetObject'], Resource: ['arn:aws:s3:::site/*'] }],
 });
 
-it('gives an application a key that may do less than its user, and takes it away with the user', async () => {
+it('creates an access key with fewer permissions than its user, and deletes it with the user', async () => {
   const secret = file('secret', 'alice12345\n');
   expect(await run('admin', 'user', 'add', 'loc', 'alice', '--secret-key-file', secret)).toMatchObject({
     code: 0,
@@ -64,7 +64,7 @@ it('gives an application a key that may do less than its user, and takes it away
   application.transport.close();
 });
 
-it('says who has a policy that cannot be removed, and what is wrong in one that cannot be made', async () => {
+it('names the holders of a policy that cannot be removed, and the error in an invalid policy', async () => {
   await run('admin', 'user', 'add', 'loc', 'bob', 'bob1234567');
   await run('admin', 'group', 'add', 'loc', 'staff', 'bob');
   await run('admin', 'policy', 'create', 'loc', 'reader', file('reader.json', POLICY));
@@ -82,7 +82,7 @@ it('says who has a policy that cannot be removed, and what is wrong in one that 
   expect(broken.stderr).toMatch(/line 2: invalid JSON: .*\(column 18\)/);
 });
 
-it('opens a bucket to everybody, and closes it again', async () => {
+it('enables and disables anonymous access to a bucket', async () => {
   const everybody = async (): Promise<number> => (await fetch(`${admin.server.url}/site/index.html`)).status;
   expect(await everybody()).toBe(403);
   expect((await run('anonymous', 'set', 'download', 'loc/site')).stdout).toBe(

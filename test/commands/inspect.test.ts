@@ -35,7 +35,7 @@ function run(...words: string[]): Promise<{ code: number; stdout: string; stderr
 }
 
 describe('format inspect', () => {
-  it('shows drives that agree as a table with a sentence, and succeeds', async () => {
+  it('shows consistent drives as a table with a summary, and succeeds', async () => {
     const { code, stdout } = await run('format', 'inspect', ...fixture.drives);
     expect(code).toBe(0);
     expect(stdout).toContain('pool 1, set 1, drive 4');
@@ -44,7 +44,7 @@ describe('format inspect', () => {
     );
   });
 
-  it('shows what is wrong, as one object with --json, and fails', async () => {
+  it('reports problems as one object with --json, and fails', async () => {
     const copy = join(root, 'with-one-empty');
     cpSync(join(root, '2025-xl4'), copy, { recursive: true });
     emptyDrive(join(copy, 'drives/d2'));
@@ -107,7 +107,7 @@ describe('inspect', () => {
     });
   });
 
-  it('fails for damage, and goes on to the next object', async () => {
+  it('fails for a damaged object, and continues with the next', async () => {
     const damaged = join(root, 'damaged.xl.meta');
     const bytes = readFileSync(join(object, 'xl.meta'));
     bytes[100]! ^= 1;
@@ -120,7 +120,7 @@ describe('inspect', () => {
     expect((await run('inspect', '--json', damaged)).stdout).toContain('"status":"error"');
   });
 
-  it('keeps control characters of metadata away from the terminal', async () => {
+  it('escapes control characters in metadata', async () => {
     const meta = parseXlMeta(readFileSync(join(object, 'xl.meta')));
     const version: ObjectVersion = {
       kind: 'object',

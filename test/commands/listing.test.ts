@@ -20,7 +20,7 @@ afterAll(async () => harness[Symbol.asyncDispose]());
 
 const untimed = (text: string): string => text.replace(/^\[[^\]]*\]/gm, '[T]');
 
-test('ls shows objects before folders, and folders from within also without their slash', async () => {
+test('ls shows objects before prefixes, and lists a prefix that is given without its slash', async () => {
   const top = await harness.run('ls', 'loc/bkt');
   expect(top).toMatchObject({ code: 0, stderr: '' });
   expect(untimed(top.stdout)).toBe('[T]     6B STANDARD a.txt\n[T]     0B data/\n');
@@ -28,7 +28,7 @@ test('ls shows objects before folders, and folders from within also without thei
   expect(untimed((await harness.run('ls', 'loc/bkt/da')).stdout)).toBe('[T]     0B data/\n');
 });
 
-test('ls of nothing is silent success, of a missing bucket a failure', async () => {
+test('ls succeeds silently without matches, and fails for a missing bucket', async () => {
   expect(await harness.run('ls', 'loc/bkt/zzz')).toMatchObject({ code: 0, stdout: '', stderr: '' });
   expect(await harness.run('ls', 'loc/nobucket')).toMatchObject({
     code: 1,
@@ -43,7 +43,7 @@ test('ls of nothing is silent success, of a missing bucket a failure', async () 
   });
 });
 
-test('ls -r --summarize --json gives one object a line and the totals last', async () => {
+test('ls -r --summarize --json prints one object per line and the totals last', async () => {
   const { objects } = await harness.run('ls', '-r', '-summarize', 'loc', '-json');
   expect(objects.map(({ key }) => key)).toEqual(['bkt/a.txt', 'bkt/data/a.txt', 'bkt/data/x/b.txt', undefined]);
   expect(objects[0]).toMatchObject({
@@ -81,7 +81,7 @@ test.each([
   ['admin policy set loc readwrite', '`admin policy set` has been renamed. Use `mts admin policy attach`.'],
   ['rn loc/bkt', '`rn` is not a recognized command. '],
   ['undoing loc/bkt', '`undoing` is not a recognized command. Get help'],
-])('the unknown command %s is refused, with what was perhaps meant', async (typed, sentence) => {
+])('the unknown command %s is refused with a suggestion', async (typed, sentence) => {
   const { code, stdout, stderr } = await harness.run(...typed.split(' '));
   expect({ code, stdout }).toEqual({ code: 1, stdout: '' });
   expect(stderr).toContain(`mts: <ERROR> ${sentence}`);
@@ -99,7 +99,7 @@ test('mb BUCKET/PREFIX creates the bucket if needed, and the prefix', async () =
   expect((await harness.run('rb', '--force', 'loc/lake')).code).toBe(0);
 });
 
-test('mb and rb make and remove buckets, and refuse what would lose data', async () => {
+test('mb and rb create and remove buckets, and refuse to lose data', async () => {
   expect(await harness.run('mb', 'loc/new1')).toMatchObject({
     code: 0,
     stdout: 'Bucket created successfully `loc/new1`.\n',
@@ -117,7 +117,7 @@ test('mb and rb make and remove buckets, and refuse what would lose data', async
   await expect(harness.s3.headBucket('new1')).rejects.toMatchObject({ code: 'NoSuchBucket' });
 });
 
-test('cat and head give the bytes asked for', async () => {
+test('cat and head print the requested bytes', async () => {
   expect((await harness.run('cat', 'loc/bkt/a.txt', 'dir/sub/z.txt')).stdout).toBe('hello\nzz');
   expect((await harness.run('cat', '--tail', '3', 'loc/bkt/a.txt')).stdout).toBe('lo\n');
   expect((await harness.run('cat', '--offset', '3', 'dir/a.txt')).stdout).toBe('lo\n');
@@ -131,7 +131,7 @@ test('cat and head give the bytes asked for', async () => {
   await harness.s3.delete('bkt', 'lines');
 });
 
-test('cat and head of many, and of none, say no more than what was asked for', async () => {
+test('cat and head print only the requested content for many objects and for none', async () => {
   const files = Array.from({ length: 12 }, () => 'loc/bkt/a.txt');
   expect(await harness.run('cat', ...files)).toMatchObject({ code: 0, stderr: '', stdout: 'hello\n'.repeat(12) });
   expect(await harness.run('head', '-n', '0', 'loc/bkt/a.txt')).toMatchObject({ code: 0, stderr: '', stdout: '' });
@@ -140,14 +140,14 @@ test('cat and head of many, and of none, say no more than what was asked for', a
   expect(none.stdout).toContain('$ mts cat');
 });
 
-test('stat of many objects at once leaves stderr alone', async () => {
+test('stat of many objects writes nothing to stderr', async () => {
   await harness.s3.createBucket('many');
   await Promise.all(Array.from({ length: 12 }, (_, index) => harness.s3.put('many', `k${index}`, Buffer.from('x'))));
   expect(await harness.run('stat', '-r', 'loc/many')).toMatchObject({ code: 0, stderr: '' });
   expect(await harness.run('rb', '--force', 'loc/many')).toMatchObject({ code: 0 });
 });
 
-test('a flag with a value that it cannot have is refused with the reason', async () => {
+test('an invalid flag value is refused with the reason', async () => {
   expect((await harness.run('head', '-n', 'ten', 'loc/bkt/a.txt')).stderr).toContain(
     'parsing --lines: expected an integer but received: ten',
   );
@@ -169,7 +169,7 @@ test('stat shows an object, its metadata, and what is missing', async () => {
   );
 });
 
-test('stat of a bucket tells its configuration, also where the server knows only some of it', async () => {
+test('stat of a bucket shows its configuration, even if the server supports only part of it', async () => {
   const { code, objects, stderr } = await harness.run('stat', '--json', 'loc/ver');
   expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
   expect(objects[0]).toMatchObject({
@@ -180,7 +180,7 @@ test('stat of a bucket tells its configuration, also where the server knows only
   });
 });
 
-test('du adds up folders, children before parents', async () => {
+test('du sums prefixes, children before parents', async () => {
   expect((await harness.run('du', '-r', 'loc/bkt')).stdout).toBe(
     '6B\t1 object\tbkt/data/x\n12B\t2 objects\tbkt/data\n18B\t3 objects\tbkt\n',
   );
@@ -188,7 +188,7 @@ test('du adds up folders, children before parents', async () => {
   expect((await harness.run('du', 'loc/bkt/a.txt')).code).toBe(1);
 });
 
-test('tree draws folders, with -f also files', async () => {
+test('tree draws prefixes, and with -f also objects', async () => {
   expect((await harness.run('tree', 'loc/bkt')).stdout).toBe('loc/bkt\n└─ data\n   └─ x\n');
   expect((await harness.run('tree', '-f', 'dir')).stdout).toBe('dir\n├─ a.txt\n└─ sub\n   └─ z.txt\n');
 });
@@ -218,7 +218,7 @@ test('diff names what differs, and exits with 0', async () => {
   ]);
 });
 
-test('a reader that goes away ends a listing quietly', async () => {
+test('a listing ends quietly when the reader of its output exits', async () => {
   const child = harness.spawn(['cat', 'dir/a.txt', '/dev/zero']);
   let stderr = '';
   child.stderr?.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
@@ -230,7 +230,7 @@ test('a reader that goes away ends a listing quietly', async () => {
 test.each([
   ['ls', '-r', 'dir'],
   ['cat', 'dir/a.txt'],
-])('%s says so where its output cannot be written', async (...words) => {
+])('%s reports an error if its output cannot be written', async (...words) => {
   const full = openSync('/dev/full', 'w');
   const child = harness.spawn(words, {}, 'ignore', full);
   closeSync(full);

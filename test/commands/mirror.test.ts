@@ -47,14 +47,14 @@ describe('mirror', () => {
     expect([(await h.bytes('n/a')).toString(), await h.keys('bkt', 'n/deep/')]).toEqual(['longer', ['n/deep/c']]);
   });
 
-  it('leaves out what is excluded, on both sides', async () => {
+  it('skips excluded names on both sides', async () => {
     h.file('src/skip.log', 'x');
     await h.put('x/old.log', 'x');
     await h.run('mirror', '--remove', '--exclude', '*.log', '--exclude', 'deep/*', 'src', 'loc/bkt/x');
     expect(await h.keys('bkt', 'x/')).toEqual(['x/a', 'x/old.log']);
   });
 
-  it('brings a bucket down, and drops emptied folders', async () => {
+  it('downloads a bucket, and removes emptied directories', async () => {
     await h.put('d/f/g', '1');
     await h.run('mirror', 'loc/bkt/d', 'down');
     expect(readFileSync(h.path('down/f/g'), 'utf8')).toBe('1');
@@ -64,7 +64,7 @@ describe('mirror', () => {
     expect([existsSync(h.path('down/f')), existsSync(h.path('down/h'))]).toEqual([false, true]);
   });
 
-  it('says what is missing', async () => {
+  it('reports a missing source or target', async () => {
     expect((await h.run('mirror', 'nodir', 'loc/bkt/z')).stderr).toMatch(
       /Unable to stat source `nodir`\. Requested path/,
     );
@@ -72,7 +72,7 @@ describe('mirror', () => {
     expect(await h.run('mirror', 'src', 'loc/nosuchbucket')).toMatchObject({ code: 1 });
   });
 
-  it('follows a local folder until Ctrl-C', async () => {
+  it('watches a local directory until Ctrl-C', async () => {
     h.file('w/first', '1');
     const child = h.spawn(['mirror', '-w', '--overwrite', '--remove', 'w', 'loc/bkt/w']);
     const end = ended(child);
@@ -91,7 +91,7 @@ describe('mirror', () => {
     expect((await end).code).toBe(130);
   });
 
-  it('follows a bucket, whether or not the server tells of changes', async () => {
+  it('watches a bucket, with or without bucket notifications', async () => {
     await h.put('r/one', '1');
     const child = h.spawn(['mirror', '-w', '--remove', 'loc/bkt/r', 'followed']);
     const end = ended(child);

@@ -38,7 +38,7 @@ describe('perf', () => {
     expect((await h.s3.listBuckets()).map((bucket) => bucket.name)).toEqual(['bkt']);
   });
 
-  it('draws a table, and touches nothing else in a bucket it was given', async () => {
+  it('prints a table, and leaves other objects in a given bucket unchanged', async () => {
     await h.put('mine', 'x');
     const { code, stdout } = await h.run(
       'perf',
@@ -61,7 +61,7 @@ describe('perf', () => {
     expect(await h.keys()).toEqual(['mine']);
   });
 
-  it('refuses a bucket where it would overwrite, and what it does not know', async () => {
+  it('refuses a bucket in which it would overwrite objects, and an unknown alias or operation', async () => {
     await h.put('perf/0000/000', 'precious');
     expect((await h.run('perf', 'loc', '--bucket', 'bkt')).stderr).toMatch(/already contains objects under perf\//);
     expect((await h.bytes('perf/0000/000')).toString()).toBe('precious');

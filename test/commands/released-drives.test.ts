@@ -60,12 +60,12 @@ it('objects, versions, metadata and tags', async () => {
   expect(await digestOf('docs', 'gone', versions[1]!.versionId)).toBe('c912db77');
 });
 
-it('what the fourth drive missed is brought to it', async () => {
+it('the missed writes of the fourth drive are healed', async () => {
   const isHealthy = async (): Promise<number | null> => (await runMts(['cluster', 'status', 'now'], environment)).code;
   await expect.poll(isHealthy, { timeout: 60_000, interval: 500 }).toBe(0);
 });
 
-it('the quarantine gives back what it keeps', async () => {
+it('quarantined versions can be restored', async () => {
   const { objects } = await runMts(['admin', 'quarantine', 'list', '--json', 'now'], environment);
   expect(objects).toMatchObject([{ status: 'success' }]);
   expect(JSON.stringify(objects)).toContain('stray');

@@ -52,7 +52,7 @@ it.each([
   expect((await runAs('admin:admin123', line)).stdout).toContain(expected);
 });
 
-it('users, groups, access keys and the bucket policy grant what they granted', async () => {
+it('users, groups, access keys and the bucket policy grant the same permissions', async () => {
   const readers = ['reader:reader-secret', 'application:application-secret', 'disabled:disabled-secret'];
   const reads = await Promise.all(readers.map((credentials) => runAs(credentials, 'cat s/docs/sse-s3')));
   expect(reads.map(({ stdout }) => stdout)).toEqual(['hello', 'hello', '']);

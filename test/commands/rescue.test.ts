@@ -20,7 +20,7 @@ it.each(['rescue ls', 'verify'])('%s of a bucket that no drive has fails', async
   expect(stderr).toContain('no bucket with that name was found on any drive');
 });
 
-describe('a target on a drive that is read is refused, and the drive stays as it was', () => {
+describe('a destination on a source drive is refused, and the drive is unchanged', () => {
   it.each([
     ['rescue cp onto the drive', () => ['rescue', 'cp', drive, '/', drive]],
     ['rescue cp into it', () => ['rescue', 'cp', drive, '/', join(drive, 'safe')]],

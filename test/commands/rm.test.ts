@@ -15,7 +15,7 @@ describe('rm', () => {
     for (const key of ['one', 'dir/a', 'dir/b', 'directory/c']) await h.put(key, key);
   });
 
-  it('removes an object, and says so in both forms', async () => {
+  it('removes an object, and reports it as text and as JSON', async () => {
     expect(await h.run('rm', 'loc/bkt/one')).toMatchObject({ code: 0, stdout: 'Removed `loc/bkt/one`.\n' });
     expect((await h.run('rm', '--json', 'loc/bkt/dir/a')).objects).toEqual([
       { status: 'success', key: 'loc/bkt/dir/a', deleteMarker: false, versionID: '', modTime: null, dryRun: false },
@@ -23,7 +23,7 @@ describe('rm', () => {
     expect(await h.keys()).toEqual(['dir/b', 'directory/c']);
   });
 
-  it('fails where there is nothing, and leaves buckets to rb', async () => {
+  it('fails for a missing object, and does not remove buckets', async () => {
     expect(await h.run('rm', 'loc/bkt/nokey')).toMatchObject({
       code: 1,
       stderr: 'mts: <ERROR> Failed to remove `loc/bkt/nokey`. Object does not exist.\n',
@@ -52,7 +52,7 @@ describe('rm', () => {
     expect([code, await h.keys()]).toEqual([1, ['dir/a', 'dir/b', 'directory/c', 'one']]);
   });
 
-  it('takes a folder for itself, not for a beginning of other names', async () => {
+  it('treats a directory name as exact, not as a prefix of other names', async () => {
     const dry = await h.run('rm', '-r', '--force', '--dry-run', 'loc/bkt/dir');
     expect(dry.stdout).toBe('DRYRUN: Removing `loc/bkt/dir/a`.\nDRYRUN: Removing `loc/bkt/dir/b`.\n');
     await h.run('rm', '-r', '--force', 'loc/bkt/dir');
@@ -62,7 +62,7 @@ describe('rm', () => {
   });
 
   it.each(['loc/bkt/live-1', 'loc/bkt/dir/live-1'])(
-    'never reaches the neighbours of %s, not even the second time',
+    'never removes the siblings of %s, even when repeated',
     async (name) => {
       const [kept, gone] = [`${name}0`, name].map((place) => place.replace('loc/bkt/', ''));
       await h.put(`${kept}/x`, 'x');
@@ -78,7 +78,7 @@ describe('rm', () => {
     },
   );
 
-  it('knows a folder by its versions, where versions are to go', async () => {
+  it('detects a directory by its versions when removing versions', async () => {
     for (const key of ['tmp/a', 'tmpl/b']) await h.s3.put('versioned', key, Buffer.from(key));
     await h.s3.delete('versioned', 'tmp/a');
     await h.run('rm', '-r', '--force', '--versions', 'loc/versioned/tmp');
@@ -86,12 +86,12 @@ describe('rm', () => {
     await h.run('rm', '-r', '--force', '--versions', 'loc/versioned/tmpl');
   });
 
-  it('takes --force=false for no force', async () => {
+  it('treats --force=false as not forced', async () => {
     expect((await h.run('rm', '-r', '--force=false', 'loc/bkt/dir')).stderr).toMatch(/requires --force flag/);
     expect(await h.keys('bkt', 'dir/')).toEqual(['dir/a', 'dir/b']);
   });
 
-  it('reads names from standard input, as Windows saves them too', async () => {
+  it('reads names from standard input, also in Windows format', async () => {
     const child = h.spawn(['rm', '--stdin', '--force'], {}, 'pipe');
     const end = ended(child);
     child.stdin!.end('\uFEFFloc/bkt/dir/a\r\nloc/bkt/nope\nloc/bkt/one\n');
@@ -99,7 +99,7 @@ describe('rm', () => {
     expect(await h.keys()).toEqual(['dir/b', 'directory/c']);
   });
 
-  it('makes delete markers, removes versions, and keeps the current one', async () => {
+  it('creates delete markers, removes versions, and keeps the current one', async () => {
     for (const text of ['1', '2', '3']) await h.s3.put('versioned', 'v', Buffer.from(text));
     const current = (await h.s3.head('versioned', 'v')).versionId!;
     expect((await h.run('rm', '-r', '--force', '--versions', '--non-current', 'loc/versioned')).code).toBe(0);
@@ -149,7 +149,7 @@ describe('rm', () => {
     expect([existsSync(h.path('link')), existsSync(h.path('kept/f'))]).toEqual([false, true]);
   });
 
-  it('removes local files, folders only when told to', async () => {
+  it('removes local files, and directories only if requested', async () => {
     h.file('here/f', 'x');
     expect((await h.run('rm', 'here')).code).toBe(1);
     expect((await h.run('rm', '-r', '--force', 'here')).stdout).toBe('Removed `here/f`.\n');

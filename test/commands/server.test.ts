@@ -80,7 +80,7 @@ const ADDRESS = ['--address', '127.0.0.1:0'];
 const URL_LINE = /^API: (http\S+:(\d+))$/m;
 
 describe('mts server', () => {
-  it('with nothing configured starts, says where and with which keys, and ends with 0 when told to', async () => {
+  it('starts without configuration, prints its address and credentials, and exits with 0 on a signal', async () => {
     const server = start(['server', ...ADDRESS, './data'], {});
     const url = (await server.says(URL_LINE))[1]!;
     await server.says(/^CLI: mts alias set local http/m);
@@ -100,7 +100,7 @@ describe('mts server', () => {
     await server.says(/public.crt and private.key were not found in .*: serving plain HTTP/);
   });
 
-  it('takes drives and flags from MINIO_VOLUMES and MINIO_OPTS, what is typed wins, and chosen keys are never shown', async () => {
+  it('reads MINIO_VOLUMES and MINIO_OPTS, lets arguments override them, and never prints custom credentials', async () => {
     const server = start(['server', ...ADDRESS], {
       ...KEYS,
       MINIO_VOLUMES: `${root}/v{1...4}`,
@@ -119,7 +119,7 @@ describe('mts server', () => {
     expect(await server.exited).toBe(0);
   });
 
-  it('takes the keys of an old config.json, and its settings as far as they are right', async () => {
+  it('uses the credentials and the valid settings of a legacy config.json', async () => {
     const credential = { accessKey: 'old-operator', secretKey: 'old-secret' };
     const old = { version: '18', credential, region: 'eu-1', notify: { redis: { 1: { enable: 'perhaps' } } } };
     const file = join(root, 'old/config.json');
@@ -148,7 +148,7 @@ describe('mts server', () => {
     expect(await server.exited).toBe(0);
   });
 
-  it('with --json says everything in one JSON object a line', async () => {
+  it('with --json prints one JSON object per line', async () => {
     const server = start(['server', '--json', ...ADDRESS, 'd{1...4}'], {});
     await server.says(/server is up/);
     server.child.kill('SIGTERM');
@@ -169,7 +169,7 @@ describe('mts server', () => {
     expect(server.stderr).toBe('');
   });
 
-  it('finishes a request in flight before it ends', async () => {
+  it('finishes a request in flight before it exits', async () => {
     const server = start(['server', ...ADDRESS, 'data']);
     const [, url] = await server.says(URL_LINE);
     const upload = request(`${url!}/bucket/key`, { method: 'PUT', headers: { 'Content-Length': 100_000 } });
@@ -190,7 +190,7 @@ describe('mts server', () => {
     expect(await server.exited).toBe(0);
   });
 
-  it('ends at once at the second signal', async () => {
+  it('exits immediately on the second signal', async () => {
     const server = start(['server', ...ADDRESS, 'data']);
     const [, url] = await server.says(URL_LINE);
     const hanging = request(`${url!}/bucket/key`, { method: 'PUT', headers: { 'Content-Length': 100_000 } });
@@ -204,7 +204,7 @@ describe('mts server', () => {
     await cut;
   });
 
-  it('serves TLS from a folder and takes a renewed certificate at SIGHUP', async () => {
+  it('serves TLS from a directory and reloads a renewed certificate on SIGHUP', async () => {
     const certs = join(root, 'certs');
     mkdirSync(certs);
     const write = ({ cert, key }: { cert: string; key: string }): void => {
@@ -239,7 +239,7 @@ describe('mts server', () => {
     expect(await subject(port!)).toBe('localhost-two');
   });
 
-  it('says when a drive goes and when it is back, and goes on', async () => {
+  it('logs when a drive goes offline and returns, and keeps serving', async () => {
     const server = start(['server', ...ADDRESS, 'd{1...4}']);
     const [, url] = await server.says(URL_LINE);
     renameSync(join(root, 'd2'), join(root, 'away'));
@@ -250,7 +250,7 @@ describe('mts server', () => {
   });
 });
 
-describe('mts server refuses to start, with 1 and what to do', () => {
+describe('mts server refuses to start, with exit code 1 and a hint', () => {
   it.each([
     ['without a drive', ['server'], {}, /no drives specified.*mts server \.\/data/],
     ['on the root folder', ['server', '/'], {}, /root endpoint/],
@@ -290,7 +290,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
     expect(existsSync(join(root, 'd'))).toBe(false);
   });
 
-  it('where it may open too few files, with the command that helps', () => {
+  it('if the open file limit is too low, with the command that raises it', () => {
     const result = spawnSync(
       'bash',
       ['-c', 'ulimit -n 100; exec "$@"', 'bash', process.execPath, join(BIN, 'run.js'), 'server', ...ADDRESS, 'data'],
@@ -300,7 +300,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
     expect(result.stderr).toMatch(/^mts: <ERROR> The open file limit is 100, .*`ulimit -n 65536`.*\n$/);
   });
 
-  it('on a port that another process has, before it touches a drive', async () => {
+  it('on a port that is in use, before it writes to a drive', async () => {
     const holder = createServer().listen(0, '127.0.0.1');
     await once(holder, 'listening');
     const { port } = holder.address() as { port: number };
@@ -312,7 +312,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
   });
 
   it(
-    'on a wrong number of drives and on drives of another deployment, as JSON when asked',
+    'on a wrong number of drives and on drives of another deployment, as JSON if requested',
     { tags: ['long'] },
     async () => {
       for (const name of ['a', 'b']) {
@@ -338,7 +338,7 @@ describe('mts server refuses to start, with 1 and what to do', () => {
 });
 
 describe('the minio shim', () => {
-  it('tells its version as test suites look for it, and what it is', () => {
+  it('prints its version in the format that test suites match, and identifies itself as mts', () => {
     for (const flag of ['--version', '-v']) {
       const result = run([flag], {}, 'minio.js');
       expect(result.stdout).toMatch(

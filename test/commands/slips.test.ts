@@ -41,7 +41,7 @@ const SLIPS = [
   ['quota', 'set', '--size', '1', 'loc//bkt'],
 ];
 
-it('leaves everything as it is when a command is given a slip', async () => {
+it('changes nothing when a command is given a mistyped path', async () => {
   const runs = [...SLIPS];
   const wrong: string[] = [];
   const next = async (): Promise<void> => {

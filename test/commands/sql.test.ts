@@ -42,6 +42,6 @@ it('refuses format options that are not key=value pairs', async () => {
   expect((await h.run('sql', '--csv-input', ';', 'loc/bkt/shop/b.csv')).stderr).toContain('Write key=value pairs');
 });
 
-it('asks for --recursive if the target is a bucket', async () => {
+it('requires --recursive if the target is a bucket', async () => {
   expect((await h.run('sql', 'loc/bkt')).stderr).toContain('add --recursive');
 });

@@ -86,7 +86,7 @@ const restoreOf = async (bucket: string, key: string): Promise<unknown> =>
   (await s3.head(bucket, key)).headers['x-amz-restore'];
 
 describe('the tier configuration', () => {
-  it('refuses what cannot work, with the reason and without the secret', async () => {
+  it('refuses an invalid tier, with the reason and without the secret', async () => {
     await remote.put('archive', 'TAKEN/a', Buffer.from('a'));
     await addTier('FIRST');
     for (const [name, settings, code] of [

@@ -24,7 +24,7 @@ function metadataOn(drive: string): string[] {
 
 // Drives that lived through all releases since 2017, and one without erasure coding.
 it.each(['life-xl4', ...(IS_SOAK ? ['life-fs'] : [])])(
-  'no command that looks at the drives of %s changes a byte or a time of them',
+  'no command that reads the drives of %s changes their content or timestamps',
   async (name) => {
     const fixture = unpackFixture(name, root);
     const { drives } = fixture;

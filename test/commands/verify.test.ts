@@ -36,7 +36,7 @@ function partOn(drive: number, key: string): string {
 }
 
 describe('mts verify ALIAS', () => {
-  it('names the drive with a flipped bit, a missing file, and a shard whose hash is good but which is of another', async () => {
+  it('names the drive with a flipped bit, a missing file, or a shard with a valid hash from another object', async () => {
     const whole = await runMts(['verify', 'live'], environment);
     expect([whole.code, whole.stdout]).toEqual([0, expect.stringMatching(/No problems found in \d\d+ items/)]);
 

@@ -72,7 +72,7 @@ const V18 = {
 };
 
 describe('config.json', () => {
-  it('of 2017 has its keys, region and targets', () => {
+  it('of 2017 yields its credentials, region and targets', () => {
     const { version, environment, stored, faults, dropped } = read(V18);
     expect({ version, environment, faults }).toEqual({
       version: 18,
@@ -96,11 +96,11 @@ describe('config.json', () => {
     [1, { accessKeyId: 'minio', secretAccessKey: 'minio123' }],
     [2, { credentials: { accessKeyId: 'minio', secretAccessKey: 'minio123', region: 'eu-1' } }],
     ...Array.from({ length: 31 }, (_, index) => [index + 3, { credential, region: 'eu-1' }] as const),
-  ])('of version %i has its keys', (version, members) => {
+  ])('of version %i yields its credentials', (version, members) => {
     expect(read({ version: String(version), ...members })).toMatchObject({ environment: KEYS, faults: [] });
   });
 
-  it('of 2019 may lie on the drives', () => {
+  it('of 2019 may be stored on the drives', () => {
     const document = {
       version: '33',
       credential,
@@ -112,7 +112,7 @@ describe('config.json', () => {
     expect([settings.text('site.region'), settings.text('storage_class.standard')]).toEqual(['eu-1', 'EC:2']);
   });
 
-  it('is told what is wrong: the path, what stands there, what should', () => {
+  it('reports an error with its path, the actual value and the expected one', () => {
     const { faults } = read({
       version: '18',
       credential: { accessKey: 5, secretKey: ['minio123'] },
@@ -140,7 +140,7 @@ describe('config.json', () => {
     ['[]', 'contains no settings'],
     ['{}', 'version of config.json is missing'],
     ['{"version":"34"}', 'version of config.json is "34"'],
-  ])('%s is refused, and no secret is told', (text, message) => {
+  ])('%s is refused without revealing a secret', (text, message) => {
     expect(() => readConfigJson(text, 'config.json')).toThrow(message);
     expect(() => readConfigJson(text, 'config.json')).not.toThrow('minio123');
   });

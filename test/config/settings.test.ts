@@ -20,14 +20,14 @@ const shown = (stored: StoredSettings, place: string, environment = {}): string 
   shownTarget(new Settings(environment, stored), placeNamed(place));
 
 describe('the table of settings', () => {
-  it.each(SUBSYSTEMS as readonly Subsystem[])('has right defaults for $name', ({ settings }) => {
+  it.each(SUBSYSTEMS as readonly Subsystem[])('has valid defaults for $name', ({ settings }) => {
     expect(new Set(settings.map(({ key }) => key)).size).toBe(settings.length);
     for (const { type, default: value, key } of settings) expect(normalizedValue(type, value), key).toBe(value);
   });
 });
 
-describe('what is typed', () => {
-  it('is kept by key, and stays where something else is set', () => {
+describe('a configuration line', () => {
+  it('is stored by key, and survives changes of other keys', () => {
     const stored = set('site region=eu-1', set('site name=main comment="two words"'));
     expect(stored).toEqual({
       site: {
@@ -40,7 +40,7 @@ describe('what is typed', () => {
     });
   });
 
-  it('may have blanks, equals signs and keys in its values', () => {
+  it('may have spaces, equals signs and key names in its values', () => {
     const stored = set(
       'notify_postgres:db connection_string=host=db port=5432 dbname=minio table=events comment="format=x y"',
     );
@@ -50,7 +50,7 @@ describe('what is typed', () => {
     expect(new Settings({}, stored).rawValue('notify_postgres.format', 'db')).toBe('');
   });
 
-  it('switches a target on, unless it says otherwise', () => {
+  it('enables a target unless it disables it explicitly', () => {
     const settings = new Settings({}, set('notify_webhook:a endpoint=http://hooks/\nnotify_webhook:b enable=off'));
     expect(['a', 'b', '_'].map((target) => settings.isOn('notify_webhook.enable', target))).toEqual([
       true,
@@ -76,15 +76,15 @@ describe('what is typed', () => {
     ['notify_amqp:a url=amqp//me:secret@host', 'url is an invalid value'],
     ['storage_class standard=2', 'standard is "2"'],
     ['# api requests_max=1', 'no setting'],
-  ])('is refused where it is wrong: %s', (text, message) => {
+  ])('is refused if invalid: %s', (text, message) => {
     expect(() => set(text)).toThrow(message);
   });
 
-  it('takes another word for on', () => {
+  it('accepts synonyms of on', () => {
     expect(set('compression enable=true')).toEqual(set('compression enable=on'));
   });
 
-  it('is gone after a reset, as a whole or by key', () => {
+  it('is removed by a reset, entirely or by key', () => {
     const stored = set('api requests_max=5 root_access=off\nnotify_webhook:a endpoint=http://hooks/');
     const settings = new Settings({}, resetLines(stored, 'api root_access\nnotify_webhook:a').stored);
     expect([settings.text('api.root_access'), settings.text('api.requests_max')]).toEqual(['on', '5']);
@@ -92,13 +92,13 @@ describe('what is typed', () => {
     expect(() => resetLines(stored, 'notify_webhook:b')).toThrow('notify_webhook:b is not configured');
   });
 
-  it('is named where this server does not act on it', () => {
+  it('is reported if this server ignores it', () => {
     expect(setLines({}, 'api requests_max=5 root_access=on').idle).toEqual(['api requests_max']);
   });
 });
 
-describe('what is shown', () => {
-  it('can be typed again, with defaults and without secrets', () => {
+describe('the displayed configuration', () => {
+  it('is valid input, with defaults and without secrets', () => {
     const stored = set('notify_webhook:a endpoint=http://hooks/ auth_token=hidden comment="two words"');
     const text = shown(stored, 'notify_webhook:a');
     expect(text).toBe(
@@ -107,15 +107,15 @@ describe('what is shown', () => {
     expect(new Settings({}, set(text)).text('notify_webhook.comment' as never, 'a')).toBe('two words');
   });
 
-  it.each(['site', 'site:', 'site:_'])('is the target without a name: %s', (place) => {
+  it.each(['site', 'site:', 'site:_'])('shows the unnamed target: %s', (place) => {
     expect(shown({}, place)).toBe('site name= region= \n');
   });
 
-  it('begins with what the environment says instead', () => {
+  it("begins with the environment's overrides", () => {
     expect(shown({}, 'site', { MINIO_SITE_REGION: 'eu-1' })).toBe('# MINIO_SITE_REGION=eu-1\nsite name= region= \n');
   });
 
-  it('is all of it in an export, which gives the same settings again', () => {
+  it('is complete in an export, which imports to the same settings', () => {
     const stored = set(
       'site region=eu-1\nnotify_redis:a address=redis:6379 key=events password=hidden\napi root_access=off',
     );
@@ -127,12 +127,12 @@ describe('what is shown', () => {
   });
 });
 
-describe('what counts', () => {
+describe('the effective value', () => {
   const stored = set(
     'site region=eu-1\napi stale_uploads_expiry=90m cors_allow_origin=https://a.example,https://b.example',
   );
 
-  it('is the environment, then what is stored, then the default', () => {
+  it('comes from the environment, then the stored configuration, then the default', () => {
     const settings = new Settings({ MINIO_REGION: 'eu-2', MINIO_NOTIFY_NATS_SUBJECT_x: 's' }, stored);
     expect(settings.text('site.region')).toBe('eu-2');
     expect(settings.milliseconds('api.stale_uploads_expiry')).toBe(5_400_000);
@@ -141,7 +141,7 @@ describe('what counts', () => {
     expect(settings.targets('notify_nats')).toEqual(['_', 'x']);
   });
 
-  it('is the default where something wrong is stored, which is named', () => {
+  it('is the default if the stored value is invalid, which is reported', () => {
     const settings = new Settings({}, { api: { _: [{ key: 'stale_uploads_expiry', value: 'soon' }] } });
     expect(settings.text('api.stale_uploads_expiry')).toBe('24h');
     expect(settings.faults()).toEqual([expect.stringContaining('api stale_uploads_expiry is "soon"')]);

@@ -64,7 +64,7 @@ async function read(content: Content, stored: Buffer, range?: { start: number; l
 const ENCRYPTIONS: readonly (Encryption | undefined)[] = [undefined, { kind: 'SSE-S3' }];
 
 describe.each(ENCRYPTIONS)('a compressed object, encrypted by %o,', (encryption) => {
-  it('is read back whole and in ranges, whatever its size', async () => {
+  it('is read back completely and in ranges, at any size', async () => {
     const sizes = fc.oneof(fc.constantFrom(0, 1, 262_143, 262_144, 262_145, 524_288), fc.nat(1_500_000));
     await fc.assert(
       fc.asyncProperty(sizes, fc.nat(), fc.nat(), fc.boolean(), async (size, a, b, isSizeKnown) => {
@@ -85,7 +85,7 @@ describe.each(ENCRYPTIONS)('a compressed object, encrypted by %o,', (encryption)
     );
   });
 
-  it('above 8 MiB has an index, so that a range is read from its place on', async () => {
+  it('above 8 MiB has an index, so that a range read seeks to its offset', async () => {
     const bytes = mixed(9 * MIB + 5, 1);
     const { stored, object } = await store(
       await NewContent.ofObject({ encryption, isCompressed: true }, NAME, kms),
@@ -101,26 +101,26 @@ describe.each(ENCRYPTIONS)('a compressed object, encrypted by %o,', (encryption)
   });
 });
 
-it('what does not shrink is stored as it is, and text takes less than half', async () => {
+it('stores incompressible data uncompressed, and text in less than half its size', async () => {
   const noise = randomBytes(MIB);
   const content = await NewContent.ofObject({ isCompressed: true }, NAME, undefined);
   expect((await store(content, noise)).stored.length).toBe(noise.length + 10 + 4 * 8);
   expect((await store(content, mixed(250_000, 299_999))).stored.length).toBeLessThan(125_000);
 });
 
-it('how long an encrypted one is tells no single byte', async () => {
+it('pads an encrypted object, so that its length reveals no single byte', async () => {
   const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed: true }, NAME, kms);
   for (const size of [5000, 5001, 5127])
     expect(((await store(content, randomBytes(size))).stored.length - 32) % 256).toBe(0);
 });
 
-it('a body that is shorter or longer than its client said is refused', async () => {
+it('a body that differs from its declared length is refused', async () => {
   const content = await NewContent.ofObject({ isCompressed: true }, NAME, undefined);
   for (const size of [4999, 5001, 600_000])
     await expect(store(content, Buffer.alloc(5000), { size })).rejects.toMatchObject({ code: 'size-mismatch' });
 });
 
-it('an index leads to the chunk that it was made for, however well the parts between them shrank', () => {
+it('an index entry points to its chunk, however well the preceding data compressed', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 2 * MIB }), { minLength: 1, maxLength: 200 }), (lengths) => {
       let at = 10;
@@ -149,7 +149,7 @@ it.each<[string, Partial<CompressionRules>, Partial<Parameters<typeof isCompress
   ['a byte more', {}, { size: 4097 }, true],
   ['an encrypted one', {}, { isEncrypted: true }, false],
   ['an encrypted one where that is wanted', { includesEncrypted: true }, { isEncrypted: true }, true],
-])('compression takes %s', (_, rules, object, expected) => {
+])('compression applies to %s', (_, rules, object, expected) => {
   expect(
     isCompressible(
       { extensions: [], types: [], includesEncrypted: false, ...rules },

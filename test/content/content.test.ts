@@ -81,8 +81,8 @@ const KINDS = [
   { isEncrypted: true, isCompressed: true },
 ];
 
-describe.each(KINDS)('an object kept with $isEncrypted encryption and $isCompressed compression', (kind) => {
-  it('gives any range of its parts, from one read of the stored bytes', async () => {
+describe.each(KINDS)('an object stored with $isEncrypted encryption and $isCompressed compression', (kind) => {
+  it('returns any range of its parts with one read of the stored bytes', async () => {
     const parts = [
       { number: 1, bytes: randomBytes(200_000) },
       { number: 2, bytes: randomBytes(65_536) },
@@ -109,13 +109,13 @@ describe.each(KINDS)('an object kept with $isEncrypted encryption and $isCompres
     );
   });
 
-  it('of one part, and of none, comes back', async () => {
+  it('round-trips with one part and with none', async () => {
     const bytes = randomBytes(100_000);
     expect((await read(make([{ number: 1, bytes }], { ...kind, isMultipart: false }))).bytes.equals(bytes)).toBe(true);
     expect((await read(make([], { ...kind, isMultipart: false }))).bytes.length).toBe(0);
   });
 
-  it('is never given otherwise than it was, whatever bit of it flips', async () => {
+  it('never returns altered content, whichever bit is flipped', async () => {
     const parts = [
       { number: 1, bytes: randomBytes(70_000) },
       { number: 2, bytes: randomBytes(3000) },
@@ -140,7 +140,7 @@ describe.each(KINDS)('an object kept with $isEncrypted encryption and $isCompres
   });
 });
 
-it('a key for an object that needs none is refused', async () => {
+it('a key for an unencrypted object is refused', async () => {
   const made = make([{ number: 1, bytes: randomBytes(10) }], {
     isEncrypted: false,
     isCompressed: true,

@@ -33,7 +33,7 @@ async function* inSharedMemory(bytes: Uint8Array, piece: number): AsyncGenerator
 
 describe('encrypted packages', () => {
   it.each([0, 1, 100, 65_535, 65_536, 65_537, 131_072, 200_000])(
-    '%i bytes open again, with either cipher',
+    '%i bytes round-trip with either cipher',
     async (size) => {
       const plain = randomBytes(size);
       for (const cipher of [0, 1] as const) {
@@ -45,7 +45,7 @@ describe('encrypted packages', () => {
     },
   );
 
-  it('open from any byte to any other, and read no more packages than they must', async () => {
+  it('decrypt any byte range, reading only the necessary packages', async () => {
     const plain = randomBytes(300_000);
     const sealed = seal(plain, key);
     await fc.assert(
@@ -65,7 +65,7 @@ describe('encrypted packages', () => {
     );
   });
 
-  it('of early 2018 open too, and not out of their order', async () => {
+  it('of early 2018 decrypt too, but not out of order', async () => {
     const plain = randomBytes(150_000);
     const sealed = seal(plain, key, { version: 1 });
     expect((await openRange(sealed, 70_000, 140_000)).equals(plain.subarray(70_000, 140_000))).toBe(true);
@@ -77,7 +77,7 @@ describe('encrypted packages', () => {
     await expect(openRange(swapped, 0, 150_000)).rejects.toMatchObject({ code: 'content-corrupt' });
   });
 
-  it('do not open with a bit flipped anywhere, cut, swapped, or of two streams', async () => {
+  it('fail to decrypt if corrupted, truncated, reordered or mixed from two streams', async () => {
     const plain = randomBytes(140_000);
     const sealed = seal(plain, key);
     const corrupt = { code: 'content-corrupt' };
@@ -103,7 +103,7 @@ describe('encrypted packages', () => {
     expect(() => openSealed(sealed, Buffer.alloc(32))).toThrow(/failed authentication/);
   });
 
-  it('open in a thread where many lie in shared memory, and there too nothing is given that is damaged', async () => {
+  it('are decrypted in a thread if many are in shared memory, which also rejects corrupted data', async () => {
     const plain = randomBytes(1_500_000);
     for (const options of [{ cipher: 0 }, { cipher: 1 }, { version: 1 }] as const) {
       const sealed = seal(plain, key, options);
@@ -134,7 +134,7 @@ describe('encrypted packages', () => {
     }
   });
 
-  it('of no possible size are refused', () => {
+  it('of an impossible size are refused', () => {
     for (const size of [1, 32, PACKAGE_BYTES + 32]) expect(() => openedSize(size)).toThrow(/size/);
   });
 });

@@ -23,7 +23,7 @@ const metaSys = new Map(
 );
 
 describe('the key of an object that a MinIO server encrypted', () => {
-  it('opens with the KMS key, and so do its etag and the keys of its parts', async () => {
+  it('is unsealed with the KMS key, as are its ETag and part keys', async () => {
     expect(encryptionKind(metaSys)).toBe('SSE-S3');
     const dataKey = await kms.openDataKey('fixture-key', Buffer.from(dataKeyText, 'base64'), {
       'lsdgys-sealed': 'lsdgys-sealed/s3-100',
@@ -43,7 +43,7 @@ describe('the key of an object that a MinIO server encrypted', () => {
     expect(await clientEtag({ metaSys, metaUser }, name, {})).toBe('74fef847c541ab4fe7618915562b0b4b');
   });
 
-  it('does not open without the KMS key, with another, or under another name', async () => {
+  it('cannot be unsealed without the KMS key, with another key, or under another name', async () => {
     await expect(openObjectKey('SSE-S3', metaSys, name, {})).rejects.toMatchObject({
       code: 'kms-key-missing',
       message: expect.stringContaining('MINIO_KMS_SECRET_KEY is not set') as string,
@@ -62,7 +62,7 @@ describe('the key of an object that a MinIO server encrypted', () => {
     });
   });
 
-  it('is refused where its metadata is not whole', async () => {
+  it('is refused if its metadata is incomplete', async () => {
     for (const lacking of ['Iv', 'S3-Kms-Sealed-Key']) {
       const partial = new Map([...metaSys].filter(([key]) => key !== PREFIX + lacking));
       await expect(openObjectKey('SSE-S3', partial, name, { kms }), lacking).rejects.toMatchObject({
@@ -79,13 +79,13 @@ describe('the key of an object that a MinIO server encrypted', () => {
 });
 
 describe('the KMS key', () => {
-  it('seals as releases before May 2024 read it', async () => {
+  it('seals keys in a format that releases before May 2024 read', async () => {
     const { plain, sealed } = await kms.newDataKey({ b: 'b/k' });
     expect(JSON.parse(Buffer.from(sealed).toString())).toMatchObject({ aead: 'AES-256-GCM-HMAC-SHA-256' });
     expect(Buffer.from(await kms.openDataKey('fixture-key', sealed, { b: 'b/k' }))).toEqual(Buffer.from(plain));
   });
 
-  it('opens the documents of earlier releases, with either cipher', async () => {
+  it('decrypts the documents of earlier releases, with either cipher', async () => {
     const master = randomBytes(32);
     const key = parseKmsKey(`k:${master.toString('base64')}`);
     const [iv, nonce, plain] = [randomBytes(16), randomBytes(12), randomBytes(32)];
@@ -119,7 +119,7 @@ describe('the KMS key', () => {
     }
   });
 
-  it('of before 2021 opens data keys that are sealed as packages, alone and beside the newer one', async () => {
+  it('unseals data keys from before 2021 that are sealed as packages, with or without a newer key', async () => {
     const [master, plain] = [randomBytes(32), randomBytes(32)];
     const context = { bucket: 'bucket/key' };
     const sealed = seal(plain, createHmac('sha256', master).update('k').update('{"bucket":"bucket/key"}').digest());
@@ -144,13 +144,13 @@ describe('the KMS key', () => {
     expect(contextText({})).toBe('{}');
   });
 
-  it('that is none is named by its variable', () => {
+  it('is refused if invalid, naming its variable', () => {
     for (const text of ['name', 'name:', `:${'A'.repeat(43)}=`, 'name:c2hvcnQ='])
       expect(() => parseKmsKey(text), text).toThrow(/MINIO_KMS_SECRET_KEY/);
   });
 });
 
-it('HChaCha20 gives the vector of its draft', () => {
+it('HChaCha20 matches the test vector of its draft', () => {
   const key = Buffer.from('000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f', 'hex');
   expect(Buffer.from(hchacha20(key, Buffer.from('000000090000004a0000000031415927', 'hex'))).toString('hex')).toBe(
     '82413b4227b27bfed30e42508a877d73a0f9e4d58a74a853c12ec41326d3ecdc',

@@ -64,7 +64,7 @@ const SIZES = fc.oneof(
   fc.nat(700_000),
 );
 
-it.each(KINDS)('what is written with $kind is read back, of any size and in any range', async (encryption) => {
+it.each(KINDS)('content written with $kind is read back, at any size and in any range', async (encryption) => {
   const given = { kms, customer: encryption.kind === 'SSE-C' ? customer : undefined };
   await fc.assert(
     fc.asyncProperty(
@@ -100,7 +100,7 @@ it.each(KINDS)('what is written with $kind is read back, of any size and in any 
   );
 });
 
-it('parts of an upload, each sealed with a key of its own, are read back as one object', async () => {
+it('parts of an upload, each encrypted with its own key, are read back as one object', async () => {
   const { metaSys } = await NewContent.ofUpload({ encryption: { kind: 'SSE-S3' } }, NAME, kms);
   const parts = [
     { number: 2, bytes: randomBytes(262_144) },
@@ -125,14 +125,14 @@ it('parts of an upload, each sealed with a key of its own, are read back as one 
   ).toBe(true);
 });
 
-it('content that nobody wants encrypted stays the bytes that came', async () => {
+it('content is stored unchanged if no encryption is requested', async () => {
   const content = await NewContent.ofObject({}, NAME, undefined);
   const body = { size: 1, stream: streamOf(Buffer.alloc(1)), digests: [] };
   expect(content.keep(body, judge)).toEqual({ body, judge });
   expect(content.metaSys.size).toBe(0);
 });
 
-it('without the KMS key that is wanted nothing is begun', async () => {
+it('refuses a write before it starts if the requested KMS key is missing', async () => {
   for (const [encryption, key, code] of [
     [{ kind: 'SSE-S3' }, undefined, 'kms-key-missing'],
     [{ kind: 'SSE-KMS' }, undefined, 'kms-key-missing'],
@@ -144,7 +144,7 @@ it('without the KMS key that is wanted nothing is begun', async () => {
 const sealed = { encryption: { kind: 'SSE-S3' } } as const;
 
 it.each<ContentEncoding>([sealed, { isCompressed: true }, { ...sealed, isCompressed: true }])(
-  'a body that is given up closes what it is read from, also before its first byte: %o',
+  'an abandoned body closes its source, even before its first byte: %o',
   async (keeping) => {
     let closed = 0;
     const stream = {

@@ -35,7 +35,7 @@ async function frames(bytes: Uint8Array, piece = 1000): Promise<Buffer> {
 }
 
 describe('a compressed block', () => {
-  it('gives back what any sequence of elements says', () => {
+  it('decodes any sequence of elements', () => {
     let sizeMax = 0;
     fc.assert(
       fc.property(elements, (list) => {
@@ -48,7 +48,7 @@ describe('a compressed block', () => {
     expect(sizeMax).toBeGreaterThan(65_540);
   });
 
-  it('is refused, never read past its ends, whatever is done to it', () => {
+  it('is never read out of bounds, however it is corrupted', () => {
     let [refused, read] = [0, 0];
     fc.assert(
       fc.property(
@@ -74,11 +74,11 @@ describe('a compressed block', () => {
     expect(Math.min(refused, read)).toBeGreaterThan(20);
   });
 
-  it('of one byte each repeats with an offset of one', () => {
+  it('repeats a single byte with an offset of one', () => {
     expect(Buffer.from(decodeBlock(Buffer.from([10, 0, 0x61, (8 << 2) | 2, 1, 0]), MAX)).toString()).toBe('aaaaaaaaaa');
   });
 
-  it('does not begin with a repeat, point before its start, or say more than it has', () => {
+  it('is refused if it begins with a repeat, points before its start, or exceeds its length', () => {
     for (const block of [
       [4, 1, 0],
       [5, 0, 0x61, 2, 2, 0],
@@ -102,7 +102,7 @@ describe('a compressed stream', () => {
     { kind: 'copy', form: 1, offset: 6, length: 3 },
   ]);
 
-  it('is read over its padding, index and several beginnings, in pieces of any size', async () => {
+  it('is read across padding, an index and repeated stream headers, in chunks of any size', async () => {
     const raw = Buffer.from('kept as it is');
     const stream = Buffer.concat([
       S2_BEGIN,
@@ -117,7 +117,7 @@ describe('a compressed stream', () => {
     expect((await frames(Buffer.alloc(0))).length).toBe(0);
   });
 
-  it('is refused with a bit flipped in its data or its checksum, and where it ends too early', async () => {
+  it('is refused if its data or checksum is corrupted, or if it is truncated', async () => {
     const stream = Buffer.concat([S2_BEGIN, dataChunk(bytes, block), dataChunk(Buffer.from('end'))]);
     let refused = 0;
     for (let bit = 10 * 8; bit < stream.length * 8; bit++) {
@@ -166,7 +166,7 @@ describe('the index of a compressed stream', () => {
     expect(findInIndex(index, 3 * MIB - 1)).toEqual({ compressed: 350_010, uncompressed: 2 * MIB });
   });
 
-  it('is refused where it makes no sense', () => {
+  it('is refused if invalid', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(10_000_000), (bytes, offset) => {
         try {

@@ -11,15 +11,15 @@ const PATH = 'config/iam/format.json';
 const kms = parseKmsKeys({ secret: 'ripune-key:AL6sGz1AEh+A4Ui3Y9QJNI4wDmQbpmRVHFVOS2oX1cs=' });
 const plain = Buffer.from('{"version":1}');
 
-describe("the server's own documents", () => {
-  it('open with the KMS key that sealed them, under their own path', async () => {
+describe('system documents', () => {
+  it('decrypt with the KMS key that encrypted them, under their own path', async () => {
     expect(sealOf(SEALED)).toBe('kms');
     expect(await openDocument(SEALED, PATH, { kms })).toEqual(plain);
     expect(await openDocument(SEALED, 'config/other.json', { kms })).toBeUndefined();
     expect(await openDocument(SEALED, PATH, {})).toBeUndefined();
   });
 
-  it('open with the root credential, and as they are', async () => {
+  it('decrypt with the root credentials, and are read as is if unencrypted', async () => {
     const sealed = await sealPayload('admin:admin123', plain, { salt: new Uint8Array(32).fill(0xee) });
     expect(sealOf(sealed)).toBe('root credential');
     expect(await openDocument(sealed, PATH, { rootCredential: 'admin:admin123' })).toEqual(plain);

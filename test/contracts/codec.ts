@@ -23,7 +23,7 @@ export function describeCodec<T>(name: string, contract: CodecContract<T>): void
   const { decode, encode, samples, isExact, fuzzCount, use } = contract;
 
   if (encode !== undefined) {
-    it(`${name}: what is decoded and encoded again is the same${isExact ? ', byte for byte' : ''}`, () => {
+    it(`${name}: decoding and encoding round-trips${isExact ? ', byte for byte' : ''}`, () => {
       for (const sample of samples) {
         const value = decode(sample);
         const again = encode(value);
@@ -33,7 +33,7 @@ export function describeCodec<T>(name: string, contract: CodecContract<T>): void
     });
   }
 
-  it(`${name}: a sample cut off anywhere is read or refused, never worse`, () => {
+  it(`${name}: a sample truncated anywhere is read or refused without a crash`, () => {
     for (const sample of samples.slice(0, 8)) {
       for (let length = 0; length < Math.min(sample.length, 2000); length++)
         attempt(decode, use, sample.slice(0, length));
@@ -44,7 +44,7 @@ export function describeCodec<T>(name: string, contract: CodecContract<T>): void
     { count: fuzzCount / 20, tags: [] },
     { count: fuzzCount, tags: ['soak'] },
   ])
-    it(`${name}: ${count} mutated inputs are read or refused, never worse`, { tags }, () => {
+    it(`${name}: ${count} mutated inputs are read or refused without a crash`, { tags }, () => {
       const mutator = new Mutator(samples, 0x5eed);
       let slowestMs = 0;
       for (let i = 0; i < count; i++) {

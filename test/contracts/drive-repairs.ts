@@ -13,13 +13,13 @@ export function describeRepairs(current: () => Drive): void {
     const framed = Buffer.concat(['abcd', 'efgh', 'ijkl', 'mn'].map(frame));
     const whole = { fileSizeBytes: framed.length, pieceSizeBytes: 4, firstFrame: 0, frameCount: 4 };
 
-    it('pass where all frames asked for match', async () => {
+    it('pass if all requested frames match', async () => {
       const dataDir = await putWithParts(current(), 'bucket', 'key', framed, {});
       await current().verifyPart('bucket', 'key', dataDir, 1, whole);
       await current().verifyPart('bucket', 'key', dataDir, 1, { ...whole, firstFrame: 2, frameCount: 100 });
     });
 
-    it('find a flipped bit, in the frames they are asked for', async () => {
+    it('detect a flipped bit in the requested frames', async () => {
       const damaged = Buffer.from(framed);
       damaged[40] = (damaged[40] ?? 0) ^ 1;
       const dataDir = await putWithParts(current(), 'bucket', 'key', damaged, {});
@@ -31,7 +31,7 @@ export function describeRepairs(current: () => Drive): void {
       await current().verifyPart('bucket', 'key', dataDir, 1, { ...whole, firstFrame: 2, frameCount: 2 });
     });
 
-    it('find a file of another size, and one that is not there', async () => {
+    it('detect a file of the wrong size, and a missing file', async () => {
       const dataDir = await putWithParts(current(), 'bucket', 'key', framed.subarray(0, -1), {});
       await refusal(current().verifyPart('bucket', 'key', dataDir, 1, whole), 'frame-corrupt');
       await refusal(current().verifyPart('bucket', 'key', dataDir, 2, whole), 'file-not-found');
@@ -39,7 +39,7 @@ export function describeRepairs(current: () => Drive): void {
     });
   });
 
-  it('moves a data dir aside, and takes it back by a transaction', async () => {
+  it('moves a data directory aside, and restores it in a transaction', async () => {
     const dataDir = await putWithParts(current(), 'bucket', 'key', 'hello', {});
     await current().moveData('bucket', 'key', dataDir, `mts/quarantine/q/${dataDir}`);
     expect(await current().listDir('bucket', 'key')).toEqual(['xl.meta']);
@@ -50,11 +50,11 @@ export function describeRepairs(current: () => Drive): void {
     await current().remove(SYSTEM_VOLUME, 'mts/quarantine');
   });
 
-  describe('notes of missed changes', () => {
+  describe('heal journal entries', () => {
     const key = { volume: 'bucket', path: 'a/b__XLDIR__' };
     const bucket = { volume: 'bucket', path: '' };
 
-    it('are kept once for each slot and name, until they are forgotten', async () => {
+    it('are stored once for each slot and name, until they are cleared', async () => {
       expect(await current().listMissed(10)).toEqual([]);
       await current().noteMissed([0, 3], key);
       await current().noteMissed([3], key);
@@ -72,7 +72,7 @@ export function describeRepairs(current: () => Drive): void {
       expect(await current().listMissed(10)).toEqual([]);
     });
 
-    it('are refused for names that are none', async () => {
+    it('are refused for invalid names', async () => {
       await refusal(current().noteMissed([1], { volume: 'bucket', path: '../x' }), 'file-name-invalid');
       await refusal(current().noteMissed([1], { volume: 'a/b', path: '' }), 'file-name-invalid');
     });

@@ -51,13 +51,13 @@ export function describeWalks(current: () => Drive): void {
     const walked = async (options: Partial<WalkOptions>): Promise<string[]> =>
       (await walkAll(current(), 'bucket', options)).map((entry) => (entry.isPrefix ? `${entry.key}*` : entry.key));
 
-    it('give all keys in the order of their bytes, those below other objects too', async () => {
+    it('return all keys in byte order, including those below other objects', async () => {
       await fill();
       expect(await walked({})).toEqual(expected({}));
       expect(await walked({ detail: 'records' })).toEqual(expected({}));
     });
 
-    it('start where they are told to, and keep to a prefix', async () => {
+    it('start at the given key, and stay within a prefix', async () => {
       await fill();
       const froms = [
         '',
@@ -108,7 +108,7 @@ export function describeWalks(current: () => Drive): void {
       }
     });
 
-    it('give xl.meta as it is, its inline data too', async () => {
+    it('return xl.meta unchanged, including inline data', async () => {
       await fill();
       for (const { key, meta } of await walkAll(current(), 'bucket', { detail: 'whole' })) {
         const path = key.endsWith('/') ? `${key.slice(0, -1)}__XLDIR__` : key;
@@ -116,7 +116,7 @@ export function describeWalks(current: () => Drive): void {
       }
     });
 
-    it('give the whole index or only the headers of each version', async () => {
+    it('return the full index or only the version headers', async () => {
       await fill();
       const headers = await walkAll(current(), 'bucket', { detail: 'headers' });
       const records = await walkAll(current(), 'bucket', { detail: 'records' });
@@ -129,14 +129,14 @@ export function describeWalks(current: () => Drive): void {
       }
     });
 
-    it('take an object named xl.meta for what it is', async () => {
+    it('recognize an object named xl.meta', async () => {
       await change(current(), 'bucket', 'xl.meta', putOf({}, 'x'));
       await change(current(), 'bucket', 'a/xl.meta', putOf({}, 'x'));
       await change(current(), 'bucket', 'a/y', putOf({}, 'x'));
       expect(await walked({})).toEqual(['a/xl.meta', 'a/y', 'xl.meta']);
     });
 
-    it('see what was added to a big folder at once', async () => {
+    it('see additions to a large directory immediately', async () => {
       const names = Array.from({ length: 300 }, (_, index) => `big/k${String(index).padStart(3, '0')}`);
       await Promise.all(names.map((key) => change(current(), 'bucket', key, putOf({}, 'x'))));
       for (const added of ['big/k0000', 'big/k150x', 'big/z', 'big/k1/deeper']) {
@@ -155,7 +155,7 @@ export function describeWalks(current: () => Drive): void {
         expect(await walked({ prefix }), prefix).toEqual([]);
     });
 
-    it('name what cannot be read instead of leaving it out', async () => {
+    it('report unreadable entries instead of omitting them', async () => {
       await current().writeFile('bucket', 'bad/xl.meta', bytesOf('garbage'));
       await current().writeFile('bucket', 'empty/xl.meta', bytesOf(''));
       await change(current(), 'bucket', 'good', putOf({}, 'x'));
@@ -167,7 +167,7 @@ export function describeWalks(current: () => Drive): void {
       ]);
     });
 
-    it('pass over data dirs, also those that nothing names any more', async () => {
+    it('skip data directories, including unreferenced ones', async () => {
       await putWithParts(current(), 'bucket', 'key', 'hello');
       await current().writeFile('bucket', `key/${randomUUID()}/part.1`, bytesOf('left over'));
       await current().writeFile('bucket', `key/${randomUUID()}/xl.meta.bkp`, bytesOf('left over'));
@@ -177,7 +177,7 @@ export function describeWalks(current: () => Drive): void {
       expect(await walked({ recursive: false })).toEqual(['key', 'key/*']);
     });
 
-    it('stop at what is expected until more is asked for', async () => {
+    it('pause at the expected count until more is requested', async () => {
       const keys = Array.from({ length: 300 }, (_, index) => `k${String(index).padStart(3, '0')}`);
       await Promise.all(keys.map((key) => current().writeFile('bucket', `${key}/xl.meta`, bytesOf('x'))));
       const seen: string[] = [];
@@ -196,7 +196,7 @@ export function describeWalks(current: () => Drive): void {
       expect(ends).toContain(40);
     });
 
-    it('end when nobody wants more', async () => {
+    it('end when the consumer stops', async () => {
       await Promise.all(
         Array.from({ length: 1500 }, (_, index) => current().writeFile('bucket', `k${index}/xl.meta`, bytesOf('x'))),
       );

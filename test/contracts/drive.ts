@@ -63,7 +63,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
     });
 
     describe('volumes', () => {
-      it('are made once, listed by name and found again', async () => {
+      it('are created once, listed by name and found again', async () => {
         await drive.makeVolume('another');
         await refusal(drive.makeVolume('bucket'), 'volume-exists');
         expect((await drive.listVolumes()).map((volume) => volume.name)).toEqual(['another', 'bucket']);
@@ -76,7 +76,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect((await drive.listVolumes()).map((volume) => volume.name)).toEqual(['bucket']);
       });
 
-      it('are deleted only when nothing but empty folders is in them, unless forced', async () => {
+      it('are deleted only if they contain nothing but empty directories, unless forced', async () => {
         await drive.writeFile('bucket', 'a/b/file', bytesOf('x'));
         await refusal(drive.deleteVolume('bucket', { force: false }), 'volume-not-empty');
         expect(textOf(await drive.readFile('bucket', 'a/b/file'))).toBe('x');
@@ -85,7 +85,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await refusal(drive.deleteVolume('bucket', { force: false }), 'volume-not-found');
       });
 
-      it('tell a missing file from a missing volume', async () => {
+      it('distinguish a missing file from a missing volume', async () => {
         await refusal(drive.readFile('bucket', 'nothing'), 'file-not-found');
         await refusal(drive.readFile('nowhere', 'nothing'), 'volume-not-found');
         await refusal(drive.readXlMeta('bucket', 'nothing', { inline: false }), 'file-not-found');
@@ -98,7 +98,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
       });
     });
 
-    it('says how large it is', async () => {
+    it('reports its capacity', async () => {
       const info = await drive.info();
       expect(info.totalBytes).toBeGreaterThan(info.freeBytes);
       expect(info.usedBytes).toBeGreaterThan(0);
@@ -106,7 +106,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
     });
 
     describe('plain files', () => {
-      it('are replaced whole and removed with the parents that they leave empty', async () => {
+      it('are replaced atomically, and removed with the parents that they leave empty', async () => {
         await drive.writeFile('bucket', 'a/b/one', bytesOf('first'));
         await drive.writeFile('bucket', 'a/b/one', bytesOf('second'));
         await drive.writeFile('bucket', 'a/c', bytesOf(''));
@@ -120,7 +120,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await refusal(drive.remove('bucket', 'a/c'), 'file-not-found');
       });
 
-      it('of any size come back', async () => {
+      it('of any size round-trip', async () => {
         for (const size of [0, 1, 4095, 4096, 4097, 65_535, 65_536, 65_537, 262_144, 300_000, 3_000_000]) {
           const bytes = new Uint8Array(size).map((_, index) => (index * 31) & 255);
           await drive.writeFile('bucket', 'file', bytes);
@@ -128,27 +128,27 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         }
       });
 
-      it('read in one turn do not disturb each other', async () => {
+      it('can be read concurrently', async () => {
         for (let index = 0; index < 50; index++)
           await drive.writeFile('bucket', `f${index}`, bytesOf(`content of ${index}`.repeat(index)));
         const all = await Promise.all(Array.from({ length: 50 }, (_, index) => drive.readFile('bucket', `f${index}`)));
         expect(all.map(textOf)).toEqual(Array.from({ length: 50 }, (_, index) => `content of ${index}`.repeat(index)));
       });
 
-      it('are listed sorted by bytes, folders with a slash', async () => {
+      it('are listed in byte order, directories with a slash', async () => {
         for (const path of ['b', 'a/x', 'a-', '\uffee', '\u{1F600}', 'Z'])
           await drive.writeFile('bucket', path, bytesOf('x'));
         expect(await drive.listDir('bucket', '')).toEqual(['Z', 'a-', 'a/', 'b', '\uffee', '\u{1F600}']);
       });
 
-      it('in folders are removed with the whole folder', async () => {
+      it('are removed with their directory', async () => {
         for (let index = 0; index < 20; index++) await drive.writeFile('bucket', `x/y/${index}/file`, bytesOf('x'));
         await drive.remove('bucket', 'x/y');
         expect(await drive.listDir('bucket', '')).toEqual([]);
       });
     });
 
-    it('refuses names that lead elsewhere, whatever the call', async () => {
+    it('refuses path traversal in every call', async () => {
       for (const bad of BAD_NAMES) {
         const id = randomUUID();
         await refusal(drive.readFile('bucket', bad), 'file-name-invalid');
@@ -187,7 +187,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await keysOf(drive, 'bucket')).toEqual(['a/key']);
       });
 
-      it('leave the inline data out when asked to', async () => {
+      it('omit the inline data if requested', async () => {
         await change(drive, 'bucket', 'key', putOf({}, 'x'.repeat(50_000)));
         const whole = await drive.readXlMeta('bucket', 'key', { inline: true });
         const index = await drive.readXlMeta('bucket', 'key', { inline: false });
@@ -196,7 +196,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(parseXlMetaIndex(index).versions.length).toBe(1);
       });
 
-      it('read an index that is longer than the first piece', async () => {
+      it('read an index that is longer than the first read', async () => {
         const text = 'v'.repeat(3000);
         for (let index = 0; index < 12; index++) {
           await change(
@@ -214,7 +214,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(parseXlMetaIndex(entry!.meta!).versions.length).toBe(12);
       });
 
-      it('keep the other versions, newest first, and say what was newest', async () => {
+      it('keep the other versions, newest first, and report the previously newest', async () => {
         const ids = [randomUUID(), randomUUID(), randomUUID()];
         await change(drive, 'bucket', 'key', putOf({ versionId: ids[1]!, modTimeNs: 2000n }, 'two'));
         await change(drive, 'bucket', 'key', putOf({ versionId: ids[0]!, modTimeNs: 1000n }, 'one'));
@@ -244,7 +244,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(textOf(meta.inline.get('null')!)).toBe('new');
       });
 
-      it('commit and settle as often as one likes', async () => {
+      it('commit and settle idempotently', async () => {
         await drive.stage('t1', 'bucket', 'key', putOf({}, 'x'));
         await Promise.all([drive.commit('t1'), drive.commit('t1')]);
         await drive.commit('t1');
@@ -268,7 +268,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir('bucket', '')).toEqual([]);
       });
 
-      it('staged again take the last change', async () => {
+      it('use the last change if staged again', async () => {
         await drive.stage('t1', 'bucket', 'key', putOf({ modTimeNs: 1n }, 'first'));
         await drive.stage('t1', 'bucket', 'key', putOf({ modTimeNs: 2n }, 'second'));
         await drive.commit('t1');
@@ -278,7 +278,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         );
       });
 
-      it('remove the object with its last version, and the folders it leaves empty', async () => {
+      it('remove the object with its last version, and the directories it leaves empty', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'a/b/c', 'hello');
         await change(drive, 'bucket', 'a/x', putOf({}, 'stays'));
         await drive.stage('t1', 'bucket', 'a/b/c', { kind: 'remove', versionId: 'null' });
@@ -291,7 +291,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]);
       });
 
-      it('that remove what is not there change nothing', async () => {
+      it('that remove a missing version change nothing', async () => {
         expect(await drive.stage('t1', 'bucket', 'key', { kind: 'remove', versionId: 'null' })).toEqual({
           changed: false,
         });
@@ -307,7 +307,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await versionIds(drive, 'bucket', 'key')).toEqual(['null']);
       });
 
-      it('of many objects at once all arrive', async () => {
+      it('of many objects all commit concurrently', async () => {
         const keys = Array.from({ length: 60 }, (_, index) => `deep/${index % 7}/k${index}`);
         await Promise.all(keys.map((key) => change(drive, 'bucket', key, putOf({}, key))));
         expect((await keysOf(drive, 'bucket')).sort()).toEqual([...keys].sort());
@@ -315,7 +315,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir('bucket', '')).toEqual([]);
       });
 
-      it('survive a neighbour that is removed meanwhile', async () => {
+      it('survive the concurrent removal of a sibling', async () => {
         await change(drive, 'bucket', 'p/q/one', putOf({}, 'x'));
         for (let round = 0; round < 20; round++) {
           const [gone, put] = round % 2 === 0 ? ['one', 'two'] : ['two', 'one'];
@@ -327,14 +327,14 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         }
       });
 
-      it('do not mistake a file for a folder', async () => {
+      it('do not mistake a file for a directory', async () => {
         await drive.writeFile('bucket', 'file', bytesOf('x'));
         await refusal(drive.stage('t1', 'bucket', 'file/key', putOf({}, 'x')), 'file-access-denied');
         await refusal(drive.readXlMeta('bucket', 'file/key', { inline: true }), 'file-not-found');
         await drive.settle('t1');
       });
 
-      it('begin anew where an xl.meta is damaged, but remove nothing from it', async () => {
+      it('replace a damaged xl.meta on a write, but not on a removal', async () => {
         await drive.writeFile('bucket', 'key/xl.meta', bytesOf('garbage'));
         await refusal(drive.stage('t1', 'bucket', 'key', { kind: 'remove', versionId: 'null' }), 'metadata-corrupt');
         await drive.settle('t1');
@@ -345,7 +345,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
     });
 
     describe('part files', () => {
-      it('appear with the commit and go with what replaces them', async () => {
+      it('appear with the commit and are removed when replaced', async () => {
         const first = await putWithParts(drive, 'bucket', 'key', 'hello', { modTimeNs: 1n });
         expect(await readPart(drive, 'bucket', 'key', first, 3, 1)).toBe('ell');
         expect(await drive.statParts('bucket', 'key', first, [1, 2])).toEqual([5, -1]);
@@ -356,7 +356,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir('bucket', 'key')).toEqual(['xl.meta']);
       });
 
-      it('stay where another version shares them, or where only metadata changed', async () => {
+      it('remain if another version shares them, or if only metadata changed', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'key', 'hello', { modTimeNs: 1n });
         const copy = randomUUID();
         await change(drive, 'bucket', 'key', putOf({ versionId: copy, dataDir, modTimeNs: 2n }));
@@ -404,7 +404,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.statParts('bucket', 'key', dataDir, [1, 2, 3])).toEqual([0, -1, -1]);
       });
 
-      it('fail for good once a write failed', async () => {
+      it('fail permanently after a failed write', async () => {
         const dataDir = randomUUID();
         await drive.createPart('t1', dataDir, 1).close();
         const second = drive.createPart('t1', dataDir, 1);
@@ -416,7 +416,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await drive.settle('t1');
       });
 
-      it('that end early or are missing are told apart', async () => {
+      it('are reported differently when truncated and when missing', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'key', 'hello');
         await refusal(readPart(drive, 'bucket', 'key', dataDir, 6), 'frame-corrupt');
         await refusal(readPart(drive, 'bucket', 'key', dataDir, 1, 100), 'frame-corrupt');
@@ -433,7 +433,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(targets.map(textOf)).toEqual(['he', 'llo']);
       });
 
-      it('give a frame only with the hash that belongs to it', async () => {
+      it('return a frame only if its hash matches', async () => {
         const piece = Buffer.alloc(3000, 'piece');
         const damaged = Buffer.from(piece);
         damaged[1234]! ^= 1;
@@ -450,7 +450,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         reader.close();
       });
 
-      it('stay readable while they are open, and are gone after', async () => {
+      it('stay readable while they are open, and are removed afterwards', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'key', 'hello', { modTimeNs: 1n });
         const reader = drive.openData('bucket', 'key', dataDir);
         await change(drive, 'bucket', 'key', putOf({ modTimeNs: 2n }, 'new'));
@@ -477,7 +477,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await vi.waitFor(async () => expect(await drive.listDir('bucket', '')).toEqual([]), WAIT_MS);
       });
 
-      it('of a removed object do not keep the volume, and are read to their end', async () => {
+      it('of a removed object do not block deleting the volume, and are read to their end', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'a/key', 'hello');
         const reader = drive.openData('bucket', 'a/key', dataDir);
         const target = new Uint8Array(2);
@@ -491,7 +491,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await vi.waitFor(async () => expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]), WAIT_MS);
       });
 
-      it('written again for the same data dir take the place of the old ones', async () => {
+      it('replace the old ones when rewritten for the same data directory', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'key', 'broken', { modTimeNs: 1n });
         await putWithParts(drive, 'bucket', 'key', 'healed', { modTimeNs: 1n, dataDir });
         expect(await readPart(drive, 'bucket', 'key', dataDir, 6)).toBe('healed');
@@ -551,7 +551,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.statParts(SYSTEM_VOLUME, upload, dataDir, [1])).toEqual([0]);
       });
 
-      it('that are gone refuse parts', async () => {
+      it('refuse parts once removed', async () => {
         const dataDir = randomUUID();
         await drive.createPart('t1', dataDir, 1).close();
         await refusal(drive.commitPart('t1', upload, dataDir, 1, bytesOf('meta')), 'file-not-found');

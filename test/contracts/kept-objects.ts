@@ -48,8 +48,8 @@ export function describeKeptObjects(
   settings: () => EventService['settings'],
   kept: () => Promise<KeptObjects>,
 ): void {
-  describe(`objects kept by ${kind}`, () => {
-    it('has what was last told of each object, and none that are removed', async () => {
+  describe(`the namespace format of ${kind}`, () => {
+    it('stores the latest event of each object, and no deleted objects', async () => {
       await tellAll(kind, settings(), [
         change('replaced', 1),
         change('replaced', 2),
@@ -73,7 +73,7 @@ export function describeKeptObjects(
       ]);
     });
 
-    it('takes names of all kinds as they are', async () => {
+    it('stores arbitrary object names unchanged', async () => {
       await tellAll(
         kind,
         settings(),

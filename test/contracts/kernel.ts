@@ -115,7 +115,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     );
   });
 
-  it.each([0, 1, 15, 16, 17, 4097])('leaves the bytes around targets of %i bytes alone', (length) => {
+  it.each([0, 1, 15, 16, 17, 4097])('does not change the bytes around targets of %i bytes', (length) => {
     withBody((body) => {
       const codec = body.codec(3, 2);
       const data = [1, 2, 3].map((seed) => place(body, noise(length, seed)));
@@ -131,7 +131,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it('rebuilds only what is wanted, in the order that is asked for', () => {
+  it('rebuilds only the requested shards, in the requested order', () => {
     withBody((body) => {
       const codec = body.codec(4, 3);
       const data = [1, 2, 3, 4].map((seed) => place(body, noise(100, seed)));
@@ -143,7 +143,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it.each([5, 100, 40_000])('rebuilds shards of %i bytes in the place of those that they are made of', (length) => {
+  it.each([5, 100, 40_000])('rebuilds shards of %i bytes over their source buffers', (length) => {
     withBody((body) => {
       const codec = body.codec(4, 3);
       const data = [1, 2, 3, 4].map((seed) => place(body, noise(length, seed)));
@@ -168,7 +168,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it('refuses to rebuild from fewer shards than hold data', () => {
+  it('refuses to rebuild from fewer shards than the number of data shards', () => {
     withBody((body) => {
       const shard = body.allocate(16);
       expect(() =>

@@ -40,7 +40,7 @@ export function describeLocks(
     const lockOn = async (key: string, versionId: string): Promise<object> =>
       lockOf((await store.stat(bucket, key, { versionId })).metaUser);
 
-    it('keeps a version in compliance mode from everybody until its time has come', async () => {
+    it('protects a version in compliance mode from all users until its retention ends', async () => {
       const retention = days('COMPLIANCE', 2);
       const { versionId } = await put('key', { lock: { retention } });
       for (const mayBypass of [false, true]) {
@@ -57,7 +57,7 @@ export function describeLocks(
       await refusal(store.stat(bucket, 'key', {}), 'object-not-found');
     });
 
-    it('lets who may bypass governance shorten it and delete, and nobody else', async () => {
+    it('allows shortening retention and deleting only with a governance bypass', async () => {
       const { versionId } = await put('key', { lock: { retention: days('GOVERNANCE', 5) } });
       const shorter = { retention: days('GOVERNANCE', 1) };
       await refusal(store.delete(bucket, 'key', { versionId }), 'object-locked');
@@ -67,7 +67,7 @@ export function describeLocks(
       await store.delete(bucket, 'key', { versionId, mayBypass: true });
     });
 
-    it('keeps a version under legal hold whatever its retention, and lets go when the hold is off', async () => {
+    it('protects a version under legal hold regardless of its retention, until the hold is removed', async () => {
       const { versionId } = await put('key', { lock: { legalHold: 'ON' } });
       await refusal(store.delete(bucket, 'key', { versionId, mayBypass: true }), 'object-locked');
       await store.setLock(bucket, 'key', { versionId }, { retention: days('GOVERNANCE', 1) });
@@ -94,13 +94,13 @@ export function describeLocks(
       expect(await lockOn('key', versionId)).toEqual({ legalHold: 'ON' });
     });
 
-    it('keeps the lock where other metadata is replaced', async () => {
+    it('keeps the lock when other metadata is replaced', async () => {
       const { versionId } = await put('key', { lock: { legalHold: 'ON' } });
       await store.updateMetadata(bucket, 'key', {}, ({ metaSys }) => ({ metaUser: new Map([['etag', 'x']]), metaSys }));
       expect(await lockOn('key', versionId)).toEqual({ legalHold: 'ON' });
     });
 
-    it('gives new objects and uploads the retention of their bucket, unless they bring their own', async () => {
+    it("applies the bucket's default retention to new objects and uploads, unless they specify their own", async () => {
       const rule = { mode: 'GOVERNANCE', unit: 'Days', count: 3 } as const;
       await store.updateBucket(bucket, new Map([['ObjectLockConfigXML', Buffer.from(objectLockDocument(rule))]]));
       const { versionId } = await put('key');
@@ -117,7 +117,7 @@ export function describeLocks(
       expect(lockOf(done.metaUser)).toEqual({ retention: days('GOVERNANCE', 3) });
     });
 
-    it('takes neither a retention that is over nor any lock in another bucket', async () => {
+    it('refuses a retention date in the past, and any lock in a bucket without object lock', async () => {
       const over = { retention: days('GOVERNANCE', -1) };
       await refusal(put('key', { lock: over }), 'retention-past');
       await refusal(store.stat(bucket, 'key', {}), 'object-not-found');
@@ -130,7 +130,7 @@ export function describeLocks(
       await refusal(store.setLock(bucket, 'key', {}, { legalHold: 'ON' }), 'lock-unavailable');
     });
 
-    it('comes to a bucket later too, where all versions of all keys are kept', async () => {
+    it('can be enabled on an existing bucket that versions all keys', async () => {
       bucket = `late-${count}`;
       await store.makeBucket(bucket, {});
       const lock = new Map([['ObjectLockConfigXML', Buffer.from(objectLockDocument(undefined))]] as const);

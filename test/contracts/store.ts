@@ -53,7 +53,7 @@ async function bytesOf(
 }
 
 export function describeReads(name: string, make: () => Promise<StoreUnderTest>): void {
-  describe(`${name} that holds objects`, () => {
+  describe(`${name} with existing objects`, () => {
     let under: StoreUnderTest;
     let store: ObjectStore;
     beforeAll(async () => {
@@ -62,7 +62,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
     });
     afterAll(() => under.close());
 
-    it('knows its buckets, and says of another one that it is not there', async () => {
+    it('finds its buckets, and reports any other as missing', async () => {
       expect((await store.listBuckets()).map((bucket) => bucket.name)).toEqual([BUCKET]);
       expect(await store.bucketSettings(BUCKET)).toMatchObject({ versioning: 'unversioned', objectLockEnabled: false });
       const questions = [
@@ -73,7 +73,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
       await Promise.all(questions.map((question) => refusal(question, 'bucket-not-found')));
     });
 
-    it('tells a missing object from a missing version', async () => {
+    it('distinguishes a missing object from a missing version', async () => {
       for (const ask of [store.stat.bind(store), store.open.bind(store)]) {
         await refusal(ask(BUCKET, 'nothing', {}), 'object-not-found');
         await refusal(ask(BUCKET, 'albums', {}), 'object-not-found');
@@ -81,7 +81,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
       }
     });
 
-    it('gives each object whole, by its version too, and any range of it', async () => {
+    it('returns each object completely, by version ID and by range', async () => {
       for (const [key, bytes] of Object.entries(OBJECTS)) {
         expect(await store.stat(BUCKET, key, {})).toMatchObject({
           kind: 'object',
@@ -114,7 +114,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
       (await store.open(BUCKET, 'albums/two.jpg', {})).close();
     });
 
-    it('lists keys in order: from a prefix on, after a key, rolled up, in pages of any size', async () => {
+    it('lists keys in order: by prefix, after a key, with a delimiter, in pages of any size', async () => {
       const keys = Object.keys(OBJECTS);
       const keysOf = async (changes: Partial<ListOptions>): Promise<string[]> =>
         (await store.list(BUCKET, page(changes))).objects.map(({ key }) => key);
@@ -141,7 +141,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
       }
     });
 
-    it('lists the null version of each key where there are no others', async () => {
+    it('lists the null version of each key that has no other versions', async () => {
       const { versions } = await store.listVersions(BUCKET, page());
       expect(versions.map(({ key, versionId, isLatest }) => [key, versionId, isLatest])).toEqual(
         Object.keys(OBJECTS).map((key) => [key, 'null', true]),
@@ -150,7 +150,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
       expect(next.versions.map(({ key }) => key)).toEqual(['empty', 'z/last']);
     });
 
-    it('knows nothing of uploads that never were', async () => {
+    it('reports an unknown upload as missing', async () => {
       expect((await store.listUploads(BUCKET, page())).uploads).toEqual([]);
       await refusal(store.uploadInfo(BUCKET, 'a.txt', NO_UPLOAD), 'upload-not-found');
       await refusal(store.listParts(BUCKET, 'a.txt', NO_UPLOAD), 'upload-not-found');
@@ -167,7 +167,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
     return under;
   });
 
-  describe(`${name} that takes changes`, () => {
+  describe(`${name} with writes`, () => {
     let under: StoreUnderTest;
     let store: ObjectStore;
     beforeAll(async () => {
@@ -189,7 +189,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
       store.updateBucket(BUCKET, new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS[to])]]));
 
     describe('buckets', () => {
-      it('are made once, under a valid name, and removed when they are empty or by force', async () => {
+      it('are created once, with a valid name, and removed when empty or by force', async () => {
         await refusal(store.makeBucket(BUCKET, {}), 'bucket-exists');
         await refusal(store.makeBucket('No', {}), 'bucket-name-invalid');
         await put('key', content(5));
@@ -198,7 +198,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         await refusal(store.deleteBucket(BUCKET, { force: false }), 'bucket-not-found');
       });
 
-      it('keep the documents they are given until these are replaced or emptied', async () => {
+      it('store their documents until these are replaced or cleared', async () => {
         const document = async (): Promise<string> =>
           Buffer.from((await store.bucketSettings(BUCKET)).documents.get('PolicyConfigJSON') ?? []).toString();
         for (const text of ['{"a":1}', '{"b":2}', '']) {
@@ -211,7 +211,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
     });
 
     describe('a put', () => {
-      it('is judged after its last byte, and keeps what the verdict adds', async () => {
+      it('is finalized after its last byte, and stores the metadata that this adds', async () => {
         const bytes = content(200_000);
         const info = await put('key', bytes, {
           metaUser: new Map([['x-amz-meta-a', '1']]),
@@ -227,7 +227,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect(Buffer.from(found.metaSys.get('x-minio-internal-crc')!).toString()).toBe('kept');
       });
 
-      it('changes nothing where its size is not what was said, its verdict throws or its precondition does', async () => {
+      it('changes nothing if its size is wrong, or its finalizer or precondition throws', async () => {
         const old = content(100, 9);
         await put('key', old);
         const refused = new StorageError('precondition-failed', 'no');
@@ -244,7 +244,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await bytesOf(store, 'key')).equals(old)).toBe(true);
       });
 
-      it('shows its precondition the latest object, and none behind a delete marker', async () => {
+      it('passes the latest object to its precondition, and none behind a delete marker', async () => {
         const seen: (number | undefined)[] = [];
         const precondition = (current: ObjectInfo | undefined): void => void seen.push(current?.size);
         await put('key', content(5), { precondition });
@@ -276,7 +276,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await store.stat(BUCKET, 'key', {})).versionId).toBe(two.versionId);
       });
 
-      it('make room for one null version while versioning is suspended', async () => {
+      it('include only one null version while versioning is suspended', async () => {
         await setVersioning('enabled');
         const kept = await put('key', content(1));
         await setVersioning('suspended');
@@ -290,7 +290,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect(await versionsOf('key')).toEqual(['null', kept.versionId]);
       });
 
-      it('are not kept of keys that the rule of their bucket leaves out', async () => {
+      it('are not created for keys that are excluded from versioning', async () => {
         const rule = versioningDocument({ status: 'Enabled', excludedPrefixes: ['tmp/'], excludesFolders: false });
         await store.updateBucket(BUCKET, new Map([['VersioningConfigXML', Buffer.from(rule)]]));
         for (const key of ['tmp/key', 'folder/']) {
@@ -301,7 +301,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await put('key', content(1))).versionId).not.toBe('null');
       });
 
-      it('of before a key was left out stay hidden when it is deleted', async () => {
+      it('from before a key was excluded stay hidden when it is deleted', async () => {
         await setVersioning('enabled');
         const { versionId } = await put('tmp/key', content(1));
         const rule = versioningDocument({ status: 'Enabled', excludedPrefixes: ['tmp/'], excludesFolders: false });
@@ -311,7 +311,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect(await versionsOf('tmp/key')).toEqual(['null', versionId]);
       });
 
-      it('that come from elsewhere keep their ids and times, and their place among the others', async () => {
+      it('that are imported keep their IDs, times and order', async () => {
         await setVersioning('enabled');
         const own = await put('key', content(1));
         const origin = { versionId: ABSENT_VERSION, modTimeNs: own.modTimeNs - 5_000_000_000n };
@@ -325,7 +325,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await store.stat(BUCKET, 'key', {})).size).toBe(1);
       });
 
-      it('are listed in pages that may end between two of one key', async () => {
+      it('are listed in pages that may end between two versions of one key', async () => {
         await setVersioning('enabled');
         for (const key of ['a', 'b']) for (const size of [1, 2, 3]) await put(key, content(size));
         const all = (await store.listVersions(BUCKET, page())).versions.map(({ versionId }) => versionId);
@@ -355,7 +355,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
       );
     });
 
-    it('what is not there can be deleted', async () => {
+    it('deleting a missing object succeeds', async () => {
       const missing = { isDeleteMarker: false, wasMissing: true };
       expect(await store.delete(BUCKET, 'nothing', {})).toEqual(missing);
       expect(await store.delete(BUCKET, 'nothing', { versionId: ABSENT_VERSION })).toEqual({
@@ -376,7 +376,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         store.putPart(BUCKET, key, uploadId, number, body(bytes), { judge: judgeByMd5 });
       const judge = (): { readonly etag: string } => ({ etag: 'd41d8cd98f00b204e9800998ecf8427e-2' });
 
-      it('becomes the object of the parts that are chosen, in their order, and is then no upload any more', async () => {
+      it('becomes an object of the chosen parts, in order, and then no longer exists', async () => {
         const { uploadId } = await begin('key');
         expect((await store.listUploads(BUCKET, page())).uploads.map((upload) => upload.uploadId)).toEqual([uploadId]);
         const last = await send('key', uploadId, 7, content(9, 7));
@@ -398,7 +398,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         await refusal(store.uploadInfo(BUCKET, 'key', uploadId), 'upload-not-found');
       });
 
-      it('is refused with parts that are too small, of another ETag or missing, and stays', async () => {
+      it('is refused with parts that are too small, missing or have another ETag, and stays open', async () => {
         const { uploadId } = await begin('key');
         const parts = [await send('key', uploadId, 1, content(5)), await send('key', uploadId, 2, content(6))];
         const complete = (chosen: readonly { readonly number: number; readonly etag: string }[]): Promise<ObjectInfo> =>
@@ -409,7 +409,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await store.listParts(BUCKET, 'key', uploadId)).parts).toHaveLength(2);
       });
 
-      it('that is aborted is gone with its parts', async () => {
+      it('is removed with its parts when aborted', async () => {
         const { uploadId } = await begin('key');
         await send('key', uploadId, 1, content(5));
         await refusal(store.abortUpload(BUCKET, 'another', uploadId), 'upload-not-found');

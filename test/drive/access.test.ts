@@ -7,7 +7,7 @@ import { accessAdvice } from '../../src/drive/access.js';
 
 const isRoot = process.getuid?.() === 0;
 
-describe('what gives the server access to files that are refused to it', () => {
+describe('the fix for denied file access', () => {
   let root: string;
   let folder: string;
   let moved: readonly string[];
@@ -20,20 +20,20 @@ describe('what gives the server access to files that are refused to it', () => {
   afterEach(() => rmSync(root, { recursive: true }));
   const refused = (path: string): 'EACCES' | undefined => (path.startsWith(folder) ? 'EACCES' : undefined);
 
-  it('is another mode of the topmost folder in the way, where that is its own', () => {
+  it('is chmod of the topmost blocking directory if the server owns it', () => {
     expect(accessAdvice(moved, root, refused)).toBe(
       `the file mode denies access; run: chmod -R u+rwX '${root}/bucket/it'\\''s mine'`,
     );
   });
 
-  it.runIf(isRoot)('is another owner where it is somebody else’s', { tags: ['system'] }, () => {
+  it.runIf(isRoot)('is chown if another user owns it', { tags: ['system'] }, () => {
     chownSync(folder, 1234, 1234);
     expect(accessAdvice(moved, root, refused)).toMatch(
       new RegExp(`: chown -R ${userInfo().username}: '${root}/bucket/it'.*s mine'$`),
     );
   });
 
-  it('is to unmark what not even its owner may change', () => {
+  it('is to clear the immutable attribute if even the owner is denied', () => {
     const marked = (path: string): 'EPERM' | undefined => (path.startsWith(folder) ? 'EPERM' : undefined);
     expect(accessAdvice(moved, root, marked)).toMatch(/immutable attribute is set; run: chattr -R -i '/);
   });

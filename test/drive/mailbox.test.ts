@@ -16,7 +16,7 @@ function mailbox() {
 const turnsEnd = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('a mailbox', () => {
-  it('sends what all lines have at the end of a turn in one message', async () => {
+  it('batches the calls of all drives into one message at the end of an event loop turn', async () => {
     const { box, posts, sent } = mailbox();
     const buffer = new ArrayBuffer(1);
     let text = '';
@@ -33,7 +33,7 @@ describe('a mailbox', () => {
     expect(sent).toEqual([[buffer]]);
   });
 
-  it('sends before the end of the turn when hurried, with what promise callbacks add', async () => {
+  it('sends before the end of the turn on flushSoon, including what promise callbacks add', async () => {
     const { box, posts } = mailbox();
     await turnsEnd();
     box.plan(1, () => ({ batch: 'one', transfers: [] }));
@@ -44,7 +44,7 @@ describe('a mailbox', () => {
     expect(posts.map((post) => post.length)).toEqual([2]);
   });
 
-  it('sends at once where that is asked for, and nothing twice', async () => {
+  it('sends immediately on request, and nothing twice', async () => {
     const { box, posts } = mailbox();
     box.plan(1, () => ({ batch: 'one', transfers: [] }));
     box.send();

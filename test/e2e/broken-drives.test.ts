@@ -150,7 +150,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     mounts[Symbol.dispose]();
   });
 
-  it('by being unmounted: reads and writes go on, and nothing is written to the empty mount point', async () => {
+  it('by being unmounted: reads and writes continue, and nothing is written to the empty mount point', async () => {
     const load = new Load(s3);
     await load.goesOn(scaled(6, 20));
     mounts.unmount(mounts.paths[1]!);
@@ -163,7 +163,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
   });
 
   it(
-    'by turning read-only: reads and writes go on, it is said, and the drive has what it missed when it can be written again',
+    'by turning read-only: reads and writes continue, it is reported, and missed writes are healed when it is writable',
     { tags: ['long'] },
     async () => {
       const load = new Load(s3);
@@ -221,7 +221,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     },
   );
 
-  it('by answering every access with an I/O error: reads and writes go on', { tags: ['soak'] }, async () => {
+  it('by failing every access with an I/O error: reads and writes continue', { tags: ['soak'] }, async () => {
     await server.end();
     using failing = new LoopDrive(folder.toString());
     const drives = [...mounts.paths.slice(0, 3), failing.path];
@@ -238,7 +238,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     client.destroy();
   });
 
-  it('by being full: reads and writes go on, and what was refused nowhere is kept', { tags: ['soak'] }, async () => {
+  it('by being full: reads and writes continue, and acknowledged writes are kept', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
     await load.goesOn(scaled(6, 20));
     writeFileSync(join(mounts.paths[0]!, 'ballast'), Buffer.alloc(1));
@@ -253,7 +253,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     await expectStored(s3, load.stored);
   });
 
-  it('by having no inodes left: reads and writes go on', { tags: ['soak'] }, async () => {
+  it('by having no inodes left: reads and writes continue', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
     await load.goesOn(scaled(6, 20));
     const path = mounts.paths[0]!;
@@ -276,7 +276,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
   });
 
   it(
-    'all full: a write is refused as a whole with a clear error, everything stored is still there, and what is deleted makes room',
+    'all full: a write is refused atomically with a clear error, stored data is intact, and deletions free space',
     { tags: ['soak'] },
     async () => {
       const stored = new Map<string, string>();

@@ -134,7 +134,7 @@ async function expectEverything(s3: S3Client, { manifest }: Fixture): Promise<nu
 }
 
 describe('objects that a real MinIO encrypted or compressed', () => {
-  it('come back whole, in ranges, by parts, and as sources of copies', async () => {
+  it('are read completely, in ranges, by parts, and as copy sources', async () => {
     using folder = temporaryFolder('content');
     const fixture = unpackFixture('2025-content', folder.toString());
     await using served = await serve(fixture);
@@ -280,7 +280,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
     await s3.send(new PutObjectCommand({ Bucket, Key: 'sealed-indexed.csv', Body: 'x', IfMatch: etag }));
   });
 
-  it('of SSE-C are for those who have the key, and it must not be sent in the open', async () => {
+  it('with SSE-C require the key, which is refused over plain HTTP', async () => {
     using folder = temporaryFolder('content-keys');
     const fixture = unpackFixture('2025-content', folder.toString());
     const Bucket = 'content';
@@ -324,7 +324,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
     });
   });
 
-  it('of a KMS key that is not there are shown, and the key is asked for by its name', async () => {
+  it('with a missing KMS key are listed, and the error names the key', async () => {
     using folder = temporaryFolder('content-no-kms');
     const fixture = unpackFixture('2025-content', folder.toString());
     const Bucket = 'content';
@@ -353,7 +353,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
 
 describe('the drives of a server that encrypted everything', () => {
   it(
-    'come back whole: untouched, with bits flipped in all files of two drives, and with two drives emptied',
+    'are read completely: intact, with bits flipped in all files of two drives, and with two drives emptied',
     { tags: ['long'] },
     async () => {
       for (const damage of ['none', 'flips', 'emptied']) {

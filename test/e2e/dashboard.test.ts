@@ -90,7 +90,7 @@ describe('the dashboard', () => {
       expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
   });
 
-  it('says that its server is lost, and goes on when it is back', { tags: ['long'] }, async () => {
+  it('reports a lost connection, and resumes when the server returns', { tags: ['long'] }, async () => {
     using terminal = open(80, 24, { machine: 3 });
     await terminal.shows(/6 drives online, 0 drives offline/);
     await cluster.node(3).kill();
@@ -107,14 +107,14 @@ describe('the dashboard', () => {
     ['SIGTERM', 143],
     ['SIGINT', 130],
     ['SIGHUP', 129],
-  ] as const)('gives the terminal back on %s', { tags: ['soak'] }, async (signal, status) => {
+  ] as const)('restores the terminal on %s', { tags: ['soak'] }, async (signal, status) => {
     using terminal = open(80, 24);
     await terminal.shows(/6 drives online/);
     terminal.signal(signal);
     expectRestored(terminal, await terminal.shows(/ended \d+[^]*echo/), status);
   });
 
-  it('ends by the hangup when its terminal goes, and does not crash', { tags: ['soak'] }, async () => {
+  it('exits on SIGHUP without crashing when its terminal closes', { tags: ['soak'] }, async () => {
     const status = join(cluster.root, 'status');
     const terminal = open(80, 24, {
       within: (words) => ['sh', '-c', `trap : HUP; ${words.join(' ')}; echo $? > ${status}`],
@@ -126,14 +126,14 @@ describe('the dashboard', () => {
     );
   });
 
-  it('gives the terminal back on Ctrl-C', async () => {
+  it('restores the terminal on Ctrl-C', async () => {
     using terminal = open(80, 24);
     await terminal.shows(/6 drives online/);
     terminal.keys('C-c');
     expectRestored(terminal, await terminal.shows(/ended \d+[^]*echo/), 130);
   });
 
-  it('gives the terminal back when it crashes, and shows why there', { tags: ['long'] }, async () => {
+  it('restores the terminal when it crashes, and prints the error', { tags: ['long'] }, async () => {
     const crash = 'process.on("SIGUSR2",()=>{throw(new(Error)("a-bug"))})';
     using terminal = open(80, 24, {
       env: { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(crash)}` },
@@ -145,7 +145,7 @@ describe('the dashboard', () => {
     expectRestored(terminal, screen, 1);
   });
 
-  it('obeys its keys', { tags: ['long'] }, async () => {
+  it('responds to its keys', { tags: ['long'] }, async () => {
     using terminal = open(80, 24, { env: { NO_COLOR: '1' } });
     // Last of the tests: objects are counted in each scan cycle, and the first one found none.
     await terminal.shows(/ photos +3\.8MiB +200 obj/);

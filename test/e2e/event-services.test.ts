@@ -118,7 +118,7 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], t
     );
   };
 
-  it('are all told of an upload, one in parts, and a deletion', async () => {
+  it('all receive the events of an upload, a multipart upload and a deletion', async () => {
     await put('a b.txt', 3);
     const upload = { Bucket: BUCKET, Key: 'parts' };
     const { UploadId } = await s3.send(new CreateMultipartUploadCommand(upload));
@@ -142,7 +142,7 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], t
   });
 
   it(
-    `miss none of ${KEYS.length * CHANGES} events while they are away and the server is killed, and none out of order`,
+    `receive all ${KEYS.length * CHANGES} events in order across their outage and a server kill`,
     { tags: ['soak'] },
     async () => {
       const away = Promise.all([...services.values()].map((service) => service.end())).then(() => sleep(AWAY_MS));

@@ -58,7 +58,7 @@ describe('events of a server with two request workers', () => {
     );
   const put = (Key: string): Promise<unknown> => s3.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body: Key }));
 
-  it('reach a web address by the rules of the bucket, and whoever listens', async () => {
+  it("reach a webhook according to the bucket's rules, and all listeners", async () => {
     await expect(tell('another')).rejects.toThrow(/Configured targets: arn:minio:sqs::PRIMARY:webhook/);
     await tell('PRIMARY');
     const heard: string[] = [];
@@ -98,7 +98,7 @@ describe('events of a server with two request workers', () => {
     listener.stop();
   });
 
-  it('reach it too that were answered before the server was killed while nobody was at the address', async () => {
+  it('are delivered after a server kill if they were acknowledged while the webhook was offline', async () => {
     await web.end();
     const names = Array.from({ length: 40 }, (_, index) => `late/${index}`);
     await Promise.all(names.map(put));

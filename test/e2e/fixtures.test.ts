@@ -55,7 +55,7 @@ async function expectUploads(s3: S3Client, { manifest }: Fixture): Promise<void>
 for (const { name, first = [], next = [] } of SHAPES)
   describe(`drives of a real MinIO: ${name}`, () => {
     it(
-      `come back whole, read only, with a bit flipped in every file of ${first.length} drives, and keep every byte and time`,
+      `are served completely and left unchanged, read-only, with a bit flipped in every file of ${first.length} drives`,
       { tags: SERVED_IN_SOAK.includes(name) ? ['soak'] : [] },
       async () => {
         using folder = temporaryFolder(name);
@@ -74,7 +74,7 @@ for (const { name, first = [], next = [] } of SHAPES)
 
     if (first.length === 0) return;
     it(
-      `come back whole without drives ${next.join()}, once ${first.join()} were emptied and healed`,
+      `are served completely without drives ${next.join()}, once ${first.join()} were emptied and healed`,
       { tags: HEALED_IN_CI.includes(name) ? [] : ['soak'] },
       async () => {
         using folder = temporaryFolder(name);

@@ -64,7 +64,7 @@ const PHOTOS: Readonly<Record<string, string>> = { '2017-fs': 'lsdgys-photos', '
 
 for (const name of ['2017-fs', '2020-fs', 'life-fs'])
   describe(`the drive of ${name}`, { tags: name === 'life-fs' ? ['long'] : [] }, () => {
-    it('is served with all that its manifest says, and not a byte or time of it changes', async () => {
+    it('is served as its manifest describes, without changes to its content or timestamps', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());
       const before = fixture.drives.map(snapshotOf);
@@ -146,7 +146,7 @@ for (const name of ['2017-fs', '2020-fs'])
   describe(`the drive of ${name}`, ofFixture(name), () => {
     const Bucket = PHOTOS[name]!;
 
-    it('refuses each change at once, saying that convert is the way', async () => {
+    it('refuses each change immediately, and suggests convert', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());
       const before = fixture.drives.map(snapshotOf);
@@ -183,7 +183,7 @@ for (const name of ['2017-fs', '2020-fs'])
       fixture.drives.forEach((path, i) => expect(snapshotOf(path)).toEqual(before[i]));
     });
 
-    it('shows the policy of its bucket, tags, folders made as objects, files put there by hand, and lists in pages', async () => {
+    it('shows its bucket policy, tags, directory objects and manually added files, and lists in pages', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());
       const [drive = ''] = fixture.drives;

@@ -37,8 +37,8 @@ const lasting = (drive: string): Map<string, Buffer> =>
     [...filesBelow(drive)].filter(([name]) => !/^\.minio\.sys\/(tmp|mts)|\.healing\.bin$|\.usage\.json/.test(name)),
   );
 
-describe('a server that is killed again and again', () => {
-  it('fills an emptied drive all the same, byte for byte', { tags: ['soak'] }, async () => {
+describe('a server that is killed repeatedly', () => {
+  it('still rebuilds an emptied drive, byte for byte', { tags: ['soak'] }, async () => {
     using root = temporaryFolder('healing');
     const drives = drivesIn(String(root));
     await using server = await ServerProcess.start(drives, { MINIO_CI_CD: '1' });
@@ -63,7 +63,7 @@ describe('a server that is killed again and again', () => {
     expect(readdirSync(join(drives[SLOT]!, '.minio.sys/tmp'))).toEqual([]);
   });
 
-  it('brings a drive that was away what it missed, within 30 seconds of its return and without a read', async () => {
+  it('heals the missed writes of a drive within 30 seconds of its return, without a read', async () => {
     using root = temporaryFolder('healing');
     const drives = drivesIn(String(root));
     await using server = await ServerProcess.start(drives, { MINIO_CI_CD: '1' });

@@ -93,7 +93,7 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
       fixture.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
     });
 
-    it('take new versions beside an old object, which becomes the null version, and lose nothing by a delete marker', async () => {
+    it('accept new versions beside an old object, which becomes the null version and survives a delete marker', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());
       const Key = 'edge-1m';
@@ -127,7 +127,7 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
         .toEqual(fixture.drives.map(() => ['xl.meta']));
     });
 
-    it('take overwrites, tags and removals of old objects, and leave nothing of what was replaced', async () => {
+    it('accept overwrites, tags and deletions of old objects, and leave no replaced data', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());
       await using served = await serve(fixture);
@@ -155,7 +155,7 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
         .toEqual(fixture.drives.map(() => false));
     });
 
-    it('complete a half-finished upload: parts are sent after a restart, old ones verified and written anew', async () => {
+    it('complete an unfinished upload after a restart, verifying and rewriting its old parts', async () => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());
       const { key: Key, uploadId: UploadId } = fixture.manifest.buckets[Bucket]!.unfinishedUploads![0]!;
@@ -228,7 +228,7 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
     });
   });
 
-describe('empty folders of drives of 2018', () => {
+describe('empty directories on drives of 2018', () => {
   const Bucket = PHOTOS['2018-xl4']!;
 
   it('are keys that end in a slash, as their MinIO showed them: read, listed, replaced and removed like any other', async () => {
@@ -291,7 +291,7 @@ describe('the settings of buckets', () => {
   const LIFECYCLE = [{ ID: 'old', Status: 'Enabled', Filter: { Prefix: 'tmp/' }, Expiration: { Days: 30 } }];
 
   it.each(['2017-settings', '2018-settings', '2020-settings'])(
-    'of %s are read as that release wrote them, and outlast the first change of one',
+    'of %s are read as that release wrote them, and survive the first change of a setting',
     async (name) => {
       using folder = temporaryFolder(name);
       const fixture = unpackFixture(name, folder.toString());

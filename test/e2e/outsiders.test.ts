@@ -20,7 +20,7 @@ async function keysOfUser(url: string, userDN: string): Promise<unknown> {
   return JSON.parse((await unsealPayload(SECRET_KEY, sealed)).toString());
 }
 
-it('lets users of a directory in that mts idp named', async () => {
+it('authenticates the users of a directory configured with mts idp', async () => {
   using folder = temporaryFolder('outsiders');
   await using ldap = await LdapServer.start();
   await using server = await ServerProcess.start([`${folder}/drive`], { MINIO_CI_CD: 'on', MTS_REQUEST_WORKERS: '2' });

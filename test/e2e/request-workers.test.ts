@@ -85,7 +85,7 @@ describe(`${WORKERS} request workers`, () => {
     folder[Symbol.dispose]();
   });
 
-  it('say together once that the server is up', () => {
+  it('report once that the server is ready', () => {
     expect(workersOf(server)).toHaveLength(WORKERS);
     expect(server.output.match(/^API: /gm)).toHaveLength(1);
   });
@@ -113,13 +113,13 @@ describe(`${WORKERS} request workers`, () => {
     }
   });
 
-  it('have one key to encrypt and decrypt with', async () => {
+  it('share one encryption key', async () => {
     const Body = randomBytes(100_000);
     await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'sealed', Body, ServerSideEncryption: 'AES256' }));
     for (let worker = 0; worker < WORKERS; worker++) expect(sha256(await contentOf(s3, 'sealed'))).toBe(sha256(Body));
   });
 
-  it('let one of many have a key that must not be there yet, and one of many replace what it has seen', async () => {
+  it('let exactly one of many conditional creates succeed, and one of many conditional overwrites', async () => {
     const create = (): Promise<unknown> =>
       s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'once', Body: randomBytes(50), IfNoneMatch: '*' }));
     expect(await failuresOf(Array.from({ length: 12 }, create))).toEqual(Array<string>(11).fill('PreconditionFailed'));
@@ -129,7 +129,7 @@ describe(`${WORKERS} request workers`, () => {
     expect(await failuresOf(Array.from({ length: 12 }, replace))).toEqual(Array<string>(11).fill('PreconditionFailed'));
   });
 
-  it('leave one whole object of many that were written to one key at the same time', async () => {
+  it('leave one complete object after concurrent writes to one key', async () => {
     const bodies = Array.from({ length: 12 }, (_, index) => randomBytes(index % 2 === 0 ? 5000 : 1_500_000));
     await Promise.all(bodies.map((Body) => s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'contended', Body }))));
     const last = sha256(await contentOf(s3, 'contended'));
@@ -137,7 +137,7 @@ describe(`${WORKERS} request workers`, () => {
     for (let worker = 0; worker < WORKERS; worker++) expect(sha256(await contentOf(s3, 'contended'))).toBe(last);
   });
 
-  it('put parts together that came to different ones', async () => {
+  it('complete an upload whose parts arrived at different workers', async () => {
     const parts = [randomBytes(5 * 1024 * 1024), randomBytes(5 * 1024 * 1024), randomBytes(1000)];
     const { UploadId } = await s3.send(new CreateMultipartUploadCommand({ Bucket: BUCKET, Key: 'parts' }));
     const Parts = await Promise.all(
@@ -154,7 +154,7 @@ describe(`${WORKERS} request workers`, () => {
     expect(sha256(await contentOf(s3, 'parts'))).toBe(sha256(Buffer.concat(parts)));
   });
 
-  it('finish a download of what is overwritten and removed by others meanwhile', async () => {
+  it('finish a download of an object that other workers overwrite and delete', async () => {
     const Body = randomBytes(20 * 1024 * 1024);
     await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'read', Body }));
     const { Body: stream } = await s3.send(new GetObjectCommand({ Bucket: BUCKET, Key: 'read' }));
@@ -163,7 +163,7 @@ describe(`${WORKERS} request workers`, () => {
     expect(sha256(await stream!.transformToByteArray())).toBe(sha256(Body));
   });
 
-  it('know at once what became of a bucket', async () => {
+  it('see bucket changes immediately', async () => {
     for (let round = 0; round < WORKERS; round++) {
       const Bucket = `bucket-${round}`;
       await s3.send(new CreateBucketCommand({ Bucket }));
@@ -204,7 +204,7 @@ describe(`${WORKERS} request workers`, () => {
     expect(Buffer.from(await contentOf(s3, 'cut')).toString()).toBe('old');
   });
 
-  it('serve a connection that was on its way to one that died', async () => {
+  it('serve a connection that was being handed to a worker that died', async () => {
     const victim = workersOf(server)[0]!;
     process.kill(victim, 'SIGSTOP');
     let answered = 0;

@@ -22,7 +22,7 @@ function runMts(...words: readonly string[]): {
 }
 
 describe('drives that all lost their format.json', () => {
-  it('get one only from who confirms it, and only once', { tags: ['long'] }, () => {
+  it('get a new one only after confirmation, and only once', { tags: ['long'] }, () => {
     using into = temporaryFolder('rescue-format');
     const found = disarray(unpackFixture('2025-xl4', String(into)).drives, 23);
 
@@ -40,21 +40,17 @@ describe('drives that all lost their format.json', () => {
     expect(JSON.parse(again.stdout)).toMatchObject({ isWritten: false, isNewDeployment: false });
   });
 
-  it(
-    'start with the command that it says, also where a server would make other sets of so many drives',
-    { tags: ['soak'] },
-    async () => {
-      using into = temporaryFolder('rescue-format');
-      const found = disarray(unpackFixture('2020-sets', String(into)).drives, 23);
-      const { stdout } = runMts('rescue', 'format', '--yes', ...found);
-      const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
-      await using server = await ServerProcess.start(
-        drives.split(' '),
-        Object.fromEntries([...variables.matchAll(/(\w+)=(\w+)/g)].map(([, name, value]) => [name!, value!])),
-      );
-      expect((await fetch(`${server.url}/minio/health/cluster`)).status).toBe(200);
-    },
-  );
+  it('start with the printed command, even if the default set size would differ', { tags: ['soak'] }, async () => {
+    using into = temporaryFolder('rescue-format');
+    const found = disarray(unpackFixture('2020-sets', String(into)).drives, 23);
+    const { stdout } = runMts('rescue', 'format', '--yes', ...found);
+    const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
+    await using server = await ServerProcess.start(
+      drives.split(' '),
+      Object.fromEntries([...variables.matchAll(/(\w+)=(\w+)/g)].map(([, name, value]) => [name!, value!])),
+    );
+    expect((await fetch(`${server.url}/minio/health/cluster`)).status).toBe(200);
+  });
 
   for (const { name, pools } of [
     { name: '2025-xl4', pools: 1 },

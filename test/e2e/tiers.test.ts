@@ -32,7 +32,7 @@ async function moveTier(fixture: FixtureDeployment, url: string): Promise<void> 
   await store.idle();
 }
 
-it('gives each version as it was, in whole and in part, as long as its tier answers', async () => {
+it('returns each version unchanged, completely and in ranges, while its tier is online', async () => {
   using folder = temporaryFolder('tier');
   await using tier = await startTier(folder.toString());
   await using hot = new FixtureDeployment('2025-tiered');

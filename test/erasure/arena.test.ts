@@ -21,7 +21,7 @@ describe('an arena', () => {
     }
   });
 
-  it('gives slabs of the size asked for in its one shared memory', async () => {
+  it('allocates slabs of the requested size in its shared memory', async () => {
     const arena = arenaOf(2);
     const slab = await arena.acquire(1000);
     expect(slab.bytes.length).toBe(1000);
@@ -29,12 +29,12 @@ describe('an arena', () => {
     expect(slab.bytes.buffer).toBeInstanceOf(SharedArrayBuffer);
   });
 
-  it('keeps its reserved start to itself', () => {
+  it('does not allocate from its reserved region', () => {
     const arena = new Arena({ sizeBytes: LARGE_SLAB_SIZE, reservedBytes: 5000 });
     expect(arena.tryAcquire(10)!.bytes.byteOffset).toBe(8192);
   });
 
-  it('puts seven small slabs in the place of a large one, and a large one again when all are back', () => {
+  it('splits a large slab into seven small ones, and merges them when all are released', () => {
     const arena = arenaOf(1);
     const small = Array.from({ length: 7 }, () => arena.tryAcquire(SMALL_SLAB_SIZE)!);
     expect(arena.tryAcquire(1)).toBeUndefined();
@@ -44,7 +44,7 @@ describe('an arena', () => {
     expect(arena.tryAcquire(LARGE_SLAB_SIZE)).toBeDefined();
   });
 
-  it('gives out again what was released last', () => {
+  it('reuses the most recently released slab', () => {
     const arena = arenaOf(10);
     const [first, second] = [arena.tryAcquire(LARGE_SLAB_SIZE)!, arena.tryAcquire(LARGE_SLAB_SIZE)!];
     second.release();
@@ -53,7 +53,7 @@ describe('an arena', () => {
     expect(arena.tryAcquire(LARGE_SLAB_SIZE)!.bytes.byteOffset).toBe(second.bytes.byteOffset);
   });
 
-  it('takes a second release of the same slab for nothing', () => {
+  it('ignores a second release of the same slab', () => {
     const arena = arenaOf(1);
     const slab = arena.tryAcquire(LARGE_SLAB_SIZE)!;
     slab.release();
@@ -63,7 +63,7 @@ describe('an arena', () => {
     next.release();
   });
 
-  it('serves those who wait in turn, a large request before the small ones behind it', async () => {
+  it('serves waiters in order, a large request before later small ones', async () => {
     const arena = arenaOf(1);
     const held = Array.from({ length: 7 }, () => arena.tryAcquire(1)!);
     const served: string[] = [];
@@ -75,7 +75,7 @@ describe('an arena', () => {
     expect(served).toEqual(['large', 'small']);
   });
 
-  it('lets nobody overtake those who wait', async () => {
+  it('does not let new requests overtake waiters', async () => {
     const arena = arenaOf(1);
     const held = arena.tryAcquire(1)!;
     const large = arena.acquire(LARGE_SLAB_SIZE);
@@ -85,7 +85,7 @@ describe('an arena', () => {
     expect(arena.tryAcquire(1)).toBeDefined();
   });
 
-  it('rejects a wait that is aborted, with the reason, and serves those behind', async () => {
+  it('rejects an aborted wait with its reason, and serves later waiters', async () => {
     const arena = arenaOf(1);
     const held = arena.tryAcquire(1)!;
     const impatient = new AbortController();
@@ -111,7 +111,7 @@ describe('an arena', () => {
     expect(arena.trySpare(1)).toBeUndefined();
   });
 
-  it('gives memory of its own to requests above the large size', async () => {
+  it('allocates separate memory for requests above the large size', async () => {
     const arena = arenaOf(1);
     const held = arena.tryAcquire(LARGE_SLAB_SIZE)!;
     const slab = await arena.acquire(20 * 1024 * 1024);
@@ -121,7 +121,7 @@ describe('an arena', () => {
     held.release();
   });
 
-  it('never gives the same bytes to two holders, and loses none', () => {
+  it('never allocates the same bytes twice, and leaks none', () => {
     const step = fc.oneof(
       fc.record({
         take: fc.oneof(
@@ -166,7 +166,7 @@ describe('an arena', () => {
 });
 
 describe('the arena of the process', () => {
-  it('gives slabs to wait for and slabs to try for', async () => {
+  it('supports waiting and non-waiting allocation', async () => {
     const first = await acquireSlab(100);
     const second = tryAcquireSlab(100);
     expect(second?.bytes.buffer).toBe(first.bytes.buffer);

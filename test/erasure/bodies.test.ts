@@ -29,16 +29,16 @@ function arenaMemory(): { allocate(size: number): Uint8Array; release(): void } 
 
 const plainMemory = { allocate: (size: number) => new Uint8Array(size), release: () => undefined };
 
-describe('the SIMD body, in the arena', () =>
+describe('the SIMD implementation, in the arena', () =>
   testErasureBody(() => ({ ...bodies.simd, ...arenaMemory(), expected: bodies.wasm })));
-describe('the SIMD body, outside the arena', () =>
+describe('the SIMD implementation, outside the arena', () =>
   testErasureBody(() => ({ ...bodies.simd, ...plainMemory, expected: bodies.wasm })));
 describe('the wasm package', () =>
   testErasureBody(() => ({ ...bodies.wasm, ...plainMemory, expected: bodies.reference })));
 describe('the reference', () =>
   testErasureBody(() => ({ ...bodies.reference, ...plainMemory, expected: bodies.wasm })));
 
-describe.each(Object.values(bodies))('the self test of a server, with the $name body', (body) => {
+describe.each(Object.values(bodies))("the server's self-test, with the $name implementation", (body) => {
   it.each([
     [2, 2, 0x23fb21be2496f5d3n],
     [4, 2, 0x62b9552945504fefn],
@@ -60,12 +60,12 @@ describe.each(Object.values(bodies))('the self test of a server, with the $name 
   });
 });
 
-describe('whole blocks', () => {
+describe('full blocks', () => {
   it.each([
     [2, 2],
     [3, 3],
     [12, 4],
-  ])('of 1 MiB at %i+%i come out as the package has them', (k, m) => {
+  ])('of 1 MiB at %i+%i match the output of the package', (k, m) => {
     const size = Math.ceil((1024 * 1024) / k);
     const slab = arena.tryAcquire(size * (k + m))!;
     slab.bytes.set(noise(size * k, k));
@@ -76,7 +76,7 @@ describe('whole blocks', () => {
   });
 });
 
-describe('the SIMD body', () => {
+describe('the SIMD implementation', () => {
   it('codes shards that lie partly in the arena', () => {
     const slab = arena.tryAcquire(100)!;
     slab.bytes.set(noise(100, 1));
@@ -93,7 +93,7 @@ describe('the SIMD body', () => {
     );
   });
 
-  it('keeps apart the matrices of shapes that are used by turns', () => {
+  it('keeps separate matrices for layouts that are used alternately', () => {
     for (let turn = 0; turn < 3; turn++) {
       for (const [k, m] of [
         [2, 2],
@@ -110,8 +110,8 @@ describe('the SIMD body', () => {
   });
 });
 
-describe('the body of a process', () => {
-  it('is SIMD where the machine has it', () => {
+describe('the implementation that a process uses', () => {
+  it('is SIMD if the machine supports it', () => {
     expect(chooseBody(undefined)).toBe('simd');
     expect(chooseBody('')).toBe('simd');
   });
@@ -122,7 +122,7 @@ describe('the body of a process', () => {
     expect(() => chooseBody('magic')).toThrow('MTS_ERASURE is magic');
   });
 
-  it('codes with one codec for each shape', () => {
+  it('uses one codec for each layout', () => {
     expect(erasureBodyName()).toBe(chooseBody(process.env['MTS_ERASURE']));
     expect(erasureCodec(4, 2)).toBe(erasureCodec(4, 2));
     expect(erasureCodec(4, 2)).toMatchObject({ dataShards: 4, parityShards: 2 });

@@ -33,7 +33,7 @@ describe('sizes of shard files', () => {
     expect(framedFileSize(partSize, { dataShards, blockSizeBytes })).toBe(size);
   });
 
-  it('rounds the piece of a block up', () => {
+  it('rounds the shard size of a block up', () => {
     expect(shardSize(MIB, 3)).toBe(349_526);
     expect(shardSize(0, 3)).toBe(0);
   });
@@ -51,7 +51,7 @@ const sizeOf = ({ shape, blocks, tail }: { shape: BlockShape; blocks: number; ta
   blocks * shape.blockSizeBytes + (tail % shape.blockSizeBytes);
 
 describe('blocks', () => {
-  it('lie one behind the other in the part, and so do their frames in the shard file', () => {
+  it('are contiguous in the part, as are their frames in the shard file', () => {
     fc.assert(
       fc.property(part, (drawn) => {
         const { shape } = drawn;
@@ -101,7 +101,7 @@ describe('blocks', () => {
     ]);
   });
 
-  it('of no bytes are none', () => {
+  it('of an empty range are empty', () => {
     expect([...blocksOf(MIB, 5, 0, { dataShards: 2, blockSizeBytes: MIB })]).toEqual([]);
     expect([...blocksOf(0, 0, 0, { dataShards: 2, blockSizeBytes: MIB })]).toEqual([]);
   });

@@ -74,7 +74,7 @@ describe('inversion', () => {
 });
 
 describe('the decoding matrix', () => {
-  it('gives back each of the shards that it decodes from', () => {
+  it('recovers each of the shards that it decodes from', () => {
     const encoding = encodingMatrix(5, 3);
     const present = [0, 2, 5, 6, 7];
     const decoding = decodingMatrix(encoding, present);

@@ -38,7 +38,7 @@ describe('amqp', { tags: ['long'] }, () => {
     await trial('amqp', { ...broker.settings, url: `${url}?cacertfile=${broker.folder}/public.crt` });
   });
 
-  it('sends a message again until a queue takes it, where that is set', async () => {
+  it('resends a message until a queue accepts it, if so configured', async () => {
     const changes = { exchange: 'made', exchange_type: 'direct', mandatory: 'on' };
     const targets = await openTargets('amqp', { ...broker.settings, ...changes });
     await targets.tell(targets.names, change('a b', 1));

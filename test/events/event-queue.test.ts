@@ -25,7 +25,7 @@ it('keeps all events and their order over restarts, though the clock was set bac
   expect(await allOf(await open(path))).toEqual(told);
 });
 
-it('goes on after what a server of MinIO left', async () => {
+it('continues a queue that MinIO left', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const left = join(path, 'b3ea4ddf-5be9-4a1a-b52d-6cd1d1d3a5d9.event');

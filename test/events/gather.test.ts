@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { gather } from '../../src/events/targets/gather.js';
 
-it('writes together what comes together, and tries each alone where they are refused', async () => {
+it('batches concurrent events, and retries them individually if the batch is rejected', async () => {
   const written: (readonly number[])[] = [];
   const write = gather<number>((items) => {
     written.push(items);

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { expect, it } from 'vitest';
 import { openTopic } from '../../src/events/targets/kafka.js';
 
-it('asks the next Kafka broker if one closes the connection or does not respond', async () => {
+it('tries the next Kafka broker if one closes the connection or does not respond', async () => {
   const asked: string[] = [];
   const sockets: Socket[] = [];
   const servers = ['closing', 'silent', 'last'].map((name): Server => {

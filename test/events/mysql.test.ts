@@ -26,14 +26,14 @@ describeKeptObjects(
 const tried = (settings: Record<string, string>, authorities: readonly string[] = []): Promise<void> =>
   trial('mysql', { ...server.settings, ...settings }, authorities);
 
-it('takes TLS and variables as the address says', async () => {
+it('applies the TLS mode and variables in the DSN', async () => {
   await tried({ dsn_string: `${server.address}?tls=true&parseTime=true&time_zone=%27%2B00%3A00%27` }, [one.cert]);
   await tried({ dsn_string: `${server.address}?tls=skip-verify&charset=utf8mb4` });
   await tried({ dsn_string: `${server.address}?tls=preferred` });
   await expect(tried({ dsn_string: `${server.address}?tls=true` })).rejects.toThrow(/certificate is not trusted/);
 });
 
-it('goes on with a table that MinIO made before 2022, whose key is the name', async () => {
+it('uses a table that MinIO created before 2022, whose key is the name', async () => {
   const table = 'old_objects';
   await server.ask(`CREATE TABLE ${table} (key_name VARCHAR(768), value JSON, PRIMARY KEY (key_name))`);
   const settings = { ...server.settings, format: 'namespace', table };

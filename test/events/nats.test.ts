@@ -44,7 +44,7 @@ it.each(['on', 'off'])('reports a missing permission to publish, with JetStream 
   await targets.close();
 });
 
-it('tells those who listen, without JetStream', async () => {
+it('publishes to subscribers without JetStream', async () => {
   await server.ask(async (connection) => {
     const heard = connection.subscribe('other', { max: 1 });
     await connection.flush();

@@ -19,14 +19,14 @@ describeKeptObjects(
 
 const tried = (change: Record<string, string>): Promise<void> => trial('postgres', { ...server.settings, ...change });
 
-it('goes on with the tables of MinIO', async () => {
+it('uses the tables that MinIO created', async () => {
   await server.ask('CREATE TABLE minio_objects (key VARCHAR PRIMARY KEY, value JSONB)');
   await server.ask('CREATE TABLE minio_events (event_time TIMESTAMP WITH TIME ZONE NOT NULL, event_data JSONB)');
   await tried({ format: 'namespace', table: 'MinIO_Objects' });
   await tried({ table: 'minio_events' });
 });
 
-it('takes a connection as a URL, and speaks TLS as it says', async () => {
+it('accepts a connection URL, and applies its TLS mode', async () => {
   const { connection, folder } = server;
   await tried({ connection_string: server.url });
   const wanted = `${connection} sslmode=verify-full sslrootcert=${folder}/public.crt search_path='public'`;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { auditRecord } from '../../src/events/index.js';
 
-it('a request is told with the names that programs know from MinIO', () => {
+it("an audit record has MinIO's field names", () => {
   const record = auditRecord({
     name: 'PutObject',
     bucket: 'photos',
@@ -26,7 +26,7 @@ it('a request is told with the names that programs know from MinIO', () => {
   expect((record as { requestHeader: object }).requestHeader).toEqual({ 'X-Amz-Date': '20260101T000000Z' });
 });
 
-it('a path that is no text is told as it was sent', () => {
+it('a path that is not valid UTF-8 is recorded as it was sent', () => {
   const answered = { name: '', id: '1', headers: {}, address: '', status: 400, answerHeaders: {}, startedMs: 0 };
   const sizes = { receivedBytes: 0, sentBytes: 0, durationMs: 1, firstByteMs: undefined };
   expect(auditRecord({ ...answered, ...sizes, url: '/photos/%ff' })).toMatchObject({ requestPath: '/photos/%ff' });

@@ -111,7 +111,7 @@ describe('format.json', () => {
     ['an unknown algorithm', { ...v3, xl: { ...v3.xl, distributionAlgo: 'MD5MOD' } }, '"MD5MOD"'],
     ['a single drive among others', { ...v3, format: 'xl-single' }, 'declares a single drive'],
     ['nesting without end', '['.repeat(200_000), 'not JSON'],
-  ])('with %s is refused with a sentence that says so', (_, document, sentence) => {
+  ])('with %s is refused with the reason', (_, document, sentence) => {
     expect(refusal(document)).toContain(sentence);
   });
 });

@@ -76,7 +76,7 @@ function useAll(meta: XlMeta): void {
   parseXlMeta(serializeXlMeta(meta));
 }
 
-describe('hostile bytes', () => {
+describe('malformed input', () => {
   describeCodec('xl.meta', { decode: parseXlMeta, samples: xlMetas, isExact: false, fuzzCount: 40_000, use: useAll });
 
   describeCodec('xl.meta with a fitting checksum', {

@@ -181,7 +181,7 @@ describe('the reader', () => {
       expect(new MsgpackReader(fromHex(hex)).mapLength()).toBe(1);
   });
 
-  it('passes over extensions and floats', () => {
+  it('skips extensions and floats', () => {
     const codec = new ExtensionCodec();
     for (const size of [1, 2, 3, 4, 8, 16, 17, 300, 70000]) {
       codec.register({
@@ -217,7 +217,7 @@ describe('the reader', () => {
     expect(() => reader[method]()).toThrow(StorageError);
   });
 
-  it('gives a repeated member name as one string, and never mixes two up', () => {
+  it('interns repeated member names without confusing different ones', () => {
     fc.assert(
       fc.property(
         fc.array(fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 40 }), { minLength: 1, maxLength: 50 }),

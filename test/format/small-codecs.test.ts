@@ -57,7 +57,7 @@ describe('.metadata.bin', () => {
     }
   });
 
-  it('says what a bucket is set to', () => {
+  it("yields the bucket's settings", () => {
     const documents = files.map(({ bytes }) => decodeBucketMetadata(bytes).documents.get('VersioningConfigXML')!);
     expect(documents.some(({ bytes }) => Buffer.from(bytes).includes('<Status>Enabled</Status>'))).toBe(true);
     expect(documents.some(({ bytes }) => bytes.length === 0)).toBe(true);
@@ -73,7 +73,7 @@ describe('.metadata.bin', () => {
     }
   });
 
-  it('made of a name only has 25 members, and keeps members of the future', () => {
+  it('created from only a name has 25 members, and keeps unknown members', () => {
     const bytes = encodeBucketMetadata({ name: 'b', createdNs: 5n, isLockEnabled: false, documents: new Map() });
     expect(hex(bytes.subarray(0, 7))).toBe('01000100de0019');
     const cors = [['CorsConfigXML', { bytes: Buffer.from('<a/>'), updatedNs: 5n }]] as const;
@@ -86,7 +86,7 @@ describe('.metadata.bin', () => {
     expect(decodeBucketMetadata(encodeBucketMetadata(later))).toEqual(later);
   });
 
-  it('that is another file, or empty, is refused', () => {
+  it('that is empty or has another format is refused', () => {
     for (const bytes of [
       new Uint8Array(0),
       fromHex('0100010080').subarray(0, 4),
@@ -168,7 +168,7 @@ describe('.healing.bin', () => {
     expect(hex(encodeHealingTracker(tracker))).toBe(hex(bytes));
   });
 
-  it('can be made to ask for a heal', () => {
+  it('can be created to request a heal', () => {
     const place = { driveId: 'x', poolIndex: 1, setIndex: 2, slot: 3, path: '/d', endpoint: '/d', startedNs: 99n };
     expect(decodeHealingTracker(encodeHealingTracker(newHealingTracker(place)))).toMatchObject({
       ...place,
@@ -194,7 +194,7 @@ describe('pool.bin', () => {
     }
   });
 
-  it('tells which pools are being emptied', () => {
+  it('identifies the pools that are being decommissioned', () => {
     const decommission = (member: string | undefined): Uint8Array => {
       const writer = new MsgpackWriter();
       writer.mapLength(member === undefined ? 2 : 3);
@@ -244,7 +244,7 @@ describe('checksum records', () => {
     expect(hex(encodeChecksumRecord(decoded!))).toBe(record);
   });
 
-  it('of an object that mc uploaded to 2025 comes back as it was', () => {
+  it('of an object that mc uploaded to 2025 round-trips', () => {
     const [entry] = parseXlMeta(singleFile('legacy-slot-1.xl.meta')).versions;
     const record = findName(decodeVersion(entry!).metaSys, CHECKSUM_RECORD_KEY)!;
     const [decoded] = decodeChecksumRecords(record);
@@ -252,7 +252,7 @@ describe('checksum records', () => {
     expect(hex(encodeChecksumRecord(decoded!))).toBe(hex(record));
   });
 
-  it('come back whatever they hold, several in a row too', () => {
+  it('round-trip with any content, also several in a row', () => {
     const sizes: Record<ChecksumAlgorithm, number> = { CRC32: 4, CRC32C: 4, CRC64NVME: 8, SHA1: 20, SHA256: 32 };
     const anyRecord = fc.constantFrom(...(Object.keys(sizes) as ChecksumAlgorithm[])).chain((algorithm) => {
       const digest = fc
@@ -313,7 +313,7 @@ describe('names on a drive', () => {
     );
   });
 
-  it('never come out of an upload id that is none', () => {
+  it('are never derived from an invalid upload ID', () => {
     const tricks = [
       '',
       '.',
@@ -330,7 +330,7 @@ describe('names on a drive', () => {
 });
 
 describe('identities and times', () => {
-  it('come back from their bytes', () => {
+  it('round-trip through their bytes', () => {
     fc.assert(
       fc.property(fc.uuid(), (uuid) => {
         expect(uuidText(uuidBytes(uuid))).toBe(uuid);
@@ -344,7 +344,7 @@ describe('identities and times', () => {
     expect(() => uuidBytes('../34985dc1-0b5b-41f9-9ce6-59a6b67f5')).toThrow(StorageError);
   });
 
-  it('turn between milliseconds and nanoseconds', () => {
+  it('convert between milliseconds and nanoseconds', () => {
     expect(nsToMs(1_795_373_102_221_643_314n)).toBe(1_795_373_102_221);
     expect(nsToMs(-1n)).toBe(-1);
     expect(nsToMs(ZERO_TIME_NS)).toBe(-62_135_596_800_000);
@@ -361,7 +361,7 @@ describe('bitrot frames', () => {
     return new Uint8Array(Buffer.concat(pieces.flatMap((piece) => [highwayHash256(piece), piece])));
   };
 
-  it('hold a shard of any size, and give it back', () => {
+  it('round-trip a shard of any size', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), fc.integer({ min: 1, max: 100 }), (shard, pieceSize) => {
         const pieces = unframeShard(frames(shard, pieceSize), pieceSize);
@@ -371,7 +371,7 @@ describe('bitrot frames', () => {
     );
   });
 
-  it('notice every flipped bit and every cut', () => {
+  it('detect every flipped bit and every truncation', () => {
     const framed = frames(
       Uint8Array.from({ length: 50 }, (_, i) => i),
       20,

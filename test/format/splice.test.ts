@@ -28,8 +28,8 @@ const versionOf = (versionId: string, modTimeNs: bigint): ObjectVersion => ({
   metaSys: new Map(),
 });
 
-describe('an xl.meta changed as it lies in memory', () => {
-  it('is the same file as one that is taken apart and put together again', () => {
+describe('an xl.meta that is spliced in memory', () => {
+  it('equals one that is decoded and encoded again', () => {
     const step = fc.record({
       versionId: fc.constantFrom(...IDS),
       modTimeNs: fc.bigInt(NOW, NOW + 5n),
@@ -54,7 +54,7 @@ describe('an xl.meta changed as it lies in memory', () => {
     );
   });
 
-  it('tells where another version may use the same data dir', () => {
+  it('reports if another version may share the data directory', () => {
     const [one, other] = ['null', IDS[1]!].map((id) => encodeVersion(versionOf(id, NOW), { shardIndex: 1 }));
     const alone = SpliceableMeta.open(serializeXlMeta({ versions: [one!], inline: new Map() }))!;
     expect(alone.mayShare(DATA_DIR, 'null')).toBe(false);
@@ -62,7 +62,7 @@ describe('an xl.meta changed as it lies in memory', () => {
     expect(both.mayShare(DATA_DIR, 'null')).toBe(true);
   });
 
-  it('leaves files of earlier layouts, and damaged ones, to who can judge them', () => {
+  it('declines files of earlier layouts, and damaged ones', () => {
     const [old] = filesOf('2021-xl4').filter(({ path }) => path.endsWith('/xl.meta'));
     expect(SpliceableMeta.open(old!.bytes)).toBeUndefined();
     const today = Uint8Array.from(serializeXlMeta(parseXlMeta(old!.bytes)));

@@ -58,7 +58,7 @@ describe('.usage.json', () => {
     ]);
   });
 
-  it('refuses what is none, and nothing else happens', () => {
+  it('refuses invalid input without crashing', () => {
     fc.assert(
       fc.property(
         fc.oneof(

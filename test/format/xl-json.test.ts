@@ -53,7 +53,7 @@ describe.each(FIXTURES)('xl.json of %s', (fixture) => {
   const files = all.filter((file) => file.path.endsWith('/xl.json'));
   const isObject = (path: string): boolean => !path.includes('/multipart/');
 
-  it('says of every part file how large it is and what it hashes to', () => {
+  it('records the size and hash of every part file', () => {
     expect(files.length).toBeGreaterThan(20);
     for (const { path, bytes } of files) {
       const version = versionOf(bytes);
@@ -72,7 +72,7 @@ describe.each(FIXTURES)('xl.json of %s', (fixture) => {
     }
   });
 
-  it('is the same version with the same header on all drives of the object, but for the shard', () => {
+  it('yields the same version and header on all drives of the object, except for the shard', () => {
     const byObject = new Map<string, Uint8Array[]>();
     for (const { path, bytes } of files) {
       const object = path.replace(/drives\/d\d+\//, '');
@@ -90,7 +90,7 @@ describe.each(FIXTURES)('xl.json of %s', (fixture) => {
     }
   });
 
-  it('keeps all it says when it becomes an xl.meta', () => {
+  it('keeps all fields when converted to xl.meta', () => {
     for (const { path, bytes } of files) {
       const meta = parseXlMeta(bytes);
       const again = parseXlMeta(serializeXlMeta(meta));
@@ -101,7 +101,7 @@ describe.each(FIXTURES)('xl.json of %s', (fixture) => {
     }
   });
 
-  it('gives a drive with another shard the same version in frames', () => {
+  it('yields the same version with framed shards for a drive with another shard', () => {
     for (const { path, bytes } of files.slice(0, 40)) {
       const [entry] = parseXlMeta(bytes).versions;
       const other = withShardIndex(entry!, 2);
@@ -134,7 +134,7 @@ describe('xl.json', () => {
   };
   const bytesOf = (value: unknown): Uint8Array => new Uint8Array(Buffer.from(JSON.stringify(value)));
 
-  it('gives times to the nanosecond, the etag under its old name, and internal metadata apart', () => {
+  it('yields nanosecond times, the ETag under its old name, and internal metadata separately', () => {
     const version = versionOf(bytesOf(valid));
     expect(version).toMatchObject({
       versionId: 'null',
@@ -204,7 +204,7 @@ describe('xl.json', () => {
 describe.each(['2017-fs', '2020-fs', 'life-fs'])('fs.json of %s', (fixture) => {
   const files = filesOf(fixture).filter((file) => file.path.endsWith('/fs.json'));
 
-  it('gives the metadata and, of a multipart object since 2018, the parts', () => {
+  it('yields the metadata and, for multipart objects since 2018, the parts', () => {
     expect(files.length).toBeGreaterThan(10);
     const decoded = files.map((file) => ({ path: file.path, json: decodeFsJson(file.bytes) }));
     for (const { path, json } of decoded) {
@@ -218,7 +218,7 @@ describe.each(['2017-fs', '2020-fs', 'life-fs'])('fs.json of %s', (fixture) => {
     }
   });
 
-  it('is refused where a crash left none or half of it', () => {
+  it('is refused if a crash left it empty or truncated', () => {
     expect(() => decodeFsJson(new Uint8Array())).toThrow('fs.json is empty');
     expect(() => decodeFsJson(files[0]!.bytes.subarray(0, 20))).toThrow('fs.json is not JSON');
   });

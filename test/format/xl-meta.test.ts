@@ -112,7 +112,7 @@ function refusal(action: () => unknown): string {
 }
 
 describe('a known xl.meta', () => {
-  it('decodes to what its server was told', () => {
+  it('decodes to the values that were uploaded', () => {
     const { versions, inline } = parseXlMeta(ONE_BYTE);
     expect(versions).toHaveLength(1);
     const [entry] = versions;
@@ -135,14 +135,14 @@ describe('a known xl.meta', () => {
     expect(unframeShard(inline.get('null')!, 524_288).map(hex)).toEqual(['60']);
   });
 
-  it('is what encoding those facts gives, byte for byte', () => {
+  it('is reproduced byte for byte by encoding those values', () => {
     const entry = encodeVersion({ ...OBJECT, writtenBy: 1_760_549_395 }, { shardIndex: 1 });
     expect(hex(entry.header.signature)).toBe('6efd1301');
     const inline = parseXlMeta(ONE_BYTE).inline.get('null');
     expect(hex(serializeXlMeta(insertVersion(EMPTY, entry, inline)))).toBe(hex(ONE_BYTE));
   });
 
-  it('has versions that releases since November 2021 read, where none of today wrote one of them', () => {
+  it('has format versions that releases since November 2021 read, unless a current MinIO wrote an entry', () => {
     const [entry, marker] = [encodeVersion(OBJECT, { shardIndex: 1 }), encodeVersion(MARKER, { shardIndex: 1 })];
     const ours = insertVersion(insertVersion(EMPTY, entry, text('data')), marker);
     const bytes = serializeXlMeta(ours);
@@ -214,7 +214,7 @@ describe('encoding a version', () => {
     );
   });
 
-  it('signs alike whatever the drive and the order of the metadata', () => {
+  it('yields the same signature for any drive and metadata order', () => {
     fc.assert(
       fc.property(anyObject, (version) => {
         const turned: ObjectVersion = {
@@ -230,7 +230,7 @@ describe('encoding a version', () => {
     );
   });
 
-  it('gives what a drive with another shard keeps, from one encoding', () => {
+  it('derives the records of other shards from one encoding', () => {
     const entry = encodeVersion(OBJECT, { shardIndex: 1 });
     const before = hex(entry.record);
     for (const index of [1, 2, 3, 4]) {
@@ -245,7 +245,7 @@ describe('encoding a version', () => {
     expect(entryDataDir(marker)).toBeUndefined();
   });
 
-  it('flags a tiered object whose data is not here, a restored one whose data is, and a free version', () => {
+  it('flags a tiered object without local data, a restored one with local data, and a free version', () => {
     const tiered = { ...OBJECT, metaSys: new Map([['X-Minio-Internal-transition-status', text('complete')]]) };
     expect(encodeVersion(tiered, { shardIndex: 1 }).header).toMatchObject({ usesDataDir: false, isInline: false });
     const restored = {
@@ -265,7 +265,7 @@ describe('encoding a version', () => {
     expect(decodeVersion(entry)).toMatchObject({ isFree: true });
   });
 
-  it('refuses to write a legacy version anew', () => {
+  it('refuses to re-encode a legacy version', () => {
     expect(() => encodeVersion({ ...OBJECT, dataDir: LEGACY_DATA_DIR }, { shardIndex: 1 })).toThrow('legacy');
   });
 });
@@ -274,7 +274,7 @@ describe('versions of an object', () => {
   const versionAt = (modTimeNs: bigint, versionId: string): ObjectVersion => ({ ...OBJECT, modTimeNs, versionId });
   const anyVersions = fc.array(fc.tuple(fc.uuid(), fc.bigInt(1n, 5n)), { maxLength: 12 });
 
-  it('are sorted newest first in whatever order they come, and the same way on every drive', () => {
+  it('are sorted newest first for any insertion order, identically on every drive', () => {
     fc.assert(
       fc.property(anyVersions, fc.nat(), (pairs, turn) => {
         const unique = [...new Map(pairs)];
@@ -316,7 +316,7 @@ describe('versions of an object', () => {
     expect(other.versions.map((entry) => entry.header.modTimeNs)).toEqual([20n, 10n]);
   });
 
-  it('go with their inline data; removing what is not there changes nothing', () => {
+  it('are removed with their inline data; removing a missing one changes nothing', () => {
     const meta = insertVersion(
       insertVersion(EMPTY, encodeVersion(OBJECT, { shardIndex: 1 }), text('x')),
       encodeVersion(MARKER, { shardIndex: 1 }),
@@ -330,7 +330,7 @@ describe('versions of an object', () => {
     expect(parseXlMeta(serializeXlMeta(removeVersion(left, MARKER.versionId)))).toEqual(EMPTY);
   });
 
-  it('are led by the newest that is not a free version', () => {
+  it('have the newest non-free version as the latest', () => {
     const free: DeleteMarker = {
       ...MARKER,
       metaSys: new Map([['x-minio-internal-free-version', text('')]]),
@@ -350,7 +350,7 @@ describe('versions of an object', () => {
     expect(parseXlMeta(serializeXlMeta(meta)).inline).toEqual(new Map([['null', new Uint8Array(0)]]));
   });
 
-  it('count 10,000 and more', () => {
+  it('can number 10,000 and more', () => {
     const ids = Array.from({ length: 10_000 }, (_, i) => `00000000-0000-4000-8000-${i.toString(16).padStart(12, '0')}`);
     const versions = ids.map((id, i) => encodeVersion(versionAt(BigInt(20_000 - i), id), { shardIndex: 1 }));
     const parsed = parseXlMeta(serializeXlMeta({ versions, inline: new Map(ids.map((id) => [id, text(id)])) }));
@@ -420,7 +420,7 @@ describe('xl.meta of earlier releases', () => {
     expect(meta.inline).toEqual(new Map([['null', text('framed')]]));
   });
 
-  it('with headers of version 2 (five elements) gets today’s headers', () => {
+  it('with headers of version 2 (five elements) gets current headers', () => {
     const { record, headerBytes } = parseXlMeta(ONE_BYTE).versions[0]!;
     const file = withIndex(() => {
       const index = new MsgpackWriter();
@@ -511,7 +511,7 @@ describe('damage', () => {
       withIndex((index) => index.map((byte, at) => (at === 39 ? 7 : byte))),
       'unknown type 7',
     ],
-  ])('%s is refused with a sentence that says so', (_, bytes, sentence) => {
+  ])('%s is refused with the reason', (_, bytes, sentence) => {
     expect(refusal(() => parseXlMeta(bytes))).toContain(sentence);
   });
 
@@ -551,7 +551,7 @@ describe('damage', () => {
     );
   });
 
-  it('of a record by unknown members is none: they are passed over and kept', () => {
+  it('is not reported for unknown members of a record, which are skipped and kept', () => {
     const entry = encodeVersion(OBJECT, { shardIndex: 1 });
     const writer = new MsgpackWriter();
     const reader = new MsgpackReader(entry.record);

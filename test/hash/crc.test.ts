@@ -38,7 +38,7 @@ describe.each(names)('%s', (name) => {
     );
   });
 
-  it('is the same in pieces, also when two bodies are computed by turns', () => {
+  it('is the same in chunks, also when two bodies are interleaved', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 6 }), (chunks) => {
         const one = createCrc(name);

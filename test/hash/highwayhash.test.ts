@@ -33,7 +33,7 @@ describe('highwayHash256', () => {
     );
   });
 
-  it('gives the same from the native hasher and from wasm, on both sides of the size where one takes over', async () => {
+  it('gives the same hash natively and in wasm, on both sides of the size threshold', async () => {
     const key = Buffer.from('4be734fa8e238acd263e83e6bb968552040f935da39f441497e09d1322de36a0', 'hex');
     const bodies = [await HighwayHash.loadModule(), await WasmHighwayHash.loadModule()];
     fc.assert(

@@ -30,7 +30,7 @@ function sideBySide(bodies: readonly Uint8Array[]): string[] {
   return streams.map((stream) => Buffer.from(stream.finish()).toString('hex'));
 }
 
-describe('MD5 in lanes', () => {
+describe('MD5 in SIMD lanes', () => {
   it('is that of node:crypto for every length up to four blocks', () => {
     const bodies = Array.from({ length: 257 }, (_, length) => bytes(length, length));
     expect(bodies.map((body) => sideBySide([body])[0])).toEqual(bodies.map(md5));
@@ -73,7 +73,7 @@ describe('MD5 in lanes', () => {
     { weight: 1, arbitrary: fc.record({ dropped: fc.nat(19) }) },
   );
 
-  it('is that of node:crypto for bodies that begin, end and are given up at any time', () => {
+  it('is that of node:crypto for bodies that begin, end and are abandoned at any time', () => {
     fc.assert(
       fc.property(fc.array(event, { maxLength: 80 }), fc.nat(1000), (events, seed) => {
         const lanes = new Md5Lanes(kernel);
@@ -111,7 +111,7 @@ describe('MD5 in lanes', () => {
     );
   });
 
-  it('does not let a body that brings much keep the others waiting', () => {
+  it('does not let a large body delay the others', () => {
     const lanes = new Md5Lanes(kernel);
     const done: string[] = [];
     const large = new Md5Stream(kernel);

@@ -20,7 +20,7 @@ describe('xxHash', () => {
     );
   });
 
-  it('keeps nothing of what it hashed before', () => {
+  it('keeps no state between calls', () => {
     const first = xxh3(Buffer.from('a'));
     xxh3(Buffer.alloc(1000, 1));
     expect(xxh3(Buffer.from('a'))).toBe(first);

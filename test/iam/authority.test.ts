@@ -137,7 +137,7 @@ async function rightsOf(accessKey: string, sessionToken = ''): Promise<string> {
 }
 
 describe('the identities of a deployment', () => {
-  it('have the rights of their own policies and those of their groups; what was deleted changes nothing', async () => {
+  it("have the permissions of their own and their groups' policies, ignoring deleted ones", async () => {
     expect(await rightsOf('root')).toBe('rwl');
     expect(await rightsOf('ada')).toBe('rw');
     expect(await rightsOf('eve'), 'a member of a disabled group').toBe('');
@@ -156,19 +156,19 @@ describe('the identities of a deployment', () => {
     expect(decideFor('false')).toBe('denied');
   });
 
-  it('are granted nothing by an Allow that makes no sense, and anything only without such a Deny', async () => {
+  it('are granted nothing by an invalid Allow or beside an invalid Deny', async () => {
     expect(await rightsOf('lea')).toBe('r');
     expect(await rightsOf('max')).toBe('');
   });
 
-  it('hand their rights to access keys and temporary credentials, whole or narrowed', async () => {
+  it('pass their permissions to access keys and temporary credentials, fully or restricted', async () => {
     expect(await rightsOf('app')).toBe('rw');
     expect(await rightsOf('of-console')).toBe('rw');
     expect(await rightsOf('narrow')).toBe('r');
     expect(await rightsOf('temp', ADAS_TOKEN)).toBe('rw');
   });
 
-  it('are told by their secrets, unless they are disabled, expired, or cannot be read', async () => {
+  it('are authenticated by their secret keys, unless disabled, expired or unreadable', async () => {
     const known = await authority();
     expect(known.secretOf('root')).toBe('root-secret');
     expect(known.secretOf('ada')).toBe('ada-secret');
@@ -177,7 +177,7 @@ describe('the identities of a deployment', () => {
       expect(known.secretOf(nobody), nobody).toBeUndefined();
   });
 
-  it('leave the root user and his access keys outside where he is shut out', async () => {
+  it('exclude the root user and its access keys if root access is disabled', async () => {
     const known = await authority({ ...ROOT, isDisabled: () => true });
     for (const accessKey of ['root', 'narrow'])
       expect(() => known.requester(accessKey, ''), accessKey).toThrow('disabled by MINIO_API_ROOT_ACCESS');
@@ -189,7 +189,7 @@ describe('the identities of a deployment', () => {
     expect(known.requester('temp', ADAS_TOKEN).user).toBe('ada');
   });
 
-  it('are not taken for somebody by a token that is not theirs', async () => {
+  it('are not authenticated by the token of another identity', async () => {
     await expect(rightsOf('temp')).rejects.toThrow('does not belong to this access key');
     await expect(rightsOf('temp', `${ADAS_TOKEN}x`)).rejects.toThrow('does not belong');
     await expect(rightsOf('ada', ADAS_TOKEN)).rejects.toThrow('not a temporary credential');

@@ -101,7 +101,7 @@ const mayRead = ({ authority }: Server, accessKey: string): boolean => {
 };
 
 describe('a change of identities', () => {
-  it('counts on every server once it is answered', async () => {
+  it('takes effect on every server once it is acknowledged', async () => {
     const { servers } = openServers(3);
     const [first, second, third] = servers as [Server, Server, Server];
     await first.change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
@@ -121,7 +121,7 @@ describe('a change of identities', () => {
       expect([authority.secretOf('alice'), authority.secretOf(accessKey)]).toEqual([undefined, undefined]);
   });
 
-  it('takes nothing from those that others make at the same time', async () => {
+  it('does not overwrite concurrent changes', async () => {
     const { servers } = openServers(2);
     const names = Array.from({ length: 30 }, (_, index) => `user${index}`);
     await Promise.all(
@@ -136,7 +136,7 @@ describe('a change of identities', () => {
       expect([...identities.directory().groups.get('all')!.members].sort()).toEqual([...names].sort());
   });
 
-  it('that a server could not hear of is found when it looks', async () => {
+  it('that a server was not notified of is found by its next refresh', async () => {
     const { drives, servers } = openServers(2);
     const [first, second] = servers as [Server, Server];
     await second.identities.load();
@@ -150,7 +150,7 @@ describe('a change of identities', () => {
     expect(second.authority.secretOf('alice')).toBeUndefined();
   });
 
-  it('is refused where it would leave something behind, with what to do', async () => {
+  it('is refused with a hint if it would leave dangling references', async () => {
     const { drives, servers } = openServers(1);
     const { change } = servers[0]!;
     await change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
@@ -214,7 +214,7 @@ describe('a change of identities', () => {
     expect(identities.directory().policy('reads')).toBeUndefined();
   });
 
-  it('keeps the policies of somebody in one order, however they were attached', async () => {
+  it('stores attached policies in a canonical order', async () => {
     const { servers } = openServers(1);
     const { change, identities } = servers[0]!;
     await change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
@@ -223,7 +223,7 @@ describe('a change of identities', () => {
     expect(identities.directory().userAttachments.get('alice')?.policies).toEqual(['readonly', 'writeonly']);
   });
 
-  it('takes the names that a real server takes', async () => {
+  it('accepts the names that MinIO accepts', async () => {
     const { servers } = openServers(1);
     const { change, authority } = servers[0]!;
     await change((draft) => putUser(draft, '名前', { secretKey: 'long-enough', isEnabled: true }));
@@ -236,7 +236,7 @@ describe('a change of identities', () => {
     ]);
   });
 
-  it('gives the root user the access keys that he had under another name', async () => {
+  it('transfers the access keys of a previous root name to the root user', async () => {
     const { servers } = openServers(1);
     const server = servers[0]!;
     // Made by a server whose root user was called so.
@@ -263,7 +263,7 @@ describe('a change of identities', () => {
     expect(drives).toEqual(before);
   });
 
-  it('takes over what another deployment had, and says what it could not take', async () => {
+  it('imports the identities of another deployment, and reports those that it could not', async () => {
     const [there, here] = [openServers(1).servers[0]!, openServers(1).servers[0]!];
     await there.change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
     await there.change((draft) => putUser(draft, 'bob', { secretKey: 'bob-secret', isEnabled: false }));
@@ -292,7 +292,7 @@ describe('a change of identities', () => {
     ]);
   });
 
-  it('takes over the policies of disabled groups, and of groups that an LDAP directory knows', async () => {
+  it('imports the policies of disabled groups and of LDAP groups', async () => {
     const [there, here] = [openServers(1).servers[0]!, openServers(1).servers[0]!];
     const ofLdap = 'cn=staff,dc=example,dc=com';
     await there.change((draft) => joinGroup(draft, 'away', []));
@@ -316,7 +316,7 @@ describe('a change of identities', () => {
     ]);
   });
 
-  it('narrows an access key, and gives it the whole rights of its user again', async () => {
+  it('restricts an access key, and restores the full permissions of its user', async () => {
     const { servers } = openServers(1);
     const server = servers[0]!;
     const { change } = server;

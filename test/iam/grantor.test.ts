@@ -40,7 +40,7 @@ it.each([
   ['a console session', { tokenRevokeType: 'console' }, true],
   ['an LDAP login', { ldapUser: 'ada' }, true],
   ['an OpenID login', { iss: 'https://id.example.org' }, true],
-])('decides whether %s may create a key that lives longer', (_, claims, mayOutlive) => {
+])('decides whether %s may create a key that expires later', (_, claims, mayOutlive) => {
   const grantor = grantorWith({ claims });
   expect(() => grantor.checkNewKey({ ...OWN, expires: { ms: END_MS } })).not.toThrow();
   for (const key of [OWN, { ...OWN, expires: { ms: END_MS + 1000 } }]) {
@@ -49,7 +49,7 @@ it.each([
   }
 });
 
-it('keeps a key from extending its own life, unless it may attach policies', () => {
+it('keeps a key from extending its own expiry, unless it may attach policies', () => {
   const change = { expires: { ms: undefined } };
   expect(() => grantorWith({}).checkKeyChange('key', change)).toThrow('would outlive');
   expect(() => grantorWith({}, true).checkKeyChange('key', change)).not.toThrow();
@@ -64,13 +64,13 @@ it('keeps a restricted key from creating a wider one, or from widening itself', 
   expect(() => grantor.checkKeyChange('key', { policy: null })).toThrow('could have permissions');
 });
 
-it('does not take the same variable for the same permission of another user', () => {
+it('does not treat the same variable as the same permission for another user', () => {
   const home = [[parsePolicy(documentOf(allow('s3:*', 'home/${aws:username}/*')))]];
   expect([true, false].map((isSameUser) => isWithin(home, home, { isSameUser, rules: 'aws' }))).toEqual([true, false]);
 });
 
 it(
-  'never takes generated policies for narrower than others if they allow a request that those deny',
+  'never treats generated policies as narrower than others if they allow a request that those deny',
   () => {
     const isValid = (statement: object, bucket?: string): boolean => {
       try {

@@ -75,7 +75,7 @@ describe('a listener and bad clients', () => {
     expect(await answer).toMatch(/^HTTP\/1.1 400 [\s\S]*<Code>RequestHeaderSectionTooLarge</);
   });
 
-  it('answers requests that came in one piece one after the other, each on its connection', async () => {
+  it('responds in order to pipelined requests, each on its connection', async () => {
     const seen: string[] = [];
     const listener = await open((request, response) => {
       seen.push(`${request.url} ${response.socket === null ? 'waits' : 'has the connection'}`);
@@ -91,7 +91,7 @@ describe('a listener and bad clients', () => {
     expect(seen).toEqual(['/1 has the connection', '/2 has the connection', '/3 has the connection']);
   });
 
-  it('takes almost 8 KiB of headers and a long presigned URL', async () => {
+  it('accepts almost 8 KiB of headers and a long presigned URL', async () => {
     const { answer } = await raw(
       await open(ok),
       `GET /b/${'k'.repeat(3072)}?X-Amz-Signature=${'s'.repeat(5000)} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nX-Big: ${'a'.repeat(8000)}\r\n\r\n`,
@@ -99,7 +99,7 @@ describe('a listener and bad clients', () => {
     expect(await answer).toMatch(/^HTTP\/1.1 200 /);
   });
 
-  it('refuses headers without end with 431', async () => {
+  it('refuses endless headers with 431', async () => {
     const { answer } = await raw(await open(ok), `GET / HTTP/1.1\r\nHost: x\r\nX-Big: ${'a'.repeat(30_000)}`);
     expect(await answer).toMatch(/^HTTP\/1.1 431 [\s\S]*<Code>RequestHeaderSectionTooLarge</);
   });
@@ -109,14 +109,14 @@ describe('a listener and bad clients', () => {
     expect(await answer).toMatch(/^HTTP\/1.1 400 [\s\S]*<Code>BadRequest</);
   });
 
-  it('gives up on headers that drip in', async () => {
+  it('times out headers that arrive too slowly', async () => {
     const { socket, answer } = await raw(await open(ok, { headersTimeoutMs: 300 }), 'GET / HTTP/1.1\r\nHost: x\r\n');
     const drip = setInterval(() => socket.write('X-A: b\r\n'), 50);
     cleanups.push(() => clearInterval(drip));
     expect(await answer).toMatch(/^HTTP\/1.1 408 /);
   });
 
-  it('gives up on an upload that stops', async () => {
+  it('times out a stalled upload', async () => {
     let onAborted = (): void => {};
     const seen = new Promise<void>((resolve) => (onAborted = resolve));
     const listener = await open((request) => void request.on('error', () => onAborted()).resume(), {
@@ -128,7 +128,7 @@ describe('a listener and bad clients', () => {
     await seen;
   });
 
-  it('does not give up on an upload that is slow but alive', async () => {
+  it('does not time out a slow upload that makes progress', async () => {
     const { socket, answer } = await raw(
       await open(ok, { uploadIdleMs: 1000 }),
       'PUT /b/k HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 12\r\n\r\n',
@@ -140,7 +140,7 @@ describe('a listener and bad clients', () => {
     expect(await answer).toMatch(/^HTTP\/1.1 200 /);
   });
 
-  it('does not give up while the server itself works, or does not read', async () => {
+  it('does not time out while the server is busy or not reading', async () => {
     const later: RequestHandler = (request, response) => {
       request.pause();
       setTimeout(() => ok(request, response), 700);
@@ -152,7 +152,7 @@ describe('a listener and bad clients', () => {
     expect(await held.answer).toMatch(/^HTTP\/1.1 200 /);
   });
 
-  it('gives up on a download that nobody reads', async () => {
+  it('times out a download that the client does not read', async () => {
     let onClosed = (): void => {};
     const closed = new Promise<void>((resolve) => (onClosed = resolve));
     const flood: RequestHandler = (_, response) => {
@@ -167,7 +167,7 @@ describe('a listener and bad clients', () => {
     await closed;
   });
 
-  it('closes a connection on which no request comes', async () => {
+  it('closes a connection that sends no request', async () => {
     const { answer } = await raw(await open(ok, { uploadIdleMs: 200, headersTimeoutMs: 60_000 }), '');
     expect(await answer).toBe('');
   });
@@ -189,14 +189,14 @@ describe('a listener and bad clients', () => {
     expect(await answer).toMatch(/^HTTP\/1.1 100 Continue\r\n\r\nHTTP\/1.1 200 /);
   });
 
-  it('answers whoever expects something else as it answers others', async () => {
+  it('handles a request with another Expect value like any other', async () => {
     const head = 'GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nExpect: 200\r\n\r\n';
     expect(await (await raw(await open(ok), head)).answer).toMatch(/^HTTP\/1.1 200 /);
   });
 });
 
 describe('a listener that is closed', () => {
-  it('finishes what is in flight, then closes its connections, and takes no new ones', async () => {
+  it('finishes requests in flight, then closes its connections, and accepts no new ones', async () => {
     let onRequest: ((response: ServerResponse) => void) | undefined;
     const started = new Promise<ServerResponse>((resolve) => (onRequest = resolve));
     const listener = await open((_, response) => onRequest?.(response), {}, { port: await reservePort() });
@@ -239,7 +239,7 @@ describe('an address', () => {
     expect(() => parseListenAddress(text)).toThrow(UsageError),
   );
 
-  it('whose port is taken is refused with how to find who has it', async () => {
+  it('whose port is in use is refused, with a command that finds the process', async () => {
     const holder = createServer().listen(0, '127.0.0.1');
     await once(holder, 'listening');
     cleanups.push(() => void holder.close());
@@ -302,12 +302,12 @@ describe('certificates', () => {
     expect([response.statusCode, String(await response.toArray())]).toEqual([200, 'ok']);
   });
 
-  it('are none in an empty folder, or where the folder is missing', async () => {
+  it('are absent if the directory is empty or missing', async () => {
     expect(await loadCertificate(folder())).toBeUndefined();
     expect(await loadCertificate('/nowhere/at/all')).toBeUndefined();
   });
 
-  it('say when clients refuse them', () => {
+  it('are reported when clients reject them', () => {
     const certificate = { cert: Buffer.from(one.cert), key: Buffer.from(one.key) };
     const faultIn = (year: number) => certificateFault(certificate, Date.UTC(year, 0));
     expect([faultIn(2026), faultIn(2030), faultIn(2127)]).toEqual([
@@ -322,7 +322,7 @@ describe('certificates', () => {
     ['a key without a certificate', { 'private.key': one.key }, 'no public.crt'],
     ['a key of another certificate', { 'public.crt': one.cert, 'private.key': two.key }, 'cannot be used'],
     ['garbage', { 'public.crt': 'x', 'private.key': 'y' }, 'cannot be used'],
-  ])('%s is refused with what to do', async (_, files, words) => {
+  ])('%s is refused with a hint', async (_, files, words) => {
     const path = folder();
     for (const [name, text] of Object.entries(files)) writeFileSync(join(path, name), text);
     await expect(loadCertificate(path)).rejects.toMatchObject({

@@ -135,7 +135,7 @@ for (const { name, unknownParts } of [
   { name: 'life-fs', unknownParts: [] },
 ])
   describe(`the drives of ${name}`, ofFixture(name), () => {
-    it('come to a server of another make with every byte, and every ETag whose parts are known, once, and stay as they are', async () => {
+    it('are copied once to another S3 server, with all bytes and every ETag whose parts are known, and stay unchanged', async () => {
       const fixture = unpackFixture(name, root);
       const before = fixture.drives.map(snapshotOf);
       expect(await run(fixture, { isDryRun: true })).toMatchObject({ isExact: false, doneCount: 0 });
@@ -159,7 +159,7 @@ for (const { name, unknownParts } of [
     });
   });
 
-it('versions and delete markers come in their order, also where a run was stopped between two versions', async () => {
+it('versions and delete markers are copied in order, even if a run stopped between two versions', async () => {
   const fixture = unpackFixture('2021-xl4', root);
   const total = (await run(fixture, { isDryRun: true })).versionCount;
   for (const stopAt of [3, 8]) {
@@ -175,7 +175,7 @@ it('versions and delete markers come in their order, also where a run was stoppe
   expect(await expectAll(fixture)).toBeGreaterThan(20);
 });
 
-it('what the server has under the same name is not overwritten, and everything else comes', async () => {
+it('existing objects on the server are not overwritten, and everything else is copied', async () => {
   const fixture = unpackFixture('2017-fs', root);
   await place.s3.createBucket('lsdgys-photos');
   await place.s3.put('lsdgys-photos', 'docs.txt', Buffer.from('somebody else wrote this'));
@@ -214,7 +214,7 @@ it.each([
   }
 });
 
-it('a file put on an FS drive by hand comes with the ETag that its bytes have, and the report says so', async () => {
+it('a file added to an FS drive manually gets the ETag of its content, and is reported', async () => {
   const fixture = unpackFixture('2017-fs', root); // has one more with another ETag
   writeFileSync(join(fixture.drives[0]!, 'kryvf-empty/by-hand.txt'), 'hello');
   expect(existsSync(join(fixture.drives[0]!, '.minio.sys/buckets/kryvf-empty/by-hand.txt'))).toBe(false);
@@ -225,7 +225,7 @@ it('a file put on an FS drive by hand comes with the ETag that its bytes have, a
 
 for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
   it(
-    `${name} comes to mts with the ids, times and ETags of all versions, and a second run finds them`,
+    `${name} is copied to mts with the IDs, times and ETags of all versions, and a second run finds them`,
     ofFixture(name),
     async () => {
       const fixture = unpackFixture(name, root);
@@ -274,7 +274,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
   );
 
 it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
-  'what %s has encrypted or compressed comes as its clients wrote it, given the keys, and is named without them',
+  'data that %s encrypted or compressed is copied as plaintext with the keys, and reported without them',
   async (name) => {
     const fixture = unpackFixture(name, root);
     const { env, customerKey, buckets } = fixture.manifest;
@@ -306,7 +306,7 @@ it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
   },
 );
 
-it('metadata in any script comes, and an object that cannot is named without holding up the others', async () => {
+it('metadata in any script is copied, and a failing object is reported without blocking the others', async () => {
   const drives = join(root, 'source');
   const source = await startServer({ drives: [drives] });
   const from = clientOf(source);

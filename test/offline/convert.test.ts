@@ -93,7 +93,7 @@ for (const [name, count] of [
   ['life-xl6', 4],
 ] as const)
   describe(`the drives of ${name}`, ofFixture(name), () => {
-    it(`come to ${count} drives with every version, time and etag, and stay as they are`, async () => {
+    it(`are converted to ${count} drives with every version, time and ETag, and stay unchanged`, async () => {
       const fixture = unpackFixture(name, root, { isWhole: true });
       const before = fixture.drives.map(snapshotOf);
       const target = join(root, `new{1...${count}}`);
@@ -113,7 +113,7 @@ for (const [name, count] of [
     });
   });
 
-it('a conversion that was stopped half way is completed by the same call, which writes nothing twice', async () => {
+it('an interrupted conversion is completed by the same command, which writes nothing twice', async () => {
   const fixture = unpackFixture('2017-fs', root);
   const target = join(root, 'new{1...4}');
   let seen = 0;
@@ -137,7 +137,7 @@ it('a conversion that was stopped half way is completed by the same call, which 
   expect(later.completed).toBeUndefined();
 });
 
-it('drives of which as many are lost as the parity bears come whole, and node has nothing to warn of', async () => {
+it('converts everything with as many drives lost as the parity allows, without Node.js warnings', async () => {
   const fixture = unpackFixture('2018-xl4', root);
   for (const drive of fixture.drives.slice(1, 3))
     for (const bucket of Object.keys(fixture.manifest.buckets)) rmSync(join(drive, bucket), { recursive: true });
@@ -154,7 +154,7 @@ it('drives of which as many are lost as the parity bears come whole, and node ha
   expect(warnings).toEqual([]);
 });
 
-it('with drives left out, it says how many there were and how to name those that are lost', async () => {
+it('with drives omitted, reports the original count and how to specify lost drives', async () => {
   const fixture = unpackFixture('2025-xl4', join(root, 'left-out'));
   const [first = '', second = '', third = ''] = fixture.drives;
   const target = join(root, 'left-out-new');
@@ -165,7 +165,7 @@ it('with drives left out, it says how many there were and how to name those that
   expect(await run({ ...fixture, layout }, target)).toMatchObject({ failures: [] });
 });
 
-it('bytes that do not match the ETag they were written with are not brought', async () => {
+it('does not copy data that fails to match its ETag', async () => {
   const fixture = unpackFixture('2020-fs', root);
   const [drive = ''] = fixture.drives;
   const [bucket, key] = anyObject(fixture);
@@ -212,26 +212,22 @@ describe('users and policies', () => {
     return found;
   };
 
-  it(
-    'come along from drives with erasure coding, and a dry run knows that all is there',
-    { tags: ['long'] },
-    async () => {
-      const fixture = unpackFixture('2025-xl4', root);
-      const target = join(root, 'new{1...6}');
-      expect((await run(fixture, target)).notes).toEqual([]);
-      const source = await iamOf(fixture.drives[0]!.replace(/d1$/, 'd{1...4}'));
-      const brought = await iamOf(target);
-      source.delete('config/iam/format.json');
-      expect(source.size).toBeGreaterThan(2);
-      expect(brought).toEqual(source);
-      const before = snapshotOf(join(root, 'new1'));
-      expect((await run(fixture, target, { isDryRun: true })).completed).toMatch(/^20/);
-      expect(snapshotOf(join(root, 'new1'))).toEqual(before);
-    },
-  );
+  it('are converted from erasure-coded drives, and a dry run finds them all present', { tags: ['long'] }, async () => {
+    const fixture = unpackFixture('2025-xl4', root);
+    const target = join(root, 'new{1...6}');
+    expect((await run(fixture, target)).notes).toEqual([]);
+    const source = await iamOf(fixture.drives[0]!.replace(/d1$/, 'd{1...4}'));
+    const brought = await iamOf(target);
+    source.delete('config/iam/format.json');
+    expect(source.size).toBeGreaterThan(2);
+    expect(brought).toEqual(source);
+    const before = snapshotOf(join(root, 'new1'));
+    expect((await run(fixture, target, { isDryRun: true })).completed).toMatch(/^20/);
+    expect(snapshotOf(join(root, 'new1'))).toEqual(before);
+  });
 
   it(
-    'that the root credential sealed are opened with it, and named where it is not given; the run after that brings them',
+    'that are encrypted with the root credentials are reported without them, and converted by a later run with them',
     { tags: ['long'] },
     async () => {
       const fixture = unpackFixture('2020-fs', root);

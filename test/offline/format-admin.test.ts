@@ -78,14 +78,14 @@ describe('format rebuild from the admin API of a running server', () => {
     ],
     ['a URL, with the layout', () => ({ layout: machine.layout })],
     ['a URL, with --host', () => ({ host: '127.0.0.2' })],
-  ])('%s gives an emptied drive the identity that it had, byte for byte', async (_, changes) => {
+  ])('%s restores the identity of an emptied drive, byte for byte', async (_, changes) => {
     await applyRebuild(await prepare(wish(changes())), NOW_MS);
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
   // Hosts have equal folders in a layout of several pools, which two servers of one machine cannot have.
   for (const name of FIXTURES.filter((one) => !['2025-xl4', '2025-pools'].includes(one)))
-    it(`${name}: tells who the lost drive was`, tagsOf(name), async () => {
+    it(`${name}: identifies the lost drive`, tagsOf(name), async () => {
       await using other = await loseMachine(name);
       await applyRebuild(await prepare(wish({ drives: [other.lost], from: [other.server.url] })), NOW_MS);
       expect(decodeFormatJson(readFileSync(formatFile(other.lost))).driveId).toBe(
@@ -119,7 +119,7 @@ describe('format rebuild from the admin API of a running server', () => {
       () => ({ host: '127.0.0.3' }),
       /the only apparently free slot may belong to that peer/,
     ],
-  ])('says of %s what is wrong, and writes nothing', async (_, arrange, message) => {
+  ])('reports the error for %s, and writes nothing', async (_, arrange, message) => {
     const asked = wish(await arrange());
     const before = treeOf(asked.drives[0]!);
     await expect(prepare(asked)).rejects.toMatchObject({
@@ -176,11 +176,11 @@ describe('format rebuild from the admin API of a real MinIO', () => {
     return result;
   }
 
-  it('knows the slot of a drive that the server misses', async () => {
+  it('finds the slot of a drive that the server reports as missing', async () => {
     expect(await rebuilt(['ok', 'ok', 'ok', 'offline'])).toBe(identity);
   });
 
-  it("does not take the slot of a peer that is offline for the lost drive's", async () => {
+  it('does not mistake the slot of an offline peer for that of the lost drive', async () => {
     expect(await rebuilt(['ok', 'offline', 'ok', 'offline'])).toBe(identity);
     await expect(rebuilt(['ok', 'offline', 'ok', 'ok'], '127.0.0.3')).rejects.toMatchObject({
       name: 'UsageError',

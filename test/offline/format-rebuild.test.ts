@@ -32,7 +32,7 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true }));
 const unpack = (name: string): Fixture => unpackFixture(name, join(root, `fixture-${(count += 1)}`));
 
-describe('format rebuild from folders, of real drives', () => {
+describe('format rebuild from the directories of real drives', () => {
   for (const name of FIXTURES)
     it(
       `${name}: a drive that lost its format.json gets the same one again, byte for byte`,
@@ -61,7 +61,7 @@ describe('format rebuild from folders, of real drives', () => {
     );
 
   for (const name of FIXTURES)
-    it(`${name}: two emptied drives are told apart by the layout`, ofFixture(name), async () => {
+    it(`${name}: two emptied drives are distinguished by the layout`, ofFixture(name), async () => {
       const { drives } = unpack(name);
       const lost = [drives.at(-1)!, drives[1]!];
       const before = lost.map((drive) => readFileSync(formatFile(drive)).toString());
@@ -73,7 +73,7 @@ describe('format rebuild from folders, of real drives', () => {
       expect(lost.map((drive) => readFileSync(formatFile(drive)).toString())).toEqual(before);
     });
 
-  it('2025-pools: a drive of pool 2 is marked as of pool 2 where only peers of pool 2 answer', async () => {
+  it('2025-pools: a drive of pool 2 is assigned to pool 2 if only peers of pool 2 respond', async () => {
     const { drives } = unpack('2025-pools');
     const lost = drives.at(-1)!;
     const layout = [drives[0]!.replace(/1$/, '{1...4}'), drives[0]!.replace(/1$/, '{5...8}')];
@@ -88,7 +88,7 @@ describe('format rebuild from folders, of real drives', () => {
   });
 
   it(
-    '2017-spoilt-by-2025: each drive gets the format of 2017 back, with the slot that its objects tell',
+    '2017-spoilt-by-2025: each drive gets its 2017 format back, with the slot that its objects indicate',
     { tags: ['long'] },
     async () => {
       const { drives } = unpack('2017-spoilt-by-2025');
@@ -254,7 +254,7 @@ describe('format rebuild refuses, and writes nothing', () => {
     expect(treeOf(join(fixture.drives[0]!, '..'))).toBe(before);
   });
 
-  it('a drive that changed after it was looked at', async () => {
+  it('a drive that changed after it was inspected', async () => {
     const { drives } = identities();
     const saved = readFileSync(formatFile(drives[0]!));
     emptyDrive(drives[0]!);
@@ -267,7 +267,7 @@ describe('format rebuild refuses, and writes nothing', () => {
   });
 });
 
-describe('who a lost drive was', () => {
+describe('the identity of a lost drive', () => {
   const uuid = (number: number): string => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
   const deployment = fc.record({ setCount: fc.integer({ min: 1, max: 4 }), setSize: fc.integer({ min: 2, max: 8 }) });
 
@@ -313,7 +313,7 @@ describe('who a lost drive was', () => {
     );
   });
 
-  it('is never told without a layout where more than one slot is free', () => {
+  it('is never guessed without a layout if more than one slot is free', () => {
     fc.assert(
       fc.property(deployment, fc.nat(), fc.nat(), ({ setCount, setSize }, one, other) => {
         const { seen } = sightings(setCount, setSize);

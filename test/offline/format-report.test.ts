@@ -48,7 +48,7 @@ describe('format inspect of real drives', () => {
     ['2025-xl16', 16, [1], 16],
     ['2025-sets', 8, [2], 4],
     ['2025-pools', 8, [1, 1], 4],
-  ])('%s: all of them agree, and each has its place', async (name, drives, sets, size) => {
+  ])('%s: all drives agree, and each has a slot', async (name, drives, sets, size) => {
     const fixture = unpack(name);
     const report = await inspectFormats(fixture.drives);
     expect(report).toMatchObject({ isWhole: true, missing: [] });
@@ -63,7 +63,7 @@ describe('format inspect of real drives', () => {
     expect(turned.drives.find(({ path }) => path === fixture.drives[0])).toMatchObject({ set: 0, slot: 0 });
   });
 
-  it('a pool of two that was left out is not noticed as a pool, a drive that was is', async () => {
+  it('detects an omitted drive, but not an omitted pool', async () => {
     const { drives } = unpack('2025-pools');
     const report = await inspectFormats(drives.slice(0, 7));
     expect(report.missing).toHaveLength(1);
@@ -72,7 +72,7 @@ describe('format inspect of real drives', () => {
     expect(report.summary).toContain('7 of its 8 drives agree, 1 of its drives is not among the specified directories');
   });
 
-  it('an emptied, a copied and a foreign drive stand out, and the rest keeps its places', async () => {
+  it('flags an emptied, a copied and a foreign drive, and keeps the slots of the others', async () => {
     const { drives } = unpack('2025-xl4');
     const foreign = unpack('2025-xl1').drives[0]!;
     const copy = join(root, 'copy');
@@ -97,7 +97,7 @@ describe('format inspect of real drives', () => {
     );
   });
 
-  it('a range stands for its drives', async () => {
+  it('a range expands to its drives', async () => {
     const { drives } = unpack('2025-xl4');
     const report = await inspectFormats([drives[0]!.replace(/1$/, '{1...4}')]);
     expect(report).toMatchObject({ isWhole: true });
@@ -106,7 +106,7 @@ describe('format inspect of real drives', () => {
   });
 });
 
-describe('format inspect of made-up drives', () => {
+describe('format inspect of synthetic drives', () => {
   it('the deployment of most drives is the reference', async () => {
     const report = await inspectFormats([
       drive(formatOf(1, { deploymentId: OTHER })),
@@ -153,7 +153,7 @@ describe('format inspect of made-up drives', () => {
     });
   });
 
-  it('drives of 2017 that 2025 spoilt are said to have lost their ids', async () => {
+  it('drives of 2017 whose IDs a 2025 release erased are reported as such', async () => {
     const spoilt = encodeFormatJson({
       isSingle: false,
       deploymentId: '',
@@ -166,7 +166,7 @@ describe('format inspect of made-up drives', () => {
     expect(report.missing).toHaveLength(4);
   });
 
-  it('an FS drive is whole alone', async () => {
+  it('a single FS drive is complete', async () => {
     const fs = JSON.stringify({ version: '1', format: 'fs', fs: { version: '2' } });
     expect(await inspectFormats([drive(fs)])).toMatchObject({
       isWhole: true,
@@ -187,7 +187,7 @@ describe('format inspect of made-up drives', () => {
     expect(report.summary).toContain('1 cannot be read');
   });
 
-  it('a folder alone is told about in a sentence of its own', async () => {
+  it('a single directory gets its own summary', async () => {
     const path = drive();
     expect((await inspectFormats([path])).summary).toBe(
       `${path} is not a readable drive: .minio.sys/format.json is missing.`,
@@ -200,7 +200,7 @@ describe('format inspect of made-up drives', () => {
     expect((await inspectFormats([file])).summary).toContain('a file, not a directory');
   });
 
-  it('a drive that is being healed is said to be, one that was is not', async () => {
+  it('reports a heal in progress, but not a finished one', async () => {
     const paths = [1, 2, 3, 4].map((number) => drive(formatOf(number)));
     const place = { driveId: uuid(1), poolIndex: 0, setIndex: 0, slot: 0, path: '', endpoint: '', startedNs: 5n };
     mkdirSync(join(paths[0]!, '.minio.sys', 'buckets'));

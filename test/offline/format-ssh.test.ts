@@ -47,7 +47,7 @@ const access = (changes: Partial<SshOptions> = {}): Partial<SshOptions> => ({
 
 describe('format rebuild over SSH, from a real sshd', () => {
   for (const name of FIXTURES)
-    it(`${name}: gives an emptied drive the identity that it had, byte for byte`, tagsOf(name), async () => {
+    it(`${name}: restores the identity of an emptied drive, byte for byte`, tagsOf(name), async () => {
       const { drives } = unpackFixture(name, join(root, 'each'));
       const emptied = drives.at(-1)!;
       const before = readFileSync(formatFile(emptied)).toString();
@@ -71,7 +71,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
-  it('knows the host by a hashed name too', async () => {
+  it('recognizes the host by a hashed name', async () => {
     const plan = await prepare({ drives: [lost], from: peers, ssh: access({ knownHosts: server.hashedKnownHosts() }) });
     expect(Buffer.from(plan.drives[0]!.bytes).toString()).toBe(identity);
   });
@@ -194,7 +194,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
       async () => ({ from: [`ssh://127.0.0.1:${await reservePort()}/mnt/drive1`] }),
       /127\.0\.0\.1:\d+ cannot be reached over SSH: .*ECONNREFUSED.*; check the host, its port and the network/,
     ],
-  ])('says of %s what is wrong, and writes nothing', async (_, arrange, message) => {
+  ])('reports the error for %s, and writes nothing', async (_, arrange, message) => {
     const { from = peers, ssh = {} } = await arrange();
     const before = treeOf(join(lost, '..'));
     await expect(prepare({ drives: [lost], from, ssh: access(ssh) })).rejects.toMatchObject({

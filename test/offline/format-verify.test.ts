@@ -16,7 +16,7 @@ const verify = (...args: string[]): Promise<VerifyReport> =>
   verifyLayout({ args, address: ':9000', seen: [], environment: { MINIO_CI_CD: '1' } });
 
 describe('format verify', () => {
-  it('says that real drives would start, with one emptied too, and changes nothing', async () => {
+  it('reports that real drives would start, even with one emptied, and changes nothing', async () => {
     const { drives } = unpackFixture('2025-xl4', root);
     expect(await verify(...drives)).toMatchObject({
       wouldStart: true,
@@ -30,7 +30,7 @@ describe('format verify', () => {
     expect(treeOf(root)).toBe(before);
   });
 
-  it("says in the server's words why it would not", async () => {
+  it("reports the server's error if it would not start", async () => {
     const { drives } = unpackFixture('2025-sets', root);
     expect(await verify(...drives.slice(0, 4))).toMatchObject({
       wouldStart: false,
@@ -49,7 +49,7 @@ describe('format verify', () => {
     expect((await verify(...old.drives, join(root, 'new1'), join(root, 'new2'))).reason).toMatch(/FS format version 1/);
   });
 
-  it('leaves out a drive without erasure coding that stands in the place of another', async () => {
+  it('excludes a drive without erasure coding that replaced a member of the set', async () => {
     const { drives } = unpackFixture('2025-xl4', root);
     const [old] = unpackFixture('2017-fs', root).drives;
     const report = await verify(old!, ...drives.slice(1));
@@ -68,7 +68,7 @@ describe('format verify', () => {
     });
   });
 
-  it('says of old drives what the server does with them', async () => {
+  it('reports how the server would handle legacy drives', async () => {
     expect(await verify(...unpackFixture('2017-fs', root).drives)).toMatchObject({
       wouldStart: true,
       pools: [{ drives: [{ remark: expect.stringContaining('read-only') as string }] }],
@@ -81,7 +81,7 @@ describe('format verify', () => {
     });
   });
 
-  it('says of new folders that they would be formatted', async () => {
+  it('reports that new directories would be formatted', async () => {
     const fresh = [1, 2, 3, 4].map((number) => join(root, `new${number}`));
     fresh.forEach((path) => mkdirSync(path));
     expect(await verify(...fresh)).toMatchObject({

@@ -27,8 +27,8 @@ function find(folder: string, name: RegExp): string {
   return join(folder, found);
 }
 
-describe('files of metadata', () => {
-  it('of every generation are told apart by their names', async () => {
+describe('metadata files', () => {
+  it('of every generation are identified by their names', async () => {
     const [drive] = today.drives as [string];
     expect(await inspectMetadata(join(drive, '.minio.sys/format.json'))).toMatchObject({
       kind: 'format.json',
@@ -74,7 +74,7 @@ describe('files of metadata', () => {
     });
   });
 
-  it('that are objects on the drives are known by their bytes once rescue gave them, without their secrets', async () => {
+  it('that rescue extracted from objects are identified by their content, and shown without secrets', async () => {
     const rescue = await openRescue(today.drives);
     const fetch = async (key: string): Promise<string> => {
       const chunks: Uint8Array[] = [];
@@ -135,7 +135,7 @@ describe('files of metadata', () => {
     expect(shown).not.toContain('hunter2');
   });
 
-  it('xl.json is shown as the object that it is, given the file or the folder', async () => {
+  it('xl.json is shown as an object, given the file or its directory', async () => {
     const file = find(old.drives[0]!, /docs\.txt\/xl\.json$/);
     expect(await inspectMetadata(file)).toBeUndefined();
     for (const path of [file, file.slice(0, -'/xl.json'.length)])
@@ -151,7 +151,7 @@ describe('files of metadata', () => {
     expect((await inspectObject(dated)).versions[0]!.writtenBy).toEqual(new Date('2018-06-22T23:48:46Z'));
   });
 
-  it('damaged ones are refused with what is wrong', async () => {
+  it('are refused with the reason if damaged', async () => {
     const file = join(root, 'format.json');
     writeFileSync(file, '{"version":"1","format":"xl","xl":{"version":"9"}}');
     await expect(inspectMetadata(file)).rejects.toThrow('erasure format version "9"');

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import type { DriveView } from '../../src/operations/index.js';
 import { withMissingObjects } from '../../src/offline/inspect/missing-objects.js';
 
-it('drives of a stopped server are not called whole where others know or show what they lack', async () => {
+it('drives of a stopped server are not reported as healthy if other drives show that they lack objects', async () => {
   const root = mkdtempSync(join(tmpdir(), 'mts-test-lacks-'));
   const drives = [0, 1, 2, 3].map((slot) => {
     const path = join(root, String(slot));

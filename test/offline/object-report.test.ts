@@ -48,7 +48,7 @@ describe('inspect', () => {
     expect(count).toBeGreaterThan(100);
   });
 
-  it("says how bytes are kept that are not the client's, and how many the client has", async () => {
+  it('reports encryption, compression and the client-visible size', async () => {
     const { drives, manifest } = unpackFixture('2025-content', root);
     const kinds = {
       's3-multi.png': ['SSE-S3'],
@@ -69,7 +69,7 @@ describe('inspect', () => {
     expect((await inspectObject(folderOf('one-byte'))).versions[0]!.object).not.toHaveProperty('kept');
   });
 
-  it('tells of each version what the server was told', async () => {
+  it('reports the uploaded values of each version', async () => {
     for (const { objects, versioning } of Object.values(fixture.manifest.buckets)) {
       for (const [key, wanted] of Object.entries(objects)) {
         const { versions } = await inspectObject(folderOf(key, 1));
@@ -88,7 +88,7 @@ describe('inspect', () => {
     }
   });
 
-  it('takes the folder or the file, and says where the data is', async () => {
+  it('accepts the directory or the file, and reports where the data is stored', async () => {
     const inline = await inspectObject(folderOf('one-byte'));
     expect(await inspectObject(join(folderOf('one-byte'), 'xl.meta'))).toEqual(inline);
     expect(inline.versions[0]).toMatchObject({
@@ -126,13 +126,13 @@ describe('inspect', () => {
     expect(versions[0]!.object!.parts.map(({ foundSize }) => foundSize)).toEqual([5, 2_621_642, -1]);
   });
 
-  it('finds inline data that was cut off', async () => {
+  it('detects truncated inline data', async () => {
     const metaFile = join(folderOf('one-byte', 3), 'xl.meta');
     truncateSync(metaFile, readFileSync(metaFile).length - 1);
     expect((await inspectObject(metaFile)).versions[0]!.object!.faults).toEqual(['inline data is missing']);
   });
 
-  it('names what no version accounts for', async () => {
+  it('reports files that no version references', async () => {
     const folder = folderOf('zero');
     mkdirSync(join(folder, 'b16dbd7e-0000-4000-8000-000000000000'));
     writeFileSync(join(folder, 'note.txt'), '');
@@ -142,7 +142,7 @@ describe('inspect', () => {
     });
   });
 
-  it('looks for the parts of a legacy version in both places', async () => {
+  it('looks for the parts of a legacy version in both locations', async () => {
     const folder = join(root, 'legacy-object');
     mkdirSync(join(folder, 'legacy'), { recursive: true });
     writeFileSync(
@@ -160,7 +160,7 @@ describe('inspect', () => {
     expect((await legacyOf()).object!.faults).toEqual([]);
   });
 
-  it('says what to give where there is no xl.meta, and why one cannot be decoded', async () => {
+  it('gives a hint if there is no xl.meta, and the reason if one cannot be decoded', async () => {
     const bucket = join(fixture.drives[0]!, Object.keys(fixture.manifest.buckets)[0]!);
     await expect(inspectObject(bucket)).rejects.toMatchObject({
       code: 'file-not-found',

@@ -75,7 +75,7 @@ describe('encrypted and compressed objects', () => {
   });
 
   it(
-    'are left alone, by name, without their keys or with wrong ones; what is not encrypted is saved',
+    'are reported and skipped if their keys are missing or wrong; unencrypted objects are saved',
     { tags: ['long'] },
     async () => {
       const fixture = unpackFixture('2025-content', join(root, 'keyless'));
@@ -111,7 +111,7 @@ describe('encrypted and compressed objects', () => {
   );
 
   it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
-    'of %s, lost for want of shards, are saved in the pieces that open: what is no hole is what the client wrote',
+    'of %s with too few shards are saved in the ranges that decrypt, which match the original',
     async (name) => {
       const into = join(root, `partial-${name}`);
       const fixture = unpackFixture(name, into);
@@ -152,7 +152,7 @@ describe('encrypted and compressed objects', () => {
     },
   );
 
-  it('go to standard output with `rescue cat`, given the keys', { tags: ['long'] }, () => {
+  it('are written to standard output by `rescue cat`, given the keys', { tags: ['long'] }, () => {
     const fixture = unpackFixture('2025-content', join(root, 'cat'));
     const { kms, customer } = keysOf(fixture);
     const cat = (key: string, env: Record<string, string>, ...flags: string[]): string =>

@@ -303,7 +303,7 @@ describe('after random damage', () => {
     ['2017-xl6', 5001, 2],
     ['life-xl6', 6001, 3],
   ] as const)
-    it(`${name} gives every version that has enough shards, and never wrong bytes`, ofFixture(name), async () => {
+    it(`${name} returns every version that has enough shards, and never wrong bytes`, ofFixture(name), async () => {
       const fixture = unpackFixture(name, join(root, name));
       const subjects = subjectsOf(fixture);
       const sums = { left: 0, lost: 0 };

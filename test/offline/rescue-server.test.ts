@@ -63,7 +63,7 @@ async function copyTo(
 }
 
 it.each(['2018-xl4', '2025-content'])(
-  '%s, nameless and with half of its drives, comes with bytes, ETags and metadata',
+  '%s, with half of its drives and no drive names, is copied with bytes, ETags and metadata',
   async (name) => {
     const fixture = unpackFixture(name, root);
     const outcomes = await copyTo(fixture, disarray(fixture.drives, 5).slice(0, 2), { bucket: '', key: '' });
@@ -83,7 +83,7 @@ it.each(['2018-xl4', '2025-content'])(
   },
 );
 
-it('one bucket goes below a prefix of another', async () => {
+it('copies one bucket below a prefix of another', async () => {
   const fixture = unpackFixture('2020-sets', root);
   const outcomes = await copyTo(fixture, fixture.drives, { bucket: 'saved', key: 'from/2020' });
   expect(new Set(outcomes)).toEqual(new Set(['copied']));

@@ -44,7 +44,7 @@ function partOf(key: string, place: number): { readonly drive: string; readonly 
 }
 
 describe('verify', () => {
-  it('finds nothing wrong with whole drives, and changes nothing', async () => {
+  it('finds nothing wrong with healthy drives, and changes nothing', async () => {
     const before = witness(join(root, '2025-sets/drives'));
     const { summary, wrong } = await verify(fixture.drives);
     expect(wrong).toEqual([]);
@@ -54,7 +54,7 @@ describe('verify', () => {
     expect(witness(join(root, '2025-sets/drives'))).toEqual(before);
   });
 
-  it('names the drive with a flipped bit, with a missing file, and with a shard of another whose hash is good', async () => {
+  it('names the drive with a flipped bit, a missing file, or a shard with a valid hash from another object', async () => {
     const flipped = partOf('edge-1m', 0);
     const bytes = readFileSync(flipped.file);
     const original = Buffer.from(bytes);
@@ -90,7 +90,7 @@ describe('verify', () => {
     writeFileSync(stray.file, own);
   });
 
-  it('says which drives of a set were not given, and what could not be proven without them', async () => {
+  it('reports which drives of a set were omitted, and what could not be verified without them', async () => {
     const { summary } = await verify([fixture.drives[0]!, fixture.drives[2]!, ...fixture.drives.slice(4)]);
     expect(summary.missing).toEqual([{ set: 'pool 1, set 1', slots: [1, 3] }]);
     expect(summary.unproven).toBeGreaterThan(0);

@@ -77,7 +77,7 @@ const FIXTURES = [...OLD, '2021-xl4', '2025-xl1', '2025-xl4', '2025-xl16', '2025
 describe('drives without names and format.json', () => {
   for (const name of FIXTURES)
     it(
-      `${name}: finds sets and places, counts all as whole, saves all, and leaves the drives as they were`,
+      `${name}: finds sets and slots, reports all objects as intact, saves them, and leaves the drives unchanged`,
       ofFixture(name),
       async () => {
         const into = join(root, `nameless-${name}`);
@@ -111,7 +111,7 @@ describe('drives without names and format.json', () => {
     );
 });
 
-it('an object that was written again in another pool is whole there, though what it was is lost', async () => {
+it('an object that was rewritten in another pool is intact there, although its earlier copy is lost', async () => {
   const into = join(root, 'again');
   const { drives } = unpackFixture('2025-pools', into);
   const problems: string[] = [];
@@ -127,7 +127,7 @@ it('an object that was written again in another pool is whole there, though what
 });
 
 describe('drives with wrong names', () => {
-  it('are placed by their objects where format.json says otherwise', async () => {
+  it('are assigned slots by their objects if format.json disagrees', async () => {
     const into = join(root, 'wrong');
     const { drives } = unpackFixture('2025-sets', into);
     // The identities of drives 1 and 6 change places: another set, another slot.
@@ -151,7 +151,7 @@ describe('drives with wrong names', () => {
     rmSync(into, { recursive: true });
   });
 
-  it('are named by the sets that their keys hash to where only one drive kept its format.json', async () => {
+  it('are assigned to the sets that their keys hash to if only one drive kept its format.json', async () => {
     const into = join(root, 'one-kept');
     const { drives } = unpackFixture('2025-sets', into);
     for (const drive of drives.slice(0, 7)) rmSync(join(drive, '.minio.sys/format.json'));
@@ -165,7 +165,7 @@ describe('drives with wrong names', () => {
   });
 
   it(
-    'drives of another deployment are told from the others, saved as well, and never given its identity',
+    "drives of another deployment are identified, saved too, and never given this deployment's identity",
     { tags: ['long'] },
     async () => {
       const into = join(root, 'mixed');
@@ -193,7 +193,7 @@ describe('drives with wrong names', () => {
     },
   );
 
-  it('a folder that nothing tells of is named when formats are written', async () => {
+  it('an unidentifiable directory is reported when formats are written', async () => {
     const into = join(root, 'stray');
     const { drives } = unpackFixture('2025-sets', into);
     const stray = join(into, 'empty');
@@ -224,7 +224,7 @@ describe('drives with wrong names', () => {
 });
 
 describe('a drive of another deployment among the drives', () => {
-  it('takes the place of none of their objects, though it has newer ones of the same names', async () => {
+  it('replaces none of their objects, although it has newer ones with the same names', async () => {
     const into = join(root, 'two');
     const fixture = unpackFixture('2025-xl4', into);
     const [stranger] = unpackFixture('2025-xl1', into).drives as [string];
@@ -250,7 +250,7 @@ describe('a drive of another deployment among the drives', () => {
   });
 });
 
-it('a small object whose metadata changed while a drive was away is read from that drive too', async () => {
+it('a small object whose metadata changed while a drive was offline is read from that drive too', async () => {
   await using life = await Life.begin(4);
   const bytes = content(5000);
   await life.put('small', bytes);
@@ -274,8 +274,8 @@ it('a small object whose metadata changed while a drive was away is read from th
   expect(readFileSync(saved!.target).equals(bytes)).toBe(true);
 });
 
-describe('names that a folder cannot have as they are', () => {
-  it('are saved up to the longest, and a key that is a folder of others is named with what to do', async () => {
+describe('keys that are not valid file names', () => {
+  it('are saved up to the maximum length, and a key that is a prefix of others is reported with a hint', async () => {
     const fixture = unpackFixture('2025-xl4', join(root, 'names'));
     const bucket = 'ayrowa-photos';
     const longest = 'x'.repeat(255);
@@ -300,7 +300,7 @@ describe('more drives lost than there is parity', () => {
     { name: '2020-xl4', lost: 3 },
   ])
     it(
-      `${fixtureName}: says which objects survive, saves them, and of the others the ranges that are left`,
+      `${fixtureName}: reports and saves the surviving objects, and the remaining ranges of the others`,
       ofFixture(fixtureName),
       async () => {
         const into = join(root, `lost-${fixtureName}`);
@@ -362,7 +362,7 @@ describe('more drives lost than there is parity', () => {
       },
     );
 
-  it('leaves no partial files where none are asked for', async () => {
+  it('leaves no partial files unless requested', async () => {
     const into = join(root, 'lost-quietly');
     const fixture = unpackFixture('2025-sets', into);
     const results = await saveAll([fixture.drives[1]!, ...fixture.drives.slice(4)], join(into, 'saved'), {

@@ -27,7 +27,7 @@ test('a stored alias is found again, in a file that only its owner reads', () =>
   expect(statSync(join(dir, 'config.json')).mode & 0o777).toBe(0o600);
 });
 
-test('the file before a change stays as config.json.old', () => {
+test('the previous file is kept as config.json.old', () => {
   const config = new AliasConfig(dir);
   config.set(mine);
   expect(config.remove('mine')).toBe(true);
@@ -95,7 +95,7 @@ test.each([
   ],
   [{ lookup: 'path' }, { path: 'on' }],
   [{ sessionToken: 't' }, { sessionToken: 't', path: 'auto' }],
-])('%j is taken as mc means it', (stored, expected) => {
+])('%j is interpreted as by mc', (stored, expected) => {
   writeFileSync(
     join(dir, 'config.json'),
     JSON.stringify({ version: '9', hosts: { a: { url: 'http://h', ...stored } } }),
@@ -109,7 +109,7 @@ test.each([
   [{ url: 'http://h', api: 's3v5' }, /"api" has the invalid value `s3v5`/],
   [{ url: 'http://h', path: 'both' }, /"path" has the invalid value `both`/],
   [{ url: 'http://h', secretKey: 5 }, /"secretKey" must be a string/],
-])('the alias %j is refused where it is used, by its name and file, and harms no other', (stored, words) => {
+])('the alias %j is refused on use, naming it and its file, and does not affect others', (stored, words) => {
   const text = JSON.stringify({ version: '10', aliases: { bad: stored, good: { url: 'http://h' } } });
   writeFileSync(join(dir, 'config.json'), text);
   const aliases = new AliasConfig(dir);
@@ -118,12 +118,12 @@ test.each([
   expect(() => aliases.find('bad')).toThrow(`The alias \`bad\` in ${join(dir, 'config.json')}`);
 });
 
-test('a version that is written as a number counts', () => {
+test('a numeric version is accepted', () => {
   writeFileSync(join(dir, 'config.json'), '{"version":10,"aliases":{"a":{"url":"http://h"}}}');
   expect(new AliasConfig(dir).find('a')).toMatchObject({ url: 'http://h' });
 });
 
-test('a file in the place of the folder is named, with what leads there', () => {
+test('a file at the path of the configuration directory is reported', () => {
   writeFileSync(join(dir, 'file'), '');
   expect(() => new AliasConfig(join(dir, 'file')).list()).toThrow(/file is not a directory/);
 });
@@ -142,7 +142,7 @@ test.each(['{', '[]', 'null', '', '"x"', '{"version":"10"}', '{"version":"6","ho
   },
 );
 
-test('MC_HOST_ variables come before the file; keys may hold any character', () => {
+test('MC_HOST_ variables override the file; keys may contain any character', () => {
   new AliasConfig(dir).set(mine);
   vi.stubEnv('MC_HOST_mine', 'https://AK:S/K@K:token@h.example:9000');
   vi.stubEnv('MTS_HOST_other', 'http://h');
@@ -157,7 +157,7 @@ test('MC_HOST_ variables come before the file; keys may hold any character', () 
   expect(config.list().map(({ name }) => name)).toEqual(['local', 'mine', 'other']);
 });
 
-test('keys in variables are taken as they are, and a variable of another alias does no harm', () => {
+test('keys in variables are used verbatim, and the variable of another alias has no effect', () => {
   vi.stubEnv('MC_HOST_mine', 'https://A%4B:pa%41ss%word@h\n');
   vi.stubEnv('MC_HOST_other', 'nonsense');
   expect(new AliasConfig(dir).find('mine')).toMatchObject({
@@ -168,7 +168,7 @@ test('keys in variables are taken as they are, and a variable of another alias d
   expect(new AliasConfig(dir).find('local')).toBeDefined();
 });
 
-test('the file of MC_CONFIG_ENV_FILE is read as people write it, after the variables', () => {
+test('MC_CONFIG_ENV_FILE may have comments, exports and CRLF, and variables override it', () => {
   const file = join(dir, 'env');
   writeFileSync(
     file,
@@ -184,29 +184,29 @@ test('the file of MC_CONFIG_ENV_FILE is read as people write it, after the varia
   expect(() => aliases.find('a')).toThrow(/gone, which does not exist/);
 });
 
-test('a token service is not passed over in silence', () => {
+test('a token service is not silently ignored', () => {
   vi.stubEnv('MC_STS_ENDPOINT_mine', 'https://sts');
   expect(() => new AliasConfig(dir).find('mine')).toThrow(/does not support fetching credentials/);
 });
 
-test('a variable that is no URL is refused without showing its keys', () => {
+test('a variable that is not a URL is refused without showing its keys', () => {
   vi.stubEnv('MC_HOST_bad', 'secret-without-scheme');
   expect(() => new AliasConfig(dir).find('bad')).toThrow(/^MC_HOST_bad must have the format/);
 });
 
-test('names that objects inherit are no aliases', () => {
+test('inherited property names are not aliases', () => {
   expect(new AliasConfig(dir).find('constructor')).toBeUndefined();
 });
 
-test.each(['1a', '', 'a/b', '-a', 'ä'])('%j is no alias name', (name) => {
+test.each(['1a', '', 'a/b', '-a', 'ä'])('%j is not a valid alias name', (name) => {
   expect(() => checkAliasName(name)).toThrow('Invalid alias');
 });
 
-test.each(['ftp://h', 'h:9000', 'http://h/path', 'http://u:p@h'])('%j is no endpoint', (url) => {
+test.each(['ftp://h', 'h:9000', 'http://h/path', 'http://u:p@h'])('%j is not a valid endpoint', (url) => {
   expect(() => parseEndpoint(url)).toThrow('Invalid URL');
 });
 
-test('an address without http or https is told how to go on', () => {
+test('an address without http or https is refused with a hint', () => {
   expect(() => parseEndpoint('h:9000')).toThrow(
     expect.objectContaining({
       hint: expect.stringContaining('use http://h:9000, or https://h:9000') as string,

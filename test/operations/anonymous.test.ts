@@ -16,9 +16,9 @@ const after = (steps: readonly string[], policy?: BucketPolicy): BucketPolicy | 
 
 const EVERYBODY = { AWS: ['*'] };
 
-describe('access without keys', () => {
+describe('anonymous access', () => {
   it.each(['download', 'upload', 'public'])(
-    'is %s once it is set so, and nothing is left when it is private again',
+    'is %s once set, and leaves no policy when it is private again',
     (access) => {
       for (const prefix of ['', 'site/']) {
         const policy = after([`${prefix}=${access}`]);
@@ -29,7 +29,7 @@ describe('access without keys', () => {
     },
   );
 
-  it('is kept apart by prefix', () => {
+  it('is separate for each prefix', () => {
     const policy = after(['=download', 'inbox/=upload', 'pub/=public', 'old/=download', 'old/=private']);
     expect(accessRules(policy, 'bkt', '')).toEqual([
       { resource: 'bkt/*', access: 'download' },
@@ -44,7 +44,7 @@ describe('access without keys', () => {
     expect(after(['inbox/=private', 'pub/=private'], closed)).toBeUndefined();
   });
 
-  it('understands statements that mc has put together', () => {
+  it('understands statements that mc has merged', () => {
     const policy: BucketPolicy = {
       Version: '2012-10-17',
       Statement: [
@@ -69,13 +69,13 @@ describe('access without keys', () => {
     expect(after(['b/=private'], closed)).toBeUndefined();
   });
 
-  it('takes a single statement without a list for one', () => {
+  it('accepts a single statement that is not in a list', () => {
     const Statement = { Effect: 'Deny', Principal: '*', Action: 's3:PutObject', Resource: 'arn:aws:s3:::bkt/*' };
     expect(accessOf({ Statement }, 'bkt', '')).toBe('custom');
     expect(after(['a/=download', 'a/=private'], { Statement })?.Statement).toEqual([Statement]);
   });
 
-  it('leaves the rules of others as they are', () => {
+  it('leaves unrelated statements unchanged', () => {
     const rules = [
       {
         Sid: 'office',

@@ -27,7 +27,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
   return gathered;
 }
 
-test('sizes add up per folder, children before parents', async () => {
+test('sizes are summed per prefix, children before parents', async () => {
   const usage = await all(sumFolders(from(file('a', 1), file('d/a', 2), file('d/x/b', 4), file('e/c', 8)), Infinity));
   expect(usage.map(({ path, sizeBytes, count }) => [path, sizeBytes, count])).toEqual([
     ['d/x', 4, 1],
@@ -37,7 +37,7 @@ test('sizes add up per folder, children before parents', async () => {
   ]);
 });
 
-test('a depth hides folders but not their sizes', async () => {
+test('a depth limit hides prefixes but includes their sizes', async () => {
   const usage = await all(sumFolders(from(file('d/x/b', 4), file('e/c', 8)), 2));
   expect(usage.map(({ path, sizeBytes }) => [path, sizeBytes])).toEqual([
     ['d', 4],
@@ -47,7 +47,7 @@ test('a depth hides folders but not their sizes', async () => {
   expect(await all(sumFolders(from(file('d/x/b', 4)), 1))).toEqual([{ path: '', sizeBytes: 4, count: 1 }]);
 });
 
-test('the sum of a listing is the sum of its sizes whatever the folders', async () => {
+test('the total of a listing is the sum of its sizes, for any prefixes', async () => {
   const names = fc.uniqueArray(fc.stringMatching(/^[ab](\/[ab]){0,3}$/), { maxLength: 20 });
   await fc.assert(
     fc.asyncProperty(names, fc.integer({ min: 1, max: 4 }), async (keys, depth) => {
@@ -73,7 +73,7 @@ test.each([
   expect(matchesWildcard(pattern, text)).toBe(fits);
 });
 
-test('patterns say the same as the regular expressions they stand for', () => {
+test('patterns match the same names as their equivalent regular expressions', () => {
   fc.assert(
     fc.property(fc.stringMatching(/^[ab*?]{0,8}$/), fc.stringMatching(/^[ab]{0,10}$/), (pattern, text) => {
       const regex = new RegExp(`^${pattern.replaceAll('*', '.*').replaceAll('?', '.')}$`);
@@ -108,11 +108,11 @@ test('commands are split as a shell splits them', () => {
   expect(() => splitCommand("echo 'open")).toThrow('unterminated quote');
 });
 
-test('a format keeps what it does not know', () => {
+test('a format keeps unknown placeholders', () => {
   expect(expandFormat('{} {"base"} {nope} {', { '': 'loc/b/k', base: 'k' })).toBe('loc/b/k "k" {nope} {');
 });
 
-test('first lines end at a line, however the bytes come', () => {
+test('the first lines end at a line break, however the input is chunked', () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 1, maxLength: 30 }),

@@ -37,7 +37,7 @@ test.each<[slip: string, uses: readonly PlaceUse[], said: RegExp]>([
   ['/.', REMOVALS, /root directory/],
   ['site//', ['clear'], /empty path element/],
   ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a local directory/],
-])('`%s` is a slip for %j', (slip, uses, said) => {
+])('`%s` is rejected as a mistake for %j', (slip, uses, said) => {
   for (const use of uses) expect(() => session.place(slip, use), use).toThrow(said);
 });
 
@@ -53,16 +53,16 @@ test.each<[text: string, uses: readonly PlaceUse[]]>([
   [join(folder, 'new', 'one'), CHANGES],
   [`${folder}//site/one`, ['source', 'target', 'remove']],
   ['/.', ['source', 'target']],
-])('`%s` is meant, for %j', (text, uses) => {
+])('`%s` is accepted for %j', (text, uses) => {
   for (const use of uses) expect(session.place(text, use).text).toBe(text);
 });
 
-test('a whole server is cleared by who says that it is dangerous, but never by an empty part', () => {
+test('clearing an entire server needs --dangerous, and never accepts an empty path element', () => {
   expect(session.place('S/', 'clear', true)).toMatchObject({ alias: 'S', bucket: '' });
   expect(() => session.place('S//', 'clear', true)).toThrow(/empty path element/);
 });
 
-test('who only looks may write a slash too many before the bucket, as with mc', () => {
+test('read-only commands accept an extra slash before the bucket, as mc does', () => {
   expect(session.place('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
 });
 

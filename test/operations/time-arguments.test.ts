@@ -33,7 +33,7 @@ describe('a duration', () => {
     expect(() => parseCutoff(text, '--older-than', 0)).toThrow(UsageError);
   });
 
-  test('is taken back as it was shown', () => {
+  test('is parsed as it was displayed', () => {
     const seconds = fc.integer({ min: 1, max: 40_000_000 });
     fc.assert(
       fc.property(seconds, (count) => {
@@ -58,7 +58,7 @@ describe('a time', () => {
   });
 
   test.each(['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata', 'Asia/Shanghai', 'Australia/Lord_Howe'])(
-    'is taken back as it was shown in %s',
+    'is parsed as it was displayed in %s',
     (name) => {
       process.env['TZ'] = name;
       const shown = fc.date({ min: new Date('2000-01-01'), max: new Date('2100-01-01'), noInvalidDate: true });

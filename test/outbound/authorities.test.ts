@@ -22,7 +22,7 @@ afterAll(() => rmSync(dir, { recursive: true }));
 const isTrusted = (folders: readonly string[]): boolean =>
   trustedCaCertificates(folders)?.some((trusted) => trusted.trim() === pem.trim()) ?? false;
 
-test('an authority of the configuration is trusted, in PEM or DER', () => {
+test('a configured CA is trusted, in PEM or DER', () => {
   const file = join(dir, 'certs/CAs/ca.crt');
   expect(isTrusted([dir])).toBe(false);
   writeFileSync(file, `a comment\n${pem.replaceAll('\n', '\r\n')}`);
@@ -37,7 +37,7 @@ test.each([
   ['SSL_CERT_FILE', () => join(dir, 'ca.crt')],
   ['SSL_CERT_DIR', () => `/nonexistent:${dir}`],
   ['NODE_EXTRA_CA_CERTS', () => join(dir, 'ca.crt')],
-])('what %s names is trusted', (variable, value) => {
+])('the CAs that %s names are trusted', (variable, value) => {
   vi.stubEnv(variable, value());
   expect(isTrusted([])).toBe(true);
 });

@@ -204,13 +204,13 @@ describe('the backlog', () => {
     await converged();
   });
 
-  it('does not take the text of user metadata for the status of a version', async () => {
+  it('does not mistake the text of user metadata for the status of a version', async () => {
     const arn = await a.replicate(bucket, link.address);
     await a.put(bucket, 'note', 'text', { 'x-amz-meta-audit': `${arn}=COMPLETED;` });
     await converged();
   });
 
-  it('does not take a refusal of all HEAD requests for a version that the target has', async () => {
+  it('does not mistake a refusal of all HEAD requests for a version that the target has', async () => {
     await a.replicate(bucket, link.address, { replicationSync: true });
     const versionId = await a.put(bucket, 'note');
     link.fate = ({ method }) => (method === 'HEAD' ? 400 : 'pass');
@@ -274,7 +274,7 @@ describe('the backlog', () => {
   });
 });
 
-it('a read of what only the target has is passed to it, unless that is disabled', async () => {
+it('a read of an object that only the target has is proxied to it, unless that is disabled', async () => {
   const arn = await a.replicate(bucket, link.address);
   await b.put(bucket, 'remote', '0123456789', { 'x-amz-meta-by': 'b' });
   const { body, headers } = await a.s3.get(bucket, 'remote', { range: { first: 2, last: 4 } });
@@ -292,7 +292,7 @@ it('an object that the target cannot serve does not stop reads of its other obje
   expect(await text((await a.s3.get(bucket, 'good')).body)).toBe('good');
 });
 
-it('a tag change of what only the target has is passed to it, but not one from another server', async () => {
+it('a tag change of an object that only the target has is proxied to it, unless it comes from another server', async () => {
   await a.replicate(bucket, link.address);
   const versionId = await b.put(bucket, 'remote');
   await a.tag(bucket, 'remote', versionId, { by: 'a' });
@@ -307,7 +307,7 @@ it('a tag change of what only the target has is passed to it, but not one from a
   expect(await Promise.all(names.map((name) => metric('bucket', `proxied_${name}`, `"${bucket}"`)))).toEqual([1, 2, 1]);
 });
 
-it('a resync fills a target that lost its bucket, within the bandwidth limit', async () => {
+it('a resync repopulates a target that lost its bucket, within the bandwidth limit', async () => {
   const arn = await a.replicate(bucket, link.address, { bandwidthlimit: 5_000_000 });
   await a.put(bucket, 'note', Buffer.alloc(100_000, 'old'));
   await a.put(bucket, 'note');

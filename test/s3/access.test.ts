@@ -125,7 +125,7 @@ describe('a change that depends on the tags of an object', () => {
   });
 });
 
-describe('a user with some rights', () => {
+describe('a user with limited permissions', () => {
   let door: DoorFixture;
   let root: S3Client;
   let ada: S3Client;
@@ -174,7 +174,7 @@ describe('a user with some rights', () => {
   const refused = async (work: Promise<unknown>): Promise<void> =>
     expect(work).rejects.toMatchObject({ name: 'AccessDenied', $metadata: { httpStatusCode: 403 } });
 
-  it('reads and writes where a policy says so, and sees no other bucket', async () => {
+  it('reads and writes where a policy allows it, and sees no other bucket', async () => {
     await ada.send(new PutObjectCommand({ Bucket: 'photos', Key: 'cat', Body: 'meow' }));
     const { Body } = await ada.send(new GetObjectCommand({ Bucket: 'photos', Key: 'cat' }));
     expect(await Body?.transformToString()).toBe('meow');
@@ -192,7 +192,7 @@ describe('a user with some rights', () => {
     });
   });
 
-  it('deletes key by key what it may, and no versions where that is denied', async () => {
+  it('deletes only the permitted keys, and no versions if that is denied', async () => {
     await ada.send(new PutObjectCommand({ Bucket: 'photos', Key: 'dog', Body: 'woof' }));
     const Objects = [{ Key: 'dog' }, { Key: 'secret/1' }, { Key: 'cat', VersionId: 'null' }];
     const { Deleted, Errors } = await ada.send(new DeleteObjectsCommand({ Bucket: 'photos', Delete: { Objects } }));
@@ -204,7 +204,7 @@ describe('a user with some rights', () => {
     await refused(ada.send(new DeleteObjectCommand({ Bucket: 'photos', Key: 'cat', VersionId: 'null' })));
   });
 
-  it('neither says what a version was elsewhere, nor removes a bucket with all that is in it', async () => {
+  it('can neither set the origin of a version nor force-delete a bucket', async () => {
     const keys = { accessKey: 'ada', secretKey: 'ada-secret', timeMs: Date.now() };
     const asked = {
       method: 'PUT',
@@ -224,7 +224,7 @@ describe('a user with some rights', () => {
     });
   });
 
-  it('asks for the attributes of a version with the right to versions, and of an object with that to objects', async () => {
+  it('needs the version permission for the attributes of a version, and the object permission for those of an object', async () => {
     const codeOf = async (user: string, target: string): Promise<unknown> => {
       const keys = { accessKey: user, secretKey: `${user}-secret`, timeMs: Date.now() };
       const headers = { 'x-amz-object-attributes': 'ETag' };
@@ -235,13 +235,13 @@ describe('a user with some rights', () => {
     expect([await codeOf('then', current), await codeOf('then', version)]).toEqual([403, 200]);
   });
 
-  it('reads nothing in an archive that is closed to him', async () => {
+  it('cannot read files in an archive without permission for it', async () => {
     const keys = { accessKey: 'ada', secretKey: 'ada-secret', timeMs: Date.now() };
     const asked = { method: 'GET', target: '/letters/a.zip/b', headers: { 'x-minio-extract': 'true' } };
     expect(await request(door.port, { ...asked, ...keys })).toMatchObject({ status: 403, code: 'AccessDenied' });
   });
 
-  it('signs with a name in any alphabet, by either version', async () => {
+  it('signs with a non-ASCII access key, in either signature version', async () => {
     await root.send(new PutObjectCommand({ Bucket: 'photos', Key: 'open', Body: 'seen', Tagging: 'level=open' }));
     const accessKey = Buffer.from('名前').toString('latin1');
     const asked = { method: 'GET', target: '/photos/open' };
@@ -253,13 +253,13 @@ describe('a user with some rights', () => {
     expect(await rawRequest(door.port, { ...asked, headers })).toMatchObject({ status: 200, body: 'seen' });
   });
 
-  it('learns nothing of which buckets there are where tags decide', async () => {
+  it('cannot discover which buckets exist if tags decide access', async () => {
     const keys = { accessKey: Buffer.from('名前').toString('latin1'), secretKey: 'secret-of-名前', timeMs: Date.now() };
     for (const target of ['/photos/secret/1', '/nowhere/1'])
       expect(await request(door.port, { method: 'GET', target, ...keys })).toMatchObject({ code: 'AccessDenied' });
   });
 
-  it('uses a link for as long as a policy lets him', async () => {
+  it('uses a presigned URL only while a policy allows it', async () => {
     const link = (age: number): string =>
       presign({
         method: 'GET',
@@ -273,7 +273,7 @@ describe('a user with some rights', () => {
     expect(await ask(link(61_000))).toMatchObject({ status: 403, code: 'AccessDenied' });
   });
 
-  it('is let in without a signature where the policy of a bucket says so', async () => {
+  it('is allowed without a signature if the bucket policy permits it', async () => {
     const Policy = JSON.stringify({
       Version: '2012-10-17',
       Statement: [{ ...statement('Allow', 's3:GetObject', 'letters/*'), Principal: '*' }],
@@ -286,7 +286,7 @@ describe('a user with some rights', () => {
     expect((await fetch(`http://127.0.0.1:${door.port}/`)).status).toBe(403);
   });
 
-  it('is told what is wrong with a policy of a bucket', async () => {
+  it('gets the reason why a bucket policy is invalid', async () => {
     const put = (Statement: object): Promise<unknown> =>
       root.send(
         new PutBucketPolicyCommand({

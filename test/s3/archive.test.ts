@@ -34,7 +34,7 @@ async function keysAfter(bucket: string, Body: Buffer, more: Record<string, stri
   return (await s3.send(new ListObjectsV2Command({ Bucket: bucket }))).Contents?.map(({ Key }) => Key);
 }
 
-it('files of an archive become objects with the metadata that came with it', async () => {
+it('files of an archive become objects with the metadata of the request', async () => {
   const large = 'x'.repeat(300_000);
   const archive = await archiveOf({ './a.txt': 'first', 'folder/b.txt': large, 'folder/empty': '' });
   expect(await keysAfter('plain', archive)).toEqual(['a.txt', 'folder/', 'folder/b.txt', 'folder/empty']);
@@ -48,7 +48,7 @@ it('files of an archive become objects with the metadata that came with it', asy
   ]);
 });
 
-it('what cannot be stored or read is said, unless errors are to be passed over', async () => {
+it('reports entries that cannot be stored or read, unless errors are ignored', async () => {
   const archive = await archiveOf({ 'a/../../b': 'x', c: 'y' });
   await expect(keysAfter('strict', archive)).rejects.toMatchObject({ name: 'XMinioInvalidObjectName' });
   expect(await keysAfter('lenient', archive, { 'minio-snowball-ignore-errors': 'true' })).toEqual(['c', 'folder/']);

@@ -21,7 +21,7 @@ const encode = (key: string) =>
     )
     .join('');
 
-describe('keys that no drive can hold', () => {
+describe('keys that no drive can store', () => {
   const invalid: [string, string, string][] = [
     ['that climb', 'a/../b', 'XMinioInvalidObjectName'],
     ['that begin by climbing', '../photos2/b', 'XMinioInvalidObjectName'],
@@ -65,7 +65,7 @@ describe('keys that no drive can hold', () => {
   });
 });
 
-describe('keys that are only unusual', () => {
+describe('unusual but valid keys', () => {
   it.each([
     ['dots in names', '..a/b../...'],
     ['1,024 bytes', `${'abcdefg/'.repeat(127)}abcdefgh`],
@@ -75,7 +75,7 @@ describe('keys that are only unusual', () => {
     ['backslashes', 'a\\b'],
     ['control characters', 'a\u0001\nb'],
     ['the names of JavaScript', '__proto__/constructor'],
-  ])('with %s are stored under just that name', async (_, key) => {
+  ])('with %s are stored under exactly that name', async (_, key) => {
     const target = `/photos/${encode(key)}`;
     expect((await request(door.port, { method: 'PUT', target, body: key })).status).toBe(200);
     expect(await request(door.port, { method: 'GET', target })).toMatchObject({ status: 200, body: key });
@@ -83,7 +83,7 @@ describe('keys that are only unusual', () => {
     await request(door.port, { method: 'DELETE', target });
   });
 
-  it('lose the slashes that they start with', async () => {
+  it('lose their leading slashes', async () => {
     await request(door.port, { method: 'PUT', target: '/photos//slash', body: 'x' });
     expect((await request(door.port, { method: 'GET', target: '/photos/slash' })).body).toBe('x');
     expect((await request(door.port, { method: 'GET', target: '/photos?prefix=%2Fslash' })).body).toContain(
@@ -121,7 +121,7 @@ describe('request lines and headers', () => {
     }
   });
 
-  it('with methods that S3 does not know are refused', async () => {
+  it('with methods that S3 does not define are refused', async () => {
     expect(await request(door.port, { method: 'PATCH', target: '/photos/a' })).toMatchObject({
       status: 405,
       code: 'MethodNotAllowed',
@@ -132,7 +132,7 @@ describe('request lines and headers', () => {
     });
   });
 
-  it('of more than 32 KiB are refused before anything is looked at', async () => {
+  it('of more than 32 KiB are refused before they are processed', async () => {
     const answer = await exchange(
       door.port,
       Buffer.from(`GET / HTTP/1.1\r\nhost: a\r\nx-big: ${'x'.repeat(33 * 1024)}\r\n\r\n`),
@@ -140,7 +140,7 @@ describe('request lines and headers', () => {
     expect(answer.status).toBe(431);
   });
 
-  it('with a Content-Length that is no number, or two, are refused', async () => {
+  it('with a non-numeric or repeated Content-Length are refused', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/a', body: 'x' });
     for (const lines of [
       ['content-length: x'],
@@ -154,7 +154,7 @@ describe('request lines and headers', () => {
     }
   });
 
-  it('that name sub-resources which are not served change nothing', async () => {
+  it('that name unsupported sub-resources change nothing', async () => {
     for (const [method, query] of [
       ['PUT', 'inventory'],
       ['PUT', 'metrics'],
@@ -187,7 +187,7 @@ describe('request lines and headers', () => {
 });
 
 describe('the error document', () => {
-  it('names what went wrong, where, and in which request', async () => {
+  it('names the error, the resource and the request', async () => {
     const answer = await request(door.port, { method: 'GET', target: '/photos/no%3Cpe' });
     expect(answer.headers).toMatchObject({ 'content-type': 'application/xml', server: 'mts/test' });
     expect(answer.body).toContain('<Error><Code>NoSuchKey</Code>');
@@ -208,8 +208,8 @@ describe('the error document', () => {
   });
 });
 
-describe('pages of other origins', () => {
-  it('may ask first, and read the answer', async () => {
+describe('CORS requests', () => {
+  it('may send a preflight request, and read the response', async () => {
     const asked = await rawRequest(door.port, {
       method: 'OPTIONS',
       target: '/photos/p',
@@ -228,14 +228,14 @@ describe('pages of other origins', () => {
     expect(answer.headers['access-control-allow-origin']).toBe('http://page');
   });
 
-  it('are asked for by name where a bucket or an object is meant', async () => {
+  it('must name their origin in a preflight request', async () => {
     const text = 'OPTIONS /photos/p HTTP/1.1\r\nhost: x\r\n\r\n';
     const answer = await exchange(door.port, Buffer.from(text));
     expect(answer).toMatchObject({ status: 400, body: expect.stringContaining('<Code>BadRequest</Code>') as string });
   });
 
   it.each(['OPTIONS / HTTP/1.0\r\n\r\n', 'OPTIONS * HTTP/1.0\r\n\r\n'])(
-    'are not all that sends OPTIONS: a balancer hears that somebody answers (%j)',
+    "are not the only OPTIONS requests: a load balancer's probe gets a response (%j)",
     async (text) => {
       expect(await exchange(door.port, Buffer.from(text))).toMatchObject({ status: 200, body: '' });
     },

@@ -29,25 +29,25 @@ describe('errors', () => {
     ]);
   });
 
-  it('of the protocol come through whatever wrapped them', () => {
+  it('of the protocol are preserved when wrapped', () => {
     const own = new S3Error('BadDigest');
     expect(
       toS3Error(new StorageError('aborted', 'the body failed', { cause: new Error('reader', { cause: own }) })),
     ).toBe(own);
   });
 
-  it('that nobody expected say nothing about the inside', () => {
+  it('that are unexpected reveal no internal details', () => {
     const error = toS3Error(new TypeError('secret internals'));
     expect([error.code, error.status, error.message.includes('secret')]).toEqual(['InternalError', 500, false]);
   });
 
-  it('with causes that go in a circle come to an end', () => {
+  it('with cyclic causes do not loop', () => {
     const loop = new Error('loop');
     loop.cause = loop;
     expect(toS3Error(loop).code).toBe('InternalError');
   });
 
-  it('of a quorum tell in the log what each drive said, once', () => {
+  it("of a quorum log each drive's error once", () => {
     const away = [1, 2].map(() => new StorageError('drive-not-found', 'The drive is offline'));
     const cause = new AggregateError([...away, new StorageError('metadata-corrupt', 'xl.meta of a is cut short')]);
     expect(reasonsOf(new StorageError('write-quorum', 'Writing a reached 1 of 4 drives', { cause }))).toBe(

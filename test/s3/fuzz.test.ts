@@ -122,7 +122,7 @@ for (const { rounds, tags } of [
       expect(accepted).toBeGreaterThan(0);
     });
 
-    it('of the signature parsers never passes for another request', () => {
+    it('of the signature parsers never authenticate another request', () => {
       const good = sign({ method: 'GET', target: '/b/k' }).headers;
       const context = {
         nowMs: NOW_MS,

@@ -39,7 +39,7 @@ describe('the router', () => {
     ['GET', '/b/k?download', 'GetObject'],
     ['PUT', '/b/k?x-id=PutObject&_=17&1699999999&a3f9c2&nocache&t=&x-amz-meta-a=', 'PutObject'],
     ['DELETE', '/b/k?versionId=&session=abc', 'DeleteObject'],
-  ])('takes %s %s for %s', (method, url, operation, headers) => {
+  ])('routes %s %s to %s', (method, url, operation, headers) => {
     expect(routed(method, url, headers)).toBe(operation);
   });
 

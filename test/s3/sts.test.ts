@@ -117,7 +117,7 @@ const login = (name: string, password = `${name}-secret`): Record<string, string
 });
 
 describe('a user of an OpenID provider', () => {
-  it('has the policies that his token names, which can speak of its claims', async () => {
+  it('has the policies that the token names, which can refer to its claims', async () => {
     const { token } = await provider.signIn('ada', 'app');
     const sts = new STSClient({ endpoint: `http://127.0.0.1:${door.port}`, region: 'us-east-1', maxAttempts: 1 });
     const answer = await sts.send(
@@ -138,7 +138,7 @@ describe('a user of an OpenID provider', () => {
       expect(await rightsOf(await clientFor({ Action, [name]: token }, isForm), 'ada-l')).toBe('writes');
   });
 
-  it('has those of his provider’s role where it has one', async () => {
+  it('has the policies of the provider’s role if it has one', async () => {
     const { token } = await provider.signIn('eve', 'staff');
     const Action = 'AssumeRoleWithWebIdentity';
     const RoleArn = `arn:minio:iam:::role/${createHash('sha1').update('staff').digest('base64url')}`;
@@ -146,7 +146,7 @@ describe('a user of an OpenID provider', () => {
     expect(await rightsOf(await clientFor({ Action, WebIdentityToken: token, RoleArn }), 'eve')).toBe('reads');
   });
 
-  it('cannot claim by a parameter what his provider did not say', async () => {
+  it('cannot add claims through a parameter', async () => {
     const { token } = await provider.signIn('bob', 'app');
     const client = await clientFor({ Action: 'AssumeRoleWithWebIdentity', WebIdentityToken: token });
     client.middlewareStack.add(
@@ -159,7 +159,7 @@ describe('a user of an OpenID provider', () => {
     expect(await rightsOf(client, 'bob')).toBe('');
   });
 
-  it('gets nothing where no policy of his exists, or one denies it', async () => {
+  it('gets no credentials if none of the policies exists, or one denies it', async () => {
     const Action = 'AssumeRoleWithWebIdentity';
     const [eve, bob] = await Promise.all(['eve', 'bob'].map((name) => provider.signIn(name, 'app')));
     const none = await ask({ Action, WebIdentityToken: eve!.token });
@@ -171,14 +171,14 @@ describe('a user of an OpenID provider', () => {
 });
 
 describe('a user of an LDAP directory', () => {
-  it('has his own policies and those of his groups, whole or narrowed', async () => {
+  it("has the user's and the groups' policies, fully or restricted", async () => {
     expect(await rightsOf(await clientFor(login('ada')), 'ada')).toBe('reads, writes');
     expect(await rightsOf(await clientFor(login('zoë')), 'zoë')).toBe('reads');
     const Policy = JSON.stringify(POLICIES['reads']);
     expect(await rightsOf(await clientFor({ ...login('ada'), Policy }, false), 'ada')).toBe('reads');
   });
 
-  it('gets nothing without a policy, a right password or a duration that can be', async () => {
+  it('gets no credentials without a policy, the correct password and a valid duration', async () => {
     for (const [parameters, code] of [
       [login('eve'), 'InvalidParameterValue'],
       [login('ada', 'eve-secret'), 'InvalidParameterValue'],
@@ -200,7 +200,7 @@ it('answers SlowDown after repeated wrong LDAP passwords', async () => {
   expect([...statuses.slice(0, 3), statuses.at(-1)]).toEqual([400, 400, 400, 503]);
 });
 
-it('whoever is refused is in the log with the reason, and without secrets', async () => {
+it('logs each refusal with the reason, and without secrets', async () => {
   await ask({ Action: 'AssumeRoleWithWebIdentity', WebIdentityToken: 'x.y.z' });
   await ask({ Action: 'AssumeRoleWithCertificate' });
   await ask(login('ada', 'eve-secret'));

@@ -9,7 +9,7 @@ const LARGE = 'SELECT city, total FROM S3Object WHERE total > 100';
 const TABLE = 'id,city,total\n1,"Zürich, CH",500\n2,Rome,20\n';
 const NO_HEADER = { ...CSV, header: 'NONE' } as const;
 
-describe('files as people save them', () => {
+describe('real-world files', () => {
   it.each([
     ['a byte order mark', `\ufeff${TABLE}`],
     ['CRLF', TABLE.replaceAll('\n', '\r\n')],

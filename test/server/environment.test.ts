@@ -19,7 +19,7 @@ function file(name: string, content: string | Buffer): string {
 }
 
 describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
-  it('wins over variables and over files with secrets, as for MinIO', async () => {
+  it('overrides variables and secret files, as in MinIO', async () => {
     const environment = {
       MINIO_CONFIG_ENV_FILE: file(
         'config.env',
@@ -65,7 +65,7 @@ describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
   });
 });
 
-describe('a file that is not there', () => {
+describe('a missing file', () => {
   it('is refused, whichever variable names it', async () => {
     for (const name of [
       'MINIO_CONFIG_ENV_FILE',
@@ -78,7 +78,7 @@ describe('a file that is not there', () => {
       await expect(withFiles({ [name]: join(folder, 'none') })).rejects.toThrow(name);
   });
 
-  it('that only MinIO’s image names is passed over where there are keys, and never for the default ones', async () => {
+  it('that only MinIO’s image names is ignored if credentials are set, and never leads to the default ones', async () => {
     const image = {
       MINIO_ACCESS_KEY_FILE: 'access_key',
       MINIO_SECRET_KEY_FILE: 'secret_key',
@@ -100,7 +100,7 @@ it('secrets of containers are found by their names', async () => {
   });
 });
 
-it.each(['my admin', 'corp/admin'])('the user "%s" is taken, as MinIO takes it', async (user) => {
+it.each(['my admin', 'corp/admin'])('the user "%s" is accepted, as by MinIO', async (user) => {
   expect(await rootKeys({ MINIO_ROOT_USER: user, MINIO_ROOT_PASSWORD: 'operator123' })).toMatchObject({
     accessKey: user,
   });
@@ -115,11 +115,11 @@ describe('words of a variable', () => {
     ['C:\\data it"s', ['C:\\data', 'it"s']],
   ])('%s', (text, words) => expect(splitWords(text)).toEqual(words));
 
-  it('that were meant as a comment are no drives', () => {
+  it('that were meant as a comment are not drives', () => {
     expect(() => driveArguments([], { MINIO_VOLUMES: '/mnt/a # main disk' })).toThrow('"# main disk"');
   });
 
-  it('are the drives in the order in which MinIO looks for them, after what is typed', () => {
+  it("are the drives, in MinIO's order of precedence after the arguments", () => {
     const environment = { MINIO_ENDPOINTS: '/e', MINIO_VOLUMES: '/v', MINIO_ARGS: '/a' };
     expect(driveArguments(['/typed'], environment)).toEqual(['/typed']);
     expect(driveArguments([], environment)).toEqual(['/a']);

@@ -14,7 +14,7 @@ import { AccessServer, keysOf } from './access-fixture.js';
 const folder = temporaryFolder('former-root');
 afterAll(() => folder[Symbol.dispose]());
 
-it('settings that the root user sealed open with his new keys, once these were told what they follow', async () => {
+it('settings encrypted with previous root credentials are recovered once those are supplied', async () => {
   const { layout, manifest } = unpackFixture('2020-xl4', folder.toString());
   const logged: string[] = [];
   const line = (message: string): void => void logged.push(message);
@@ -52,7 +52,7 @@ it('settings that the root user sealed open with his new keys, once these were t
   await alone.close(0);
 });
 
-it('the root user gets what was his under another name by a command', async () => {
+it('a command transfers the identities of the previous root name to the root user', async () => {
   const { layout, manifest } = unpackFixture('2020-xl4', join(folder.toString(), 'by-command'));
   await using server = await startServer({ drives: layout, accessKey: 'new-root', secretKey: 'new-secret' });
   const { accessKey, secretKey } = manifest.credentials;

@@ -7,7 +7,7 @@ import { startServer } from '../../src/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 
-it('users of a drive without erasure coding are let in as they were', async () => {
+it('existing users of a drive without erasure coding can authenticate', async () => {
   using folder = temporaryFolder('fs-identities');
   const { drives } = unpackFixture('2020-fs', folder.toString());
   const documents = {

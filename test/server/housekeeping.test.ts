@@ -8,7 +8,7 @@ const ABANDONED = [{ abandonedMs: 60_000 }];
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('looks every ten seconds for changes that nobody has touched for a minute, whether the server is alone or not, one look at a time', async () => {
+it('checks every ten seconds for changes that have been idle for a minute, in any topology, one check at a time', async () => {
   let end = (): void => undefined;
   const slow = new Promise<void>((resolve) => (end = resolve));
   const recover = vi

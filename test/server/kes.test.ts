@@ -76,7 +76,7 @@ async function refusal(work: Promise<unknown>): Promise<[number | undefined, str
   return [error?.$metadata.httpStatusCode, error?.message ?? ''];
 }
 
-it('what is encrypted waits for its KES server, and everything else goes on', async () => {
+it('encrypted requests depend on the KES server, and all others continue without it', async () => {
   using folder = temporaryFolder('kes');
   const drive = join(folder.toString(), 'drive');
   await using kes = await KesServer.start();

@@ -14,11 +14,11 @@ describe('settings of MinIO', () => {
     ['promises a record by an old name', { MINIO_AUDIT_LOGGER_HTTP_ENDPOINT_main: 'http://127.0.0.1:1/' }],
     ['keeps to one device', { MINIO_INTERFACE: 'eth1' }],
     ['is asked from elsewhere', { MINIO_REGION: 'env://127.0.0.1:1/region' }],
-  ])('are refused where one %s', (_, environment) => {
+  ])('are refused if one %s', (_, environment) => {
     expect(() => judge(environment)).toThrow(Object.keys(environment)[0]!);
   });
 
-  it('that ask for what mts does anyway go unmentioned', () => {
+  it('that request what mts already does are not reported', () => {
     const environment = {
       MINIO_API_ROOT_ACCESS: 'off',
       MINIO_WORM: 'off',
@@ -34,11 +34,11 @@ describe('settings of MinIO', () => {
     expect(judge(environment)).toEqual({ missed: [], idle: [] });
   });
 
-  it('that promise something for new objects are no matter where nothing is changed', () => {
+  it('that affect only new objects are ignored in read-only mode', () => {
     expect(judge({ MINIO_WORM: 'on' }, false)).toEqual({ missed: [], idle: [] });
   });
 
-  it('are named once where mts lacks what they set up, and in one list where they have no effect', () => {
+  it('are reported once if unsupported, and in one list if they have no effect', () => {
     expect(
       judge({
         MINIO_LAMBDA_WEBHOOK_ENABLE_a: 'on',
@@ -54,7 +54,7 @@ describe('settings of MinIO', () => {
     });
   });
 
-  it('are known from what Kubernetes and Docker set beside a service that is called minio', () => {
+  it('are distinguished from the variables that Kubernetes and Docker set for a service named minio', () => {
     const environment = {
       MINIO_SERVICE_HOST: '10.0.0.1',
       MINIO_SERVICE_PORT_HTTP: '9000',
@@ -64,14 +64,14 @@ describe('settings of MinIO', () => {
     expect(judge(environment)).toEqual({ missed: [], idle: [] });
   });
 
-  it('are named where quotes around a value count as part of it, without the value', () => {
+  it('are reported, without their value, if it includes literal quotes', () => {
     const quoted = { MINIO_ROOT_PASSWORD: '"operator123"', MINIO_VOLUMES: '"/mnt/my disk"', MINIO_DOMAIN: "it's" };
     const { missed } = judge(quoted);
     expect(missed).toEqual([expect.stringMatching(/^the value of MINIO_ROOT_PASSWORD is enclosed in quotes/)]);
     expect(missed.join()).not.toContain('operator123');
   });
 
-  it('are named with what was meant where they are mistyped, and never lead to the default keys', () => {
+  it('are reported with a suggestion if mistyped, and never lead to the default credentials', () => {
     expect(judge({ MINIO_API_ROOT_ACESS: 'off' }).missed).toEqual([expect.stringContaining('MINIO_API_ROOT_ACCESS')]);
     expect(() => validateEnvironment({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow(
       'the default credentials',

@@ -15,7 +15,7 @@ function open(environment = {}) {
 
 const region = (value: string): string => JSON.stringify({ site: { _: [{ key: 'region', value }] } });
 
-it('what wants a restart stays as it was when the server started', async () => {
+it('settings that need a restart keep their startup values', async () => {
   const { served, documents, store } = open();
   store(region('eu-1'));
   await served.load(documents);
@@ -37,7 +37,7 @@ it('gives a worker that starts later the settings that its node started with', a
 it.each([
   ['no JSON', /are invalid and are ignored/],
   ['{"api":{"_":[{"key":"stale_uploads_expiry","value":"soon"}]}}', /stale_uploads_expiry is "soon"/],
-])('a server starts whatever is stored, and says what is wrong: %s', async (document, complaint) => {
+])('a server starts with any stored settings, and reports the invalid ones: %s', async (document, complaint) => {
   const { served, logged, documents, store } = open({ MINIO_SITE_REGION: 'eu-1' });
   store(document);
   await served.load(documents);

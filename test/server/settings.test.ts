@@ -26,7 +26,7 @@ describe('compression', () => {
       }),
     );
 
-  it('is off until the environment or the drives say otherwise', () => {
+  it('is off unless the environment or the stored settings enable it', () => {
     expect(rules({ MINIO_COMPRESSION_EXTENSIONS: '.txt' })).toBeUndefined();
     expect(rules({ MINIO_COMPRESSION_ENABLE: 'off' }, { enable: 'on' })).toBeUndefined();
     const defaults = {
@@ -41,7 +41,7 @@ describe('compression', () => {
     ).toEqual({ extensions: ['.a', '.b'], types: ['*'], includesEncrypted: true });
   });
 
-  it('is of everything where somebody stored empty lists', () => {
+  it('applies to everything if the stored lists are empty', () => {
     const stored = { enable: 'on', extensions: '', mime_types: '' };
     expect(rules({}, stored)).toMatchObject({ extensions: [], types: [] });
     expect(rules({ MINIO_COMPRESSION_EXTENSIONS: '.txt' }, stored)).toMatchObject({ extensions: ['.txt'], types: [] });
@@ -51,20 +51,20 @@ describe('compression', () => {
     { MINIO_COMPRESSION_ENABLE: 'maybe' },
     { MINIO_COMPRESS_ALLOW_ENCRYPTION: 'some' },
     { MINIO_COMPRESSION_MIME_TYPES: 'text/*,,a/b' },
-  ])('is refused at the start where %o makes no sense', (environment) => {
+  ])('is refused at startup if %o is invalid', (environment) => {
     expect(() => checkCompression(environment)).toThrow(Object.keys(environment)[0]!);
   });
 });
 
-describe('the operator keys', () => {
-  it('are the known ones when nothing is set, or set to just these', async () => {
+describe('the root credentials', () => {
+  it('are the defaults if unset or set to the default values', async () => {
     const keys = { accessKey: 'minioadmin', secretKey: 'minioadmin', areDefaults: true };
     expect(await rootKeys({})).toEqual(keys);
     expect(await rootKeys({ MINIO_ROOT_USER: '', MINIO_ROOT_PASSWORD: '' })).toEqual(keys);
     expect(await rootKeys({ MINIO_ROOT_USER: 'minioadmin', MINIO_ROOT_PASSWORD: 'minioadmin' })).toEqual(keys);
   });
 
-  it('come from today’s variables before those of 2017', async () => {
+  it('come from the current variables before those of 2017', async () => {
     const old = { MINIO_ACCESS_KEY: 'older', MINIO_SECRET_KEY: 'older-secret' };
     expect(await rootKeys(old)).toMatchObject({ accessKey: 'older', secretKey: 'older-secret', areDefaults: false });
     expect(await rootKeys({ ...old, MINIO_ROOT_USER: 'newer', MINIO_ROOT_PASSWORD: 'newer-secret' })).toMatchObject({
@@ -119,7 +119,7 @@ describe('the number of request workers', () => {
 });
 
 describe('the web console', () => {
-  it('is there unless it is switched off, in any word for it that MinIO knows', () => {
+  it('is enabled unless turned off, in any spelling that MinIO accepts', () => {
     expect([{}, { MINIO_BROWSER: ' ' }, { MINIO_BROWSER: 'T' }, { MINIO_BROWSER: 'Enabled' }].map(hasConsole)).toEqual(
       Array(4).fill(true),
     );
@@ -129,7 +129,7 @@ describe('the web console', () => {
 });
 
 describe('words of a variable', () => {
-  it('are split at blanks, and quotes keep them together', () => {
+  it('are split at spaces, except inside quotes', () => {
     expect(splitWords('  /a{1...4}  "/b c" \'d e\' ')).toEqual(['/a{1...4}', '/b c', 'd e']);
     expect(splitWords(undefined)).toEqual([]);
   });
@@ -168,7 +168,7 @@ describe('the banner', () => {
     expect(text).toContain('WARNING');
   });
 
-  it('never shows keys that were chosen', () => {
+  it('never shows custom credentials', () => {
     const chosen = { ...facts, keys: { accessKey: 'operator', secretKey: 'a chosen secret', areDefaults: false } };
     const text = `${bannerLines(chosen).join('\n')} ${JSON.stringify(bannerFields(chosen))}`;
     expect(text).not.toContain('operator');
@@ -183,7 +183,7 @@ describe('the banner', () => {
 });
 
 describe('the log', () => {
-  it('for people is one line, whatever a client put into a name', () => {
+  it('in text form is one line, whatever a client put into a name', () => {
     const lines: string[] = [];
     humanLog((line) => lines.push(line), false).warn('cannot do it', {
       key: 'a\nINFO forged\u001b[2J',
@@ -194,7 +194,7 @@ describe('the log', () => {
     expect(lines[0]).toMatch(/^\S+Z WARN {2}cannot do it key="a\\nINFO forged\\u001b\[2J" cause="why\\nnot"$/);
   });
 
-  it('for machines is one JSON object a line', () => {
+  it('in JSON form is one object per line', () => {
     let text = '';
     const log = jsonLog({ write: (line: string) => void (text += line) }, false);
     log.info('up', { port: 1 });
@@ -209,7 +209,7 @@ describe('the log', () => {
     ]);
   });
 
-  it('tells of the same trouble with a drive ten times, and then how often it came in a minute', () => {
+  it('logs the same drive error ten times, and then a count per minute', () => {
     vi.useFakeTimers();
     const lines: string[] = [];
     const log = rateLimitedLog(humanLog((line) => lines.push(line.slice(line.indexOf(' ') + 1)), false));
@@ -223,7 +223,7 @@ describe('the log', () => {
     vi.useRealTimers();
   });
 
-  it('that is quiet keeps warnings and errors', () => {
+  it('in quiet mode keeps warnings and errors', () => {
     let text = '';
     for (const log of [
       humanLog((line) => void (text += line), true),
@@ -237,8 +237,8 @@ describe('the log', () => {
   });
 });
 
-describe('the time for requests in flight', () => {
-  it('is that of MinIO, or what MINIO_SHUTDOWN_TIMEOUT says', () => {
+describe('the shutdown timeout', () => {
+  it('is that of MinIO, unless MINIO_SHUTDOWN_TIMEOUT sets it', () => {
     expect(
       ['', '1m', '1.5s', '2h', '500ms'].map((text) => shutdownTimeoutMs({ MINIO_SHUTDOWN_TIMEOUT: text })),
     ).toEqual([30_000, 60_000, 1500, 7_200_000, 500]);
@@ -248,7 +248,7 @@ describe('the time for requests in flight', () => {
   });
 });
 
-it('a trial of lifecycle rules is warned of, and only a time sets its days', () => {
+it('lifecycle test mode logs a warning, and accepts only a duration as its day length', () => {
   const warnings: string[] = [];
   const log = { info: () => undefined, warn: (message: string) => warnings.push(message), error: () => undefined };
   const day = (text?: string): number | undefined => lifecycleDayMs({ MTS_LIFECYCLE_DAY: text }, log);

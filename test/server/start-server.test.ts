@@ -44,7 +44,7 @@ describe('startServer', () => {
     expect(stdout, stderr).toBe('200\n');
   });
 
-  it('needs no options: a free port, temporary drives that vanish with it, and keys', async () => {
+  it('needs no options: it uses a free port, temporary drives and generated credentials', async () => {
     // A folder for temporary files of its own: other tests make such drives at the same time.
     const temporary = join(root, 'temporary');
     mkdirSync(temporary);
@@ -83,7 +83,7 @@ describe('startServer', () => {
     await expect(stranger.send(new ListBucketsCommand())).rejects.toThrow(/access key/i);
   });
 
-  it('keeps what it was given: the drives of one server are served by the next', async () => {
+  it('keeps given drives, so that the next server serves them', async () => {
     const drives = [join(root, 'kept')];
     {
       await using server = await startServer({ drives });
@@ -98,7 +98,7 @@ describe('startServer', () => {
     ).toBe('v');
   });
 
-  it('refuses what cannot work, and leaves nothing behind', async () => {
+  it('refuses invalid options, and leaves nothing behind', async () => {
     await using server = await startServer();
     const drives = [join(root, 'untouched')];
     await expect(startServer({ drives, port: server.port })).rejects.toThrow(
@@ -114,7 +114,7 @@ describe('startServer', () => {
 });
 
 describe('health probes', () => {
-  it('tell whether every set can be read and written, without a signature', async () => {
+  it('report whether every set is readable and writable, without a signature', async () => {
     const drives = [1, 2, 3, 4].map((number) => join(root, `health${number}`));
     await using server = await startServer({ drives });
     const probe = async (path: string, method = 'GET') => {
@@ -144,7 +144,7 @@ describe('health probes', () => {
     await statusBecomes(() => probe('cluster/read'), 503);
   });
 
-  it('say that a server is still starting; S3 requests wait for it', async () => {
+  it('report that a server is still starting, while S3 requests wait', async () => {
     const port = await reservePort();
     const drives = [1, 2, 3, 4].map((number) => join(root, `starting${number}`));
     drives.forEach((drive) => mkdirSync(drive));

@@ -5,7 +5,7 @@ const of = (settings: object): string[] => unsupportedSettings(Buffer.from(JSON.
 const pairs = (values: Record<string, string>): object[] =>
   Object.entries(values).map(([key, value]) => ({ key, value }));
 
-test('settings on the drives that mts does not serve are named with what that means', () => {
+test('unsupported stored settings are reported with their consequence', () => {
   expect(
     of({
       api: { _: pairs({ requests_max: '0', root_access: 'off' }) },
@@ -20,7 +20,7 @@ test('settings on the drives that mts does not serve are named with what that me
   ).toEqual(['identity_plugin', 'lambda_webhook:primary, lambda_webhook:second']);
 });
 
-test('the defaults, which are all in the file, are nothing to speak of', () => {
+test('stored default values are not reported', () => {
   expect(
     of({
       api: { _: pairs({ root_access: 'on', cors_allow_origin: '*' }) },

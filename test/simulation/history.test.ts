@@ -13,8 +13,8 @@ const at = (startMs: number, endMs: number, effect: Effect, openMs?: number): Op
 const put = (value: string): Effect => ({ kind: 'put', value, keepsOlder: false });
 const read = (value: string | undefined): Effect => ({ kind: 'read', value });
 
-describe('the judgement of a history', () => {
-  it('accepts what some order explains', () => {
+describe('the linearizability check', () => {
+  it('accepts a history that has a valid order', () => {
     expect(
       isLinearizable([at(0, 10, put('a')), at(5, 15, put('b')), at(16, 20, read('a')), at(21, 22, read('b'))]),
     ).toBe('no');
@@ -31,18 +31,18 @@ describe('the judgement of a history', () => {
     ).toBe('yes');
   });
 
-  it('refuses a stale read, and a change that was acknowledged and is gone', () => {
+  it('rejects a stale read, and a lost acknowledged change', () => {
     expect(isLinearizable([at(0, 1, put('a')), at(2, 3, put('b')), at(4, 5, read('a'))])).toBe('no');
     expect(isLinearizable([at(0, 1, put('a')), at(2, 3, read(undefined))])).toBe('no');
   });
 
-  it('lets an open change be seen or not until the next one is acknowledged, and never after that', () => {
+  it('allows an unacknowledged change to appear only until the next one is acknowledged', () => {
     const open = at(2, Infinity, put('b'), 3);
     expect(isLinearizable([at(0, 1, put('a')), open, at(4, 5, read('b')), at(6, 7, read('a'))])).toBe('yes');
     expect(isLinearizable([at(0, 1, put('a')), open, at(4, 5, put('c')), at(6, 7, read('b'))])).toBe('no');
   });
 
-  it('knows versions that pile up', () => {
+  it('handles accumulating versions', () => {
     const add = (value: string): Effect => ({ kind: 'put', value, keepsOlder: true });
     const history = [
       at(0, 1, add('a')),

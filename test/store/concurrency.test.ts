@@ -4,8 +4,8 @@ import { deleteObject } from '../../src/store/write/delete.js';
 import { poolOf } from './deployment.js';
 import { Life, BUCKET, content, contextOver, litter } from './life.js';
 
-describe('requests for one key at the same time', () => {
-  it('see whole objects only, never an older one after a newer one, and the last writer stays', async () => {
+describe('concurrent requests for one key', () => {
+  it('see only complete objects, never an older one after a newer one, and the last writer wins', async () => {
     await using life = await Life.begin(4);
     const sizes = [700, 300_000, 5000, 1_200_000];
     const bodies = Array.from({ length: 24 }, (_, i) => content(sizes[i % sizes.length]!, 100 + i));
@@ -73,7 +73,7 @@ describe('requests for one key at the same time', () => {
     expect(new Set(versions.map(({ modTimeNs }) => modTimeNs)).size).toBe(versions.length);
   });
 
-  it('see a change that is under way alike through each node', async () => {
+  it('see a change in progress consistently through each node', async () => {
     await using life = await Life.begin(4);
     const [old, next] = [content(1000, 1), content(1000, 2)];
     // On a busy machine any drive may be late, and others are asked then.
@@ -101,7 +101,7 @@ describe('requests for one key at the same time', () => {
     }
   });
 
-  it('leave nothing of a new object on drives that take it only after another server has removed it', async () => {
+  it('leave nothing of a new object on drives that receive it after another server has deleted it', async () => {
     await using life = await Life.begin(6);
     const { id } = life.context.deployment;
     const otherServer = contextOver({ id, pools: [poolOf([life.drives], id)] });
@@ -125,7 +125,7 @@ describe('requests for one key at the same time', () => {
     expect(await holds('kept')).toEqual(life.drives.map(() => true));
   });
 
-  it('give a write a newer mod time than the object it replaces, whatever the clock says', async () => {
+  it('give a write a newer modification time than the object it replaces, regardless of the clock', async () => {
     await using life = await Life.begin(4);
     const first = await life.put('clock', content(400_000, 1));
     const late = { ...life.context.clock, now: () => 0, monotonicMs: () => 0, nextModTimeNs: () => 1_000_000_000n };

@@ -159,7 +159,7 @@ describe.each([
     }
   });
 
-  it('are told from swapped drives where the parity holds in any order', async () => {
+  it('are distinguished from swapped drives if the parity holds in any order', async () => {
     await using life = await Life.begin(4);
     for (const key of KEYS) {
       const files = await put(life, key, bytes, 'REDUCED_REDUNDANCY');
@@ -176,7 +176,7 @@ describe.each([
     }
   });
 
-  it("never pass off a copy of another drive's shard", async () => {
+  it("never accept a copy of another drive's shard", async () => {
     await using life = await Life.begin(4);
     for (const key of KEYS) {
       const files = await put(life, key, bytes);

@@ -173,7 +173,7 @@ for (const { size, step, tags } of [
       return { stored: [...some, ...(nth % 20 === 0 ? large : [])], withLists: nth % 3 === 0 };
     };
 
-    it(`gives everything right without any ${parity} or fewer of them`, async () => {
+    it(`returns all data correctly without any ${parity} or fewer of them`, async () => {
       let count = 0;
       for (let away = 0; away <= parity; away++) {
         for (const slots of choices(size, away)) {
@@ -187,7 +187,7 @@ for (const { size, step, tags } of [
       expect(count).toBe({ 4: 11, 6: 42, 8: 163, 12: 794, 16: 2517 }[size]);
     });
 
-    it(`refuses everything without one more, as what cannot be told now, and gives it when one is back`, async () => {
+    it(`returns quorum errors without one more, and recovers when one returns`, async () => {
       let count = 0;
       for (const slots of choices(size, parity + 1)) {
         if (count++ % step !== 0) continue;

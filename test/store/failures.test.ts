@@ -40,7 +40,7 @@ function misbehave(
   for (const slot of slots) life.naughty[slot]!.misbehave(call, mischief);
 }
 
-describe('a write, where drives fail at one of its steps', () => {
+describe('a write during which drives fail', () => {
   const codes: readonly DriveErrorCode[] = ['drive-faulty', 'drive-full', 'drive-not-found'];
   const steps: readonly NaughtyCall[] = ['writePart', 'closePart', 'stage'];
 
@@ -65,7 +65,7 @@ describe('a write, where drives fail at one of its steps', () => {
     },
   );
 
-  it('is acknowledged where one drive does not commit, and where an answer is lost', async () => {
+  it('is acknowledged if one drive does not commit, or if a response is lost', async () => {
     for (const [i, mischief] of ([{ fail: 'drive-faulty' }, { loseAnswer: 'drive-timeout' }] as const).entries()) {
       await life.put('commit', OLD);
       misbehave([i], 'commit', mischief);
@@ -77,7 +77,7 @@ describe('a write, where drives fail at one of its steps', () => {
     expect(life.warnings).toContain('a drive missed a write');
   });
 
-  it('is not acknowledged where too few drives commit, and what is read then is one of the two, whole', async () => {
+  it('is not acknowledged if too few drives commit, and a read returns the complete old or new object', async () => {
     await life.put('torn', OLD);
     misbehave([1, 2], 'commit', { fail: 'drive-faulty' });
     await expect(life.put('torn', NEW)).rejects.toMatchObject({ code: 'write-quorum' });
@@ -89,7 +89,7 @@ describe('a write, where drives fail at one of its steps', () => {
   });
 
   it.each(['writePart', 'closePart', 'stage', 'commit'] as const)(
-    'waits for drives that are a little later than the others: the next machine to fail may be one of those (%s)',
+    'waits for slightly slower drives, so that it survives the next node failure (%s)',
     async (call) => {
       misbehave([0], call, { delayMs: 1200 });
       await life.put(`patient-${call}`, NEW);
@@ -100,7 +100,7 @@ describe('a write, where drives fail at one of its steps', () => {
     },
   );
 
-  it('goes on without a drive that hangs, and the drive gets what it missed when it goes on in time', async () => {
+  it('continues without a hung drive, which still applies the write if it resumes in time', async () => {
     for (const call of ['stage', 'commit'] as const) {
       misbehave([2], call, { hang: true });
       await life.put(`hang-${call}`, SMALL);
@@ -118,7 +118,7 @@ describe('a write, where drives fail at one of its steps', () => {
   });
 
   it.each(['a put', 'a deletion'] as const)(
-    '%s that reaches a drive late does not undo what another server did there since',
+    '%s that reaches a drive late does not undo a later change by another server',
     async (change) => {
       const key = `late-${change}`;
       await life.put(key, SMALL);
@@ -151,7 +151,7 @@ describe('a write, where drives fail at one of its steps', () => {
     },
   );
 
-  it('that reaches a drive late does not keep one from becoming visible that another server is making there', async () => {
+  it('that reaches a drive late does not block a concurrent change by another server', async () => {
     const litterBefore = litter(life);
     await life.put('overtaken', SMALL);
     misbehave([2], 'stage', { hang: true });
@@ -183,7 +183,7 @@ describe('a write, where drives fail at one of its steps', () => {
     expect(litter(life)).toEqual(litterBefore);
   });
 
-  it('is not said to be of a bad name where drives find part files in the way', async () => {
+  it('is not reported as an invalid name if drives find conflicting part files', async () => {
     misbehave([0, 1], 'writePart', { fail: 'file-exists' });
     await expect(life.put('in-the-way', NEW)).rejects.toMatchObject({ code: 'write-quorum' });
   });
@@ -202,7 +202,7 @@ describe('a write, where drives fail at one of its steps', () => {
     await expect(life.get('gone')).rejects.toMatchObject({ code: 'object-not-found' });
   });
 
-  it('of metadata succeeds with one failed drive, which then does not count', async () => {
+  it('of metadata succeeds with one failed drive, which is then outdated', async () => {
     await life.put('meta', SMALL);
     misbehave([1], 'stage', { fail: 'drive-faulty' });
     await updateMetadata(life.context, BUCKET, 'meta', {}, ({ metaUser, metaSys }) => ({
@@ -215,14 +215,14 @@ describe('a write, where drives fail at one of its steps', () => {
   });
 });
 
-describe('a change of metadata with one drive away and one that is late', () => {
+describe('a metadata change with one drive offline and one slow', () => {
   const tag = (key: string) =>
     updateMetadata(life.context, BUCKET, key, {}, ({ metaUser, metaSys }) => ({
       metaUser: new Map([...metaUser, ['x-tag', 'new']]),
       metaSys,
     }));
 
-  it('waits for the late one, without which there is no write quorum', async () => {
+  it('waits for the slow drive, which the write quorum needs', async () => {
     await life.put('late', SMALL);
     misbehave([1], 'every', { fail: 'drive-not-found' });
     misbehave([2], 'readXlMeta', { delayMs: 1500 });
@@ -232,7 +232,7 @@ describe('a change of metadata with one drive away and one that is late', () => 
     expect((await life.get('late')).equals(SMALL)).toBe(true);
   });
 
-  it('is refused where the late one hangs', async () => {
+  it('is refused if the slow drive hangs', async () => {
     await life.put('hangs', SMALL);
     misbehave([1], 'every', { fail: 'drive-not-found' });
     misbehave([2], 'every', { hang: true });
@@ -248,7 +248,7 @@ describe('a read', () => {
     [2, 3],
   ] as const;
 
-  it('gives the object back whatever happens to the metadata of two of four drives', async () => {
+  it('returns the object despite any metadata fault on two of four drives', async () => {
     await life.put('r/small', SMALL);
     await life.put('r/large', NEW);
     const mischiefs = [
@@ -268,7 +268,7 @@ describe('a read', () => {
     }
   });
 
-  it('gives the object back whatever happens to the data of two of four drives', async () => {
+  it('returns the object despite any data fault on two of four drives', async () => {
     const bytes = content(3_300_000, 6);
     await life.put('r/data', bytes);
     const mischiefs = [
@@ -291,7 +291,7 @@ describe('a read', () => {
     }
   });
 
-  it('finds good pieces where each drive is damaged in another block', async () => {
+  it('finds intact shards if each drive is damaged in a different block', async () => {
     const bytes = content(4_000_000, 7);
     await life.put('r/scattered', bytes);
     // The calls on each drive: a look at the opening, then one for each block.
@@ -309,7 +309,7 @@ describe('a read', () => {
     }
   });
 
-  it('says that it cannot know where a drive that lacks an object, or its last state, may have lost it', async () => {
+  it('returns a quorum error if a drive that lacks the object or its latest state may have lost it', async () => {
     const [set] = life.context.deployment.pools[0]!.sets;
     await life.put('behind/changed', OLD);
     life.naughty[3]!.pretend('offline');
@@ -333,14 +333,14 @@ describe('a read', () => {
     expect(await agreedVersions(set!, BUCKET, 'behind/new')).toHaveLength(1);
   });
 
-  it('says that it cannot know, never that there is nothing, where too few drives answer', async () => {
+  it('returns a quorum error, never not-found, if too few drives respond', async () => {
     await life.put('r/known', SMALL);
     misbehave([0, 1, 2], 'readXlMeta', { fail: 'drive-faulty' });
     await expect(life.get('r/known')).rejects.toMatchObject({ code: 'read-quorum' });
     await expect(life.get('r/never')).rejects.toMatchObject({ code: 'read-quorum' });
   });
 
-  it('says so too where the drives left are one that missed the write and one that has it', async () => {
+  it('returns a quorum error if one remaining drive missed the write and the other has it', async () => {
     life.naughty[0]!.pretend('offline');
     await life.put('r/missed', SMALL);
     life.naughty[0]!.behave();
@@ -356,7 +356,7 @@ describe('a read', () => {
     await expect(openObject(life.context, BUCKET, 'r/few', {})).rejects.toMatchObject({ code: 'read-quorum' });
   });
 
-  it('fails in the middle where the drives go away while it runs, instead of giving wrong bytes', async () => {
+  it('fails midway instead of returning wrong bytes if the drives go offline', async () => {
     const bytes = content(5_000_000, 8);
     await life.put('r/midway', bytes);
     const opened = await openObject(life.context, BUCKET, 'r/midway', {});
@@ -379,7 +379,7 @@ describe('an offline drive', () => {
     [[3], 'is acknowledged'],
     [[1, 2, 3], 'fails'],
   ] as const)(
-    'is told that its part files are not wanted, though it may not hear it: drives %j, the put %s',
+    'is sent a request to discard its part files, even if it may not arrive: drives %j, the put %s',
     async (slots, outcome) => {
       await using own = await Life.begin(4);
       async function* chunks(): AsyncGenerator<Uint8Array, void> {
@@ -405,7 +405,7 @@ describe('an offline drive', () => {
     },
   );
 
-  it('makes new objects of lower redundancy more redundant, and says so in their metadata', async () => {
+  it('upgrades the parity of new reduced-redundancy objects, and records that in their metadata', async () => {
     life.naughty[1]!.pretend('offline');
     const info = await life.put('upgraded', NEW, { storageClass: 'REDUCED_REDUNDANCY' });
     expect(info.erasure).toMatchObject({ dataShards: 2, parityShards: 2 });
@@ -414,7 +414,7 @@ describe('an offline drive', () => {
     expect((await life.get('upgraded')).equals(NEW)).toBe(true);
   });
 
-  it('is missed by nobody; two of four stop writes at once', async () => {
+  it('does not affect requests; two of four stop writes immediately', async () => {
     life.naughty[1]!.pretend('offline');
     await life.put('three', NEW);
     life.naughty[2]!.pretend('faulty');
@@ -434,7 +434,7 @@ describe('an offline drive', () => {
 });
 
 describe('a change whose lock is lost before it becomes visible', () => {
-  it('is refused, and leaves what was there', async () => {
+  it('is refused, and leaves the previous state', async () => {
     await using own = await Life.begin(4);
     await own.put('fenced', OLD);
     const gone = new StorageError('write-quorum', 'the lock was lost');

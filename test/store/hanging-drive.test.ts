@@ -25,7 +25,7 @@ describe('with a drive that hangs', () => {
     return { drives, fresh, store: storeOver(fresh), [Symbol.asyncDispose]: finish };
   }
 
-  it('buckets are listed, made and removed all the same, and it has missed that', async () => {
+  it('buckets are still listed, created and removed, and its missed changes are recorded', async () => {
     await using life = hung(6);
     const { drives, store } = life;
     await store.makeBucket('before', {});
@@ -39,7 +39,7 @@ describe('with a drive that hangs', () => {
     expect((await drives[0]!.inner.listMissed(10)).map(({ slot }) => slot)).toContain(4);
   });
 
-  it('a pool is chosen for a new object all the same', async () => {
+  it('a pool is still chosen for a new object', async () => {
     await using one = hung(4);
     await using two = hung(4);
     const pools = [one.fresh.deployment.pools[0]!, { ...two.fresh.deployment.pools[0]!, index: 1 }];
@@ -79,7 +79,7 @@ describe('with a drive that hangs', () => {
     }
   });
 
-  it('what it answers late does not make the next reader patient', async () => {
+  it('its late responses do not make the next reader wait', async () => {
     const latency = new Latency();
     const before = latency.lateMs;
     await using life = hung(4);
@@ -99,7 +99,7 @@ describe('with a drive that hangs', () => {
     expect(latency.lateMs).toBe(before);
   });
 
-  it.each(IS_SOAK ? [0, 1, 2, 3] : [1])('everything is answered all the same: drive %i of four', async (slot) => {
+  it.each(IS_SOAK ? [0, 1, 2, 3] : [1])('every request still gets a response: drive %i of four', async (slot) => {
     await using life = hung(4);
     const { drives, store } = life;
     const page = { prefix: '', delimiter: '', after: '', limit: 1000 };

@@ -62,8 +62,8 @@ function onceAnswered(life: Life, act: () => void): void {
   }
 }
 
-describe('drives that change places while an object is looked at', () => {
-  it('are read as what they were asked for', async () => {
+describe('drives that are swapped during an operation on an object', () => {
+  it('are read in the slots that they had at the start', async () => {
     await using life = await Life.begin(4);
     swap(life);
     await life.put('key', BYTES);
@@ -72,7 +72,7 @@ describe('drives that change places while an object is looked at', () => {
     expect((await life.get('key')).equals(BYTES)).toBe(true);
   });
 
-  it('are not read where another disk is in their place meanwhile', async () => {
+  it('are not read if another disk has replaced them', async () => {
     await using life = await Life.begin(4);
     const ids = life.paths.map((path) => formatted(path));
     life.drives.forEach((drive, slot) => drive.attach(ids[slot] ?? ''));
@@ -87,7 +87,7 @@ describe('drives that change places while an object is looked at', () => {
     expect((await life.get('key')).equals(BYTES)).toBe(true);
   });
 
-  it('get the shards that they were to have when the object began to come in', async () => {
+  it('get the shards that were assigned at the start of the upload', async () => {
     await using life = await Life.begin(4);
     async function* stream(): AsyncGenerator<Uint8Array, void> {
       yield await Promise.resolve(BYTES.subarray(0, 1_200_000));
@@ -109,7 +109,7 @@ describe('drives that change places while an object is looked at', () => {
     expect(files.changed()).toEqual([]);
   });
 
-  it('are healed as what they were asked for', async () => {
+  it('are healed in the slots that they had at the start', async () => {
     await using life = await Life.begin(4);
     swap(life);
     await life.put('key', BYTES);

@@ -26,7 +26,7 @@ describeLocks('The store in memory', (clock) => ({
   close: () => Promise.resolve(),
 }));
 
-it('a clock that is set wrong while the server runs ends no lock early and makes no new one shorter', async () => {
+it('a clock jump at run time neither ends a lock early nor shortens a new one', async () => {
   const clock = new HandClock();
   const { store, close } = storeOnDrives(clock);
   try {
@@ -51,7 +51,7 @@ it('a clock that is set wrong while the server runs ends no lock early and makes
   }
 });
 
-it('a locked version, or the lock of a bucket, is not written over by what is brought from elsewhere', async () => {
+it('an import overwrites neither a locked version nor the lock configuration of a bucket', async () => {
   const { store, close } = storeOnDrives(new HandClock());
   try {
     await store.makeBucket('locked', { objectLock: true });

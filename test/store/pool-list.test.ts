@@ -25,7 +25,7 @@ it.each([
   ['that was emptied', 'cmp', false],
   ['whose emptying failed and goes on with the next MinIO', 'fl', false],
   ['that is to stay after all', 'cnl', true],
-])('a pool %s: does it take new objects and settings?', async (_what, member, takes) => {
+])('a pool %s accepts or refuses new objects and settings accordingly', async (_what, member, takes) => {
   await using first = new FreshDeployment(1);
   await using second = new FreshDeployment(1);
   const { id } = first.deployment;
@@ -57,7 +57,7 @@ it.each([
   expect([isIn(first, settings), isIn(second, settings)]).toEqual([takes, !takes]);
 });
 
-it('an upload in a pool that MinIO has emptied is not found, for its object would go with the drives', async () => {
+it('an upload in a pool that MinIO has decommissioned is not found, because its object would be lost', async () => {
   await using first = new FreshDeployment(1);
   await using second = new FreshDeployment(1);
   const { id } = first.deployment;

@@ -23,7 +23,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
   });
 
   it.each([0, 1, 33, 4096, 131072, 131073, 400_000, 1048575, 1048576, 1048577, 3_500_001])(
-    'come back as they were put: %i bytes',
+    'are read back unchanged: %i bytes',
     async (size) => {
       const bytes = content(size, size);
       const info = await life.put(`size/${size}`, bytes, { metaUser: new Map([['X-Amz-Meta-A', 'b']]) });
@@ -43,7 +43,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     },
   );
 
-  it('of several parts within one block come back in ranges: compressed uploads are so small', async () => {
+  it('of several parts within one block, as in compressed uploads, are read in ranges', async () => {
     const bytes = content(9000, 11);
     const { versionId, erasure, dataDir } = await life.put('parts/model', content(500_000, 12));
     const parts = [
@@ -82,7 +82,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     }
   });
 
-  it('come back in ranges', async () => {
+  it('are read in ranges', async () => {
     const small = content(5000, 3);
     const large = content(2_600_003, 4);
     await life.put('range/small', small);
@@ -110,7 +110,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     });
   });
 
-  it('of unknown length are taken too, and are never inline', async () => {
+  it('of unknown length are accepted, and are never inline', async () => {
     for (const size of [0, 10, 1048576, 1_500_000]) {
       const bytes = content(size, 5);
       const info = await putObject(life.context, BUCKET, `unknown/${size}`, body(bytes, { declared: 'unknown' }), {
@@ -124,7 +124,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     }
   });
 
-  it('replace each other without versioning, and pile up with it', async () => {
+  it('are replaced without versioning, and accumulate with it', async () => {
     const [first, second, third] = [content(100, 1), content(700_000, 2), content(50, 3)];
     await life.put('v', first);
     await life.put('v', second);
@@ -141,7 +141,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     });
   });
 
-  it('of less parity than the version before them are the latest too', async () => {
+  it('become the latest version even with less parity than the previous one', async () => {
     const thin = { versioning: 'enabled', storageClass: 'REDUCED_REDUNDANCY' } as const;
     await life.put('thin', content(40, 1));
     const { versionId } = await life.put('thin', content(300_000, 2), thin);
@@ -151,7 +151,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     expect((await life.get('thin')).equals(content(50, 3))).toBe(true);
   });
 
-  it('that are not there are deleted by one question to each drive', async () => {
+  it('that do not exist are deleted with one call to each drive', async () => {
     const calls = (): number[] =>
       life.drives.map((drive) => Object.values(drive.calls.total).reduce((sum, { count }) => sum + count, 0));
     await life.idle();
@@ -161,7 +161,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     expect(calls()).toEqual(before.map((count) => count + 1));
   });
 
-  it('are deleted as the versioning of their bucket says', async () => {
+  it("are deleted according to the bucket's versioning", async () => {
     const remove = (versioning: 'unversioned' | 'enabled' | 'suspended', versionId?: string) =>
       deleteObject(life.context, BUCKET, 'del', { versioning, ...(versionId !== undefined && { versionId }) });
     expect(await remove('unversioned')).toEqual({ isDeleteMarker: false, wasMissing: true });
@@ -205,7 +205,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     expect(litter(life)).toEqual([]);
   });
 
-  it('are refused when the precondition says so, and nothing changes', async () => {
+  it('are refused if the precondition fails, and nothing changes', async () => {
     const refuse = (): never => {
       throw new StorageError('precondition-failed', 'no');
     };
@@ -266,11 +266,11 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     await expect(life.get('pinned')).rejects.toMatchObject({ code: 'object-not-found' });
   });
 
-  it.each(['', 'a//b', '/a', '../a', 'a/./b', 'a\0b', '\ud800'])('cannot be called %j', async (key) => {
+  it.each(['', 'a//b', '/a', '../a', 'a/./b', 'a\0b', '\ud800'])('cannot be named %j', async (key) => {
     await expect(life.put(key, content(1))).rejects.toMatchObject({ code: 'object-name-invalid' });
   });
 
-  it('cannot have names that no drive can keep, but all others', async () => {
+  it('accept every name that a drive can store, and no other', async () => {
     await expect(life.put('x'.repeat(1025), content(1))).rejects.toMatchObject({ code: 'object-name-too-long' });
     await expect(life.put('x'.repeat(256), content(1))).rejects.toMatchObject({ code: 'object-name-too-long' });
     for (const key of ['dir/', 'dir', 'dir/file', 'ünï/文件 %+&"<>', `${'y'.repeat(255)}/${'z'.repeat(255)}`]) {

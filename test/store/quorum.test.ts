@@ -112,7 +112,7 @@ describe('the version that drives agree on', () => {
     expect(decideVersion(says, undefined).kind).toBe('found');
   });
 
-  it('never loses an acknowledged write, nor calls it absent, while at most the drives that the parity allows are away', () => {
+  it('never loses an acknowledged write or reports it absent, with at most as many drives offline as the parity', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 16 }),
@@ -151,7 +151,7 @@ describe('the version that drives agree on', () => {
     );
   });
 
-  it('never gives an older version, nor absence, where the drives that answer cannot rule a newer acknowledged one out', () => {
+  it('never returns an older version or absence if the responding drives cannot rule out a newer acknowledged one', () => {
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 16 }), fc.infiniteStream(fc.nat()), (size, chances) => {
         const parity = Math.floor(size / 2);

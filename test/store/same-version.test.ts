@@ -38,10 +38,10 @@ const healed = async (life: Life, key: string) => {
 describe.each([
   ['inline', 1000],
   ['in part files', 900_000],
-])('an object whose records have the numbers of slots for those of shards, %s', (_, size) => {
+])('an object whose records hold slot numbers instead of shard numbers, %s', (_, size) => {
   const bytes = content(size);
 
-  it('is read, healed where a drive lost it, and written right by the next change of metadata', async () => {
+  it('is read, healed on a drive that lost it, and corrected by the next metadata change', async () => {
     await using life = await Life.begin(4);
     await life.put('key-2', bytes);
     await life.idle();
@@ -66,7 +66,7 @@ describe.each([
     expect((await life.get('key-2')).equals(bytes)).toBe(true);
   });
 
-  it('is mended where a heal had brought the right numbers to half of the drives', async () => {
+  it('is repaired if a heal had corrected the numbers on half of the drives', async () => {
     await using life = await Life.begin(4);
     await life.put('key-2', bytes);
     await life.idle();
@@ -78,7 +78,7 @@ describe.each([
   });
 });
 
-it('is read and healed with little parity after drives were replaced that had the numbers of slots', async () => {
+it('is read and healed with low parity after drives with slot numbers were replaced', async () => {
   const bytes = content(900_000);
   await using life = await Life.begin(4);
   // Their shards begin at different drives.
@@ -126,7 +126,7 @@ function takeOver(life: Life, key: string): void {
 it.each([
   ['inline', 1000],
   ['in part files', 900_000],
-])('an object that a newer MinIO took over outlives the loss of one drive after the other, %s', async (_, size) => {
+])('an object that a newer MinIO migrated survives the loss of one drive after the other, %s', async (_, size) => {
   const bytes = content(size);
   await using life = await Life.begin(4);
   await life.put('key', bytes);

@@ -7,7 +7,7 @@ describe('a sparkline', () => {
     expect(sparkline([9, 9, 1, 2], 2)).toBe('▅█');
   });
 
-  it('is flat where nothing happens and blank where nothing is known', () => {
+  it('is flat without activity and blank without data', () => {
     expect(sparkline([0, 0], 3)).toBe(' ▁▁');
     expect(sparkline([undefined, 5, undefined], 3)).toBe(' █ ');
     expect(sparkline([], 2)).toBe('  ');
@@ -15,7 +15,7 @@ describe('a sparkline', () => {
 });
 
 describe('a bar', () => {
-  it('is as full as what it shows', () => {
+  it('is filled in proportion to its value', () => {
     expect([0, 0.5, 1, 2].map((fraction) => bar(fraction, 4))).toEqual(['░░░░', '██░░', '████', '████']);
   });
 });

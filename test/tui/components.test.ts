@@ -7,7 +7,7 @@ import { frameOf } from '../../src/tui/frame.js';
 import { dashboard } from './states.js';
 
 describe('the components', () => {
-  it('put the frame together as it was laid out', () => {
+  it('render the frame as it was laid out', () => {
     const text = renderToString(
       createElement(Dashboard, { frame: frameOf(dashboard()), hasColour: true, onKey: () => undefined }),
       { columns: 80 },
@@ -28,7 +28,7 @@ describe('keys of the terminal', () => {
     expect(keyNames('', { delete: true })).toEqual(['backspace']);
   });
 
-  it('that come together are told apart', () => {
+  it('that arrive together are separated', () => {
     expect(keyNames('ab\t\r\u007f\u0003', {})).toEqual(['a', 'b', 'tab', 'enter', 'backspace', 'ctrl-c']);
   });
 });

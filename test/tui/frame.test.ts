@@ -35,14 +35,14 @@ describe('the screen of a cluster', () => {
       expect(text).toContain(title);
   });
 
-  it('begins with the sentence that operators know, and what more the cluster survives', () => {
+  it('begins with the summary line and the remaining failure tolerance', () => {
     expect(textOf()).toMatch(
       /^ mts prod {2}6 drives online, 0 drives offline, EC:3, healthy .*\nWrites tolerate 2 more drive failures, reads 3\. 19 MiB in 7 objects/,
     );
     expect(textOf({ offlineNodes: [2] })).toMatch(/^ mts prod {2}4 drives online, 2 drives offline, EC:3, degraded/);
   });
 
-  it('tells the state of each drive by a letter, its word and its colour', () => {
+  it('shows the state of each drive with a letter, a label and a colour', () => {
     const state = dashboard({ offlineNodes: [2], drives: { 1: healing } });
     const lines = linesOf(state);
     const text = lines.map(plainText);
@@ -54,7 +54,7 @@ describe('the screen of a cluster', () => {
     expect(lines.map((line) => paintLine(line, false)).join('')).not.toMatch(/\u001b\[3\dm/);
   });
 
-  it('shows how far a drive is healed and how long it will take', () => {
+  it('shows the heal progress of a drive and the remaining time', () => {
     expect(textOf({ columns: 120, drives: { 1: healing } })).toMatch(/H m1:9000\/export2 +██░░░░░░ 25% 3m 0s left/);
   });
 
@@ -90,7 +90,7 @@ describe('the screen of a cluster', () => {
     ).toContain('16 O online      ███░░░░░░░  25%');
   });
 
-  it('shows traffic as curves, with blanks where nothing was asked', () => {
+  it('shows traffic as curves, with gaps where there were no requests', () => {
     const text = textOf();
     expect(text).toMatch(/Traffic \(3 in flight\)/);
     expect(text).toMatch(/requests +40\/s +▃▅█/);
@@ -103,7 +103,7 @@ describe('the screen of a cluster', () => {
     expect(textOf()).toMatch(/ photos +2\.9MiB +5 obj +████████/);
   });
 
-  it('lists errors and slow requests, one that is both once', () => {
+  it('lists errors and slow requests, each request once', () => {
     const slow = request({ path: '/photos/big', status: 200, durationMs: 2500, atMs: NOW_MS - 1000 });
     const text = textOf({
       columns: 120,
@@ -127,7 +127,7 @@ describe('the screen of a cluster', () => {
     );
   });
 
-  it('says what the scanner does and what was healed in passing', () => {
+  it("shows the scanner's activity and its heals", () => {
     expect(textOf({ columns: 120 })).toContain('Scanner: cycle 5, 300 scanned, 20 checked, in photos');
     expect(textOf({ value: { scanner: { isRunning: false, cycle: 4, finishedMs: NOW_MS - 5000 } } })).toContain(
       'Scanner: idle, 4 cycles done, 5 secon',
@@ -144,7 +144,7 @@ describe('the screen of a cluster', () => {
     expect(first).toContain('replication lag 12 seconds');
   });
 
-  it('says that a server is lost, why, and of when the rest is', () => {
+  it('reports a lost connection, its reason, and the age of the displayed data', () => {
     const lost = {
       ...dashboard({
         value: { failure: 'Get "http://m1:9000/minio/admin/v3/info?metrics=false": connection refused' },
@@ -156,7 +156,7 @@ describe('the screen of a cluster', () => {
     expect(second).toMatch(/^http:\/\/m1:9000: connection refused\. Retrying; data is from \d\d:\d\d:\d\d\./);
   });
 
-  it('shows all that is known of what is chosen below the panels', () => {
+  it('shows the details of the selection below the panels', () => {
     const state = reduce(
       reduce(dashboard({ drives: { 0: { mts: { remark: 'the folder is read-only' } } } }), { kind: 'key', key: 'down' })
         .state,
@@ -167,7 +167,7 @@ describe('the screen of a cluster', () => {
     );
   });
 
-  it('says how large a terminal it needs in one that is too small', () => {
+  it('shows the required size in a terminal that is too small', () => {
     expect(plainText(linesOf(dashboard({ columns: 59, rows: 30 }))[0] ?? [])).toMatch(
       /^59x30 is too small: 60x18 is required/,
     );

@@ -21,7 +21,7 @@ describe('a line', () => {
     expect(endOf('m1:9000/mnt/export1', 9)).toBe('…/export1');
   });
 
-  it('has its right part at the right, if there is room', () => {
+  it('right-aligns its right part if there is space', () => {
     expect(plainText(spread(line('left'), line('right'), 12))).toBe('left   right');
     expect(plainText(spread(line('left'), line('right'), 5))).toBe('left ');
   });
@@ -30,7 +30,7 @@ describe('a line', () => {
     expect(paintLine(line('evil\u001b[2J\u009b31m\nname\u202e'), true)).toBe('evil·[2J·31m·name·');
   });
 
-  it('has colours only where they are wanted, and what is chosen shows without them', () => {
+  it('has colours only if enabled, and the selection is visible without them', () => {
     const spans = [span('X', 'bad'), span('chosen', 'chosen')];
     expect(paintLine(spans, true)).toBe('\u001b[31mX\u001b[39m\u001b[7mchosen\u001b[27m');
     expect(paintLine(spans, false)).toBe('X\u001b[7mchosen\u001b[27m');

@@ -37,13 +37,13 @@ const job = (more: Partial<HealJob> = {}): HealJob => ({
 });
 
 describe('keys', () => {
-  it('go from panel to panel and back', () => {
+  it('move between panels', () => {
     expect(after(['tab']).panel).toBe('nodes');
     expect(after(['tab', 'tab', 'shift-tab']).panel).toBe('nodes');
     expect(after(['shift-tab']).panel).toBe('requests');
   });
 
-  it('choose in lists, as arrows and as in vi, and stop at the ends', () => {
+  it('select in lists with arrow and vi keys, and stop at the ends', () => {
     expect(chosenId('drives', after(['down', 'j']))).toBe('drive 0 0 1');
     expect(chosenId('drives', after(['G']))).toBe('drive 0 0 5');
     expect(chosenId('drives', after(['G', 'down', 'k', 'g']))).toBe('set 0 0');
@@ -65,7 +65,7 @@ describe('keys', () => {
     expect(chosenId('drives', press(many, 'G', 'right', 'right', 'right', 'right').state)).toBe('drive 0 0 15');
   });
 
-  it('keep what is chosen when the list changes around it', () => {
+  it('keep the selection when the list changes', () => {
     const state = after(['tab', 'tab', 'down']);
     expect(chosenId('buckets', state)).toBe('logs');
     const grown = { ...state.value, buckets: [{ name: 'new', bytes: 9e9, objects: 1 }, ...state.value.buckets] };
@@ -78,7 +78,7 @@ describe('keys', () => {
     ).toBe('new');
   });
 
-  it('put a panel on the whole screen and back', () => {
+  it('maximize and restore a panel', () => {
     const zoomed = after(['tab', 'enter']);
     expect(textOf(zoomed)).toContain('▶ Nodes (3)');
     expect(textOf(zoomed)).not.toContain('Drives (6)');
@@ -99,7 +99,7 @@ describe('keys', () => {
 });
 
 describe('a filter', () => {
-  it('shows what holds all its words, and everything again after esc', () => {
+  it('shows entries that contain all its words, and all entries after esc', () => {
     const typed = after(['/', 'm', '1', ' ', 'x', 'backspace', 'O', 'N']);
     expect(textOf(typed)).toContain('Filter: m1 ON_');
     expect(textOf(typed)).toContain('Drives (2) /m1 ON');
@@ -110,14 +110,14 @@ describe('a filter', () => {
     expect(textOf(press(typed, 'escape').state)).toContain('Drives (6)');
   });
 
-  it('takes keys that mean something else for its text', () => {
+  it('treats shortcut keys as text', () => {
     const { state, effects } = press(dashboard(), 'tab', 'tab', '/', 'q', 'h', '?', 't');
     expect(effects).toEqual([]);
     expect(state.filters.buckets).toBe('qh?t');
     expect(textOf(state)).toContain('No matches.');
   });
 
-  it('belongs to lists', () => {
+  it('applies only to lists', () => {
     expect(after(['tab', 'tab', 'tab', '/'])).toMatchObject({
       typing: undefined,
       notice: expect.stringContaining('cannot be filtered') as string,
@@ -126,7 +126,7 @@ describe('a filter', () => {
 });
 
 describe('a heal', () => {
-  it('is started only when its question is answered by y', () => {
+  it('starts only when its prompt is confirmed with y', () => {
     const asked = after(['tab', 'tab', 'down', 'h']);
     expect(textOf(asked)).toContain('Heal bucket logs of prod?');
     for (const key of ['n', 'enter', 'escape', 'h'])
@@ -136,7 +136,7 @@ describe('a heal', () => {
     ]);
   });
 
-  it('of a drive is one of its set', () => {
+  it('of a drive heals its set', () => {
     expect(press(dashboard(), 'h', 'y').effects).toEqual([
       { kind: 'heal', target: { label: 'pool 1 set 1', path: '', pool: 0, set: 0, objectsTotal: 7 } },
     ]);
@@ -145,7 +145,7 @@ describe('a heal', () => {
     ]);
   });
 
-  it('needs something that can be healed', () => {
+  it('needs a selection that can be healed', () => {
     expect(after(['tab', 'h'])).toMatchObject({
       question: undefined,
       notice: expect.stringContaining('Select a drive') as string,
@@ -165,7 +165,7 @@ describe('a heal', () => {
     expect(textOf(done)).toContain('Healed bucket photos: 400 objects, 3 healed, 1 failed in 40s');
   });
 
-  it('that overlaps one that runs waits for it', () => {
+  it('waits for an overlapping one that is running', () => {
     const running = reduce(dashboard(), { kind: 'heal', job: job() }).state;
     expect(press(running, 'h').state).toMatchObject({
       question: undefined,
@@ -174,7 +174,7 @@ describe('a heal', () => {
     expect(press(running, 'tab', 'tab', 'down', 'h').state.question?.kind).toBe('heal');
   });
 
-  it('that runs is not left behind without a question', () => {
+  it('that is running requires confirmation to quit', () => {
     const { target } = job();
     const running = reduce(dashboard(), { kind: 'heal', job: job({ target }) }).state;
     const asked = press(running, 'q');
@@ -206,15 +206,15 @@ describe('a trace', () => {
     expect(textOf(press(state, '/', 'p', 'u', 't', 'o', 'enter').state)).not.toContain('/photos/old');
   });
 
-  it('says that it ended, until it goes on', () => {
+  it('shows that it ended, until it resumes', () => {
     const ended = reduce(after(['t']), { kind: 'trace-failed', failure: 'connection reset by peer' }).state;
     expect(textOf(ended)).toContain('The trace ended: connection reset by peer. Retrying.');
     expect(textOf(reduce(ended, { kind: 'trace', lines: [request()] }).state)).not.toContain('The trace ended');
   });
 });
 
-describe('a change of size', () => {
-  it('is drawn at once', () => {
+describe('a resize', () => {
+  it('is drawn immediately', () => {
     const { columns, rows } = reduce(dashboard(), { kind: 'size', columns: 200, rows: 60 }).state;
     expect({ columns, rows }).toEqual({ columns: 200, rows: 60 });
   });

@@ -16,12 +16,12 @@ class Written {
 }
 
 describe('a changed line', () => {
-  it('costs the cells that changed and a jump to them', () => {
+  it('writes only the changed cells and a cursor move', () => {
     expect(changedCells('requests   12/s  ▁▁▂', 'requests   19/s  ▁▁▂', 4)).toBe('\u001b[5;13H9');
     expect(changedCells('same', 'same', 0)).toBe('');
   });
 
-  it('writes nearby changes in one go and far ones apart', () => {
+  it('writes nearby changes together and distant ones separately', () => {
     expect(changedCells('aaaaaaaaaa', 'abaabaaaaa', 0)).toBe('\u001b[1;2Hbaab');
     expect(changedCells(`x${' '.repeat(20)}x`, `y${' '.repeat(20)}y`, 0)).toBe('\u001b[1;1Hy\u001b[1;22Hy');
   });
@@ -33,7 +33,7 @@ describe('a changed line', () => {
     expect(changedCells('word', '\u001b[7mword\u001b[27m', 0)).toBe('\u001b[1;1H\u001b[0;7mword\u001b[0m');
   });
 
-  it('keeps characters of two columns whole', () => {
+  it('does not split wide characters', () => {
     expect(changedCells('日本', '日木!', 0)).toBe('\u001b[1;3H木!');
   });
 
@@ -43,7 +43,7 @@ describe('a changed line', () => {
 });
 
 describe('the screen', () => {
-  it('writes nothing for a frame that is there already, and all of it after a change of size', () => {
+  it('writes nothing for an unchanged frame, and all of it after a resize', () => {
     const stream = new Written();
     const screen = new Screen(stream);
     screen.open();
@@ -57,7 +57,7 @@ describe('the screen', () => {
     screen.close();
   });
 
-  it('gives the terminal back once, also when the process ends', () => {
+  it('restores the terminal once, also when the process exits', () => {
     const stream = new Written();
     const screen = new Screen(stream);
     const before = process.listenerCount('exit');

@@ -23,7 +23,7 @@ import { cluster, NOW_MS } from '../client/admin/answers.js';
 const paint = await loadPalette(false);
 
 describe('admin info', () => {
-  it('looks as mc shows it', async () => {
+  it('matches the output of mc', async () => {
     const text = await infoText(cluster({ 1: { state: 'faulty' } }, [3]).info, { onlyOffline: false, paint });
     expect(text.split('\n').slice(0, 9)).toEqual([
       '●  m1:9000',
@@ -41,7 +41,7 @@ describe('admin info', () => {
     expect(text.endsWith('\n\n19 MiB Used, 3 Buckets, 7 Objects\n6 drives online, 0 drives offline, EC:3')).toBe(true);
   });
 
-  it('may leave out what is online', async () => {
+  it('can omit online drives and nodes', async () => {
     const text = await infoText(cluster({}, [3]).info, { onlyOffline: true, paint });
     expect(text).toBe('●  m3:9000\n   Uptime: offline\n\n6 drives online, 0 drives offline, EC:3');
   });
@@ -87,7 +87,7 @@ describe('a heal', () => {
     ).toBe(colour);
   });
 
-  it('shows what each item was and became', () => {
+  it('shows the state of each item before and after', () => {
     expect(healItemLine(item(['ok', 'missing', 'ok', 'ok'], OK), paint)).toBe('[Yellow -> Green] photos/cat.jpg');
     const dry = ['ok', 'missing', 'corrupt', 'missing'];
     expect(healItemLine(item(dry, dry), paint)).toBe(
@@ -101,7 +101,7 @@ describe('a heal', () => {
     expect(healItemLine(lost, paint)).toBe('[Red -> Red] photos/cat.jpg (v1): dangling: too few drives have it');
   });
 
-  it('has failed where MinIO cannot say what became of a drive', () => {
+  it('fails if MinIO reports no resulting state for a drive', () => {
     const states = ['unknown (<Error>\n<Code>AccessDenied</Code>)', 'ok', 'ok', 'ok'];
     expect(healItemLine(item(states, states), paint)).toBe(
       '[Yellow -> Yellow] photos/cat.jpg: unknown (<Error> <Code>AccessDenied</Code>) on /d1',
@@ -111,7 +111,7 @@ describe('a heal', () => {
     expect(healSummaryObject(tally, 61_400, '')).toMatchObject({ status: 'error', items_failed: 1 });
   });
 
-  it('counts, goes on in one line, and sums up by drive', () => {
+  it('counts items, shows progress in one line, and summarizes by drive', () => {
     const tally = new HealTally();
     tally.add(item(OK, OK));
     tally.add(item(['ok', 'missing', 'ok', 'ok'], OK));
@@ -155,7 +155,7 @@ describe('a heal', () => {
     expect(healSummaryObject(tally, 1000, '', true)).toMatchObject({ status: 'success' });
   });
 
-  it('does not say of drives that they lack what was put into the quarantine', () => {
+  it('does not report quarantined versions as missing from drives', () => {
     const tally = new HealTally();
     tally.add(
       item(['ok', 'missing', 'missing', 'missing'], ['ok', 'missing', 'missing', 'missing'], {
@@ -169,7 +169,7 @@ describe('a heal', () => {
     ]);
   });
 
-  it('of drives, by itself, is shown drive by drive', () => {
+  it('of drives in the background is shown for each drive', () => {
     const heal_info = {
       started: '2026-05-04T11:59:00Z',
       objects_total_size: 6000,
@@ -232,7 +232,7 @@ describe('a trace', () => {
     ).toMatch(/ \[STORAGE\] storage\.ReadXL m1:9000 \/d1 b\/o 2\.0ms gone$/);
   });
 
-  it('shows headers where that is asked for', () => {
+  it('shows headers if requested', () => {
     expect(traceVerboseText(line, paint).split('\n').slice(1, 4)).toEqual([
       'm1:9000 HEAD /b1/',
       'm1:9000 Proto: HTTP/1.1',

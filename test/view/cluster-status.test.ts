@@ -21,7 +21,7 @@ const healing = {
 };
 
 describe('the state of a cluster on a terminal', () => {
-  it('begins with the sentence that operators know, and what more it survives', () => {
+  it('begins with the summary line and the remaining failure tolerance', () => {
     expect(textOf(80).slice(0, 3)).toEqual([
       '6 drives online, 0 drives offline, EC:3',
       'Writes tolerate 2 more drive failures, reads 3.',
@@ -33,7 +33,7 @@ describe('the state of a cluster on a terminal', () => {
   it.each([
     [0, 'drives 25% full'],
     [3, 'objects not scanned yet, 3 buckets; drives 25% full'],
-  ])('does not take objects of %i buckets that nobody has counted yet for none', (count, sentence) => {
+  ])('does not report zero objects for %i buckets that are not counted yet', (count, sentence) => {
     const answers = cluster();
     const objects = { count: 0, error: 'object usage has not been calculated yet' };
     const state = clusterState({
@@ -44,7 +44,7 @@ describe('the state of a cluster on a terminal', () => {
     expect(clusterText(state, 80, plain).split('\n')[2]).toBe(sentence);
   });
 
-  it('says what must come back below a quorum', () => {
+  it('reports what must return to regain a quorum', () => {
     const off = { state: 'offline' };
     expect(textOf(80, { 0: off, 1: off, 2: off })[1]).toBe(
       'Below write quorum: writes fail until 1 more drive is back online. Reads tolerate 0 more drive failures.',
@@ -80,21 +80,21 @@ describe('the state of a cluster on a terminal', () => {
     ]);
   });
 
-  it('puts remarks into the line where there is room', () => {
+  it("puts remarks on the drive's line if there is space", () => {
     const line = textOf(140, { 1: healing }).find((text) => text.includes('healing 25%'));
     expect(line).toBe(
       '  ◐  2  http://m1:9000/export2  healing 25%  25% of 1000 B  2.0ms  40 versions healed, 25 B/s, 3m 0s left, at photos/cat.jpg',
     );
   });
 
-  it('never needs more columns than there are, but for the sentences at its head', () => {
+  it('never exceeds the terminal width, except for the summary lines', () => {
     const remark = 'a remark that goes on and on, '.repeat(10);
     const long = { endpoint: `http://m1.example.org:9000/${'a-very-long-folder/'.repeat(8)}export1`, mts: { remark } };
     for (const width of [80, 120, 200])
       for (const line of textOf(width, { 0: long }).slice(3)) expect(stringWidth(line)).toBeLessThanOrEqual(width);
   });
 
-  it('names clocks that are off', () => {
+  it('reports skewed clocks', () => {
     const { info, storage } = cluster();
     const servers = (info.servers ?? []).map((server, index) => ({
       ...server,
@@ -110,7 +110,7 @@ describe('the state of a cluster on a terminal', () => {
     ]);
   });
 
-  it('does not call a cluster healthy in which a node is slow as a whole', () => {
+  it('does not report a cluster with a slow node as healthy', () => {
     const { info, storage } = cluster();
     const servers = (info.servers ?? []).map((server, index) => ({
       ...server,

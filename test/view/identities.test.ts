@@ -16,7 +16,7 @@ const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 const key = { parentUser: 'alice', accountStatus: 'on', impliedPolicy: true, policy: '' } as const;
 
 describe('access keys', () => {
-  it('end some time, or never', () => {
+  it('show their expiry, or none', () => {
     const listed = { ...key, accessKey: 'K1', expiration: '1970-01-01T00:00:00Z' };
     const ending = { ...key, accessKey: 'K2', expiration: '2026-05-06T13:00:00Z' };
     expect(serviceAccountTable([listed, ending]).split('\n').slice(1)).toEqual([
@@ -31,7 +31,7 @@ describe('access keys', () => {
     );
   });
 
-  it('show where their user comes from', () => {
+  it('show the identity provider of their user', () => {
     const openIDSpecificInfo = { configName: '_', userID: 'u1', userIDClaim: 'sub' };
     const info = { ...key, userType: 'STS', userProvider: 'openid', openIDSpecificInfo } as const;
     expect(accessKeyBlock('K1', info, NOW_MS)).toContain(
@@ -40,7 +40,7 @@ describe('access keys', () => {
     expect(accessKeyObject('K1', info)).toMatchObject({ provider: 'openid', providerInfo: openIDSpecificInfo });
   });
 
-  it('are listed of those who are named, or of all that one may see', () => {
+  it('are listed for the named users, or for all visible ones', () => {
     const none = { all: false, self: false, 'users-only': false, 'temp-only': false, 'svcacc-only': false };
     expect(keyChoice([], none)).toEqual(['visible', 'all']);
     expect(keyChoice(['alice'], { ...none, 'temp-only': true })).toEqual([['alice'], 'sts-only']);
@@ -67,7 +67,7 @@ it('policies belong to a user or a group, not both', () => {
   expect(() => policyHolder({ user: undefined, group: undefined })).toThrow('Exactly one');
 });
 
-it('what a user may do by groups counts too', () => {
+it("a user's permissions include those of the groups", () => {
   const memberOfMappings = [{ group: 'cn=staff,dc=x', policies: ['writeonly'] }];
   const userMappings = [{ user: 'alice', policies: ['readonly'], memberOfMappings }];
   expect(entitiesText({ timestamp: '2026-05-04T12:00:00.123Z', userMappings })).toBe(`Query time: 2026-05-04T12:00:00Z
@@ -81,7 +81,7 @@ User -> Policy Mappings:
       readonly, writeonly`);
 });
 
-it('settings of providers say which the environment fixes', () => {
+it('provider settings mark the values that the environment overrides', () => {
   const info = [
     { key: 'client_id', value: 'x', isCfg: true, isEnv: true },
     { key: 'enable', value: 'off', isCfg: true, isEnv: false },
@@ -90,7 +90,7 @@ it('settings of providers say which the environment fixes', () => {
   expect(providerText({ type: 'openid', info: [] })).toBe('Not configured.');
 });
 
-it('imports tell what became of each kind of entry', () => {
+it('imports report the result for each kind of entry', () => {
   const report = {
     added: { users: ['bob', 'alice'], userPolicies: [{ alice: ['readwrite'] }] },
     failed: { groups: [{ name: 'staff', error: {} }] },
@@ -101,7 +101,7 @@ it('imports tell what became of each kind of entry', () => {
   expect([hasFailures(report), hasFailures({ failed: {} }), hasFailures({})]).toEqual([true, false, false]);
 });
 
-it('imports of buckets tell what is missing, and why', () => {
+it('bucket imports report what was not imported, and why', () => {
   const whole = { policy: { isSet: true }, sse: { isSet: false } };
   const sse = { isSet: true, error: 'there is no KMS' };
   expect(importedBucketsText({ b: { ...whole, sse }, a: whole, 'x..y': { error: 'no name' } })).toBe(

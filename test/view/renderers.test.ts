@@ -23,7 +23,7 @@ test.each([
   expect(formatTightSize(bytes)).toBe(text.replace(' ', ''));
 });
 
-test('sizes have the columns and decimals of their place', () => {
+test('sizes have the width and decimals of their context', () => {
   expect(formatListingSize(12)).toBe('   12B');
   expect(formatPreciseSize(20_008_000)).toBe('19.08 MiB');
   expect(formatPreciseSize(12)).toBe('12 B');
@@ -75,7 +75,7 @@ const fields = {
   Server: '',
 };
 
-test('a failure says what failed and why, as a sentence and as an object', () => {
+test('a failure reports what failed and why, as text and as an object', () => {
   const failure = new Failure('Unable to list folder.', new S3Error(404, fields));
   expect(failureSentence(failure)).toBe('Unable to list folder. Bucket `b` does not exist.');
   expect(failureObject(failure, 'error')).toEqual({
@@ -88,7 +88,7 @@ test('a failure says what failed and why, as a sentence and as an object', () =>
   });
 });
 
-test('a missing bucket that an admin call does not name is told in the words of the server', () => {
+test("a missing bucket that an admin call does not name is reported with the server's message", () => {
   const error = new S3Error(404, { ...fields, BucketName: '', Message: 'There is no bucket b.' });
   expect(failureSentence(error)).toBe('There is no bucket b.');
 });

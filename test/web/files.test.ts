@@ -88,7 +88,7 @@ async function walk(page: Page, hands: Hands, bucket: string): Promise<void> {
   expect(await barriers(page)).toEqual([]);
 }
 
-describe('files are uploaded, shown, shared, replaced, restored, deleted and brought back', () => {
+describe('files are uploaded, shown, shared, replaced, restored, deleted and undeleted', () => {
   it('with a mouse', async () => {
     const page = await openConsole(browser, server.url);
     await walk(page, mouse, 'mouse-wide');
@@ -105,12 +105,12 @@ describe('files are uploaded, shown, shared, replaced, restored, deleted and bro
   });
 });
 
-it('the first load costs a slow phone less than a second', { tags: ['soak'] }, async () => {
+it('the first load takes less than a second on a slow phone', { tags: ['soak'] }, async () => {
   const slower = 4;
   expect(slower * (await firstLoadMs(browser, server.url))).toBeLessThan(1000);
 });
 
-it('a long folder is fetched as somebody scrolls, and only what is in sight is drawn', async () => {
+it('a long folder is fetched on scroll, and only the visible rows are drawn', async () => {
   const root = new Visitor(server.url);
   await root.logIn(server.accessKey, server.secretKey);
   await root.call('s3/long', { method: 'PUT' });
@@ -148,7 +148,7 @@ it('a long folder is fetched as somebody scrolls, and only what is in sight is d
   await page.context().close();
 });
 
-it('a folder that comes just when its list is given up shows what is in it', async () => {
+it('a folder whose listing arrives just as it is canceled shows its contents', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, server);
   const root = new Visitor(server.url);
@@ -178,7 +178,7 @@ it('a folder that comes just when its list is given up shows what is in it', asy
   await page.context().close();
 });
 
-it('a dialog takes what is typed right after the key that opened it', async () => {
+it('a dialog receives input typed right after the key that opened it', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, server);
   await page.getByRole('button', { name: 'Create bucket' }).focus();

@@ -57,7 +57,7 @@ describe("the server's own address", () => {
     expect(signed.headers.get('content-type')).toBe('application/xml');
   });
 
-  it('lets no page around the console, and no script into it', async () => {
+  it('prevents framing of the console and script injection', async () => {
     const page = await fetch(`${server.url}${ROOT}files/photos`);
     const policy = page.headers.get('content-security-policy') ?? '';
     expect(policy).toMatch(/default-src 'none'.*script-src 'self'.*frame-ancestors 'none'/);
@@ -67,7 +67,7 @@ describe("the server's own address", () => {
   });
 });
 
-it('the page comes with less than 150 KB', async () => {
+it('the page is smaller than 150 KB', async () => {
   const ask = (path: string): Promise<Response> => fetch(server.url + path, { headers: { 'accept-encoding': 'gzip' } });
   const page = await ask(ROOT);
   const files = [...(await page.text()).matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path = '']) => path);
@@ -78,21 +78,21 @@ it('the page comes with less than 150 KB', async () => {
 });
 
 describe('a session', () => {
-  it('is a cookie that no page reads, and without a secret in it', () => {
+  it('is an HttpOnly cookie without a secret', () => {
     expect(root.given).toMatch(/; Path=\/minio\/console\/; .*HttpOnly; SameSite=Strict/);
     expect(Buffer.from(root.cookie.split('.')[1] ?? '', 'base64url').toString('latin1')).not.toContain(
       server.secretKey,
     );
   });
 
-  it('is refused to wrong keys, which are slowed down', async () => {
+  it('is refused for wrong credentials, which are rate-limited', async () => {
     const guesser = new Visitor(server.url);
     const statuses = [];
     for (let i = 0; i < 5; i++) statuses.push((await guesser.logIn('nobody', `guess-${i}`)).status);
     expect(statuses).toEqual([403, 403, 403, 429, 429]);
   });
 
-  it('ends when the user logs out, also for who kept the cookie', async () => {
+  it('ends at logout, even if the cookie was kept', async () => {
     const user = await addUser('leaver', 'leaver-secret', 'readonly');
     const kept = user.cookie;
     await user.call('session', { method: 'DELETE' });
@@ -107,7 +107,7 @@ describe('a session', () => {
     expect([answer.status, await answer.text()]).toEqual([403, expect.stringContaining('longer than 1024 bytes')]);
   });
 
-  it('ends with the secret, and with the user', async () => {
+  it('ends when the secret key changes or the user is removed', async () => {
     const user = await addUser('changer', 'first-secret', 'readonly');
     expect((await user.call('s3/photos/a/one.txt')).status).toBe(200);
     await addUser('changer', 'other-secret');
@@ -131,7 +131,7 @@ describe('a session', () => {
   });
 });
 
-it('a server that changes nothing lets its users in all the same', async () => {
+it('a read-only server still lets its users log in', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'mts-console-'));
   await using _ = { [Symbol.asyncDispose]: () => rm(folder, { recursive: true }) };
   await using writable = await startServer({ drives: [folder] });
@@ -146,7 +146,7 @@ it('a server that changes nothing lets its users in all the same', async () => {
   expect(await (await reader.call('s3/old/letter.txt')).text()).toBe('dear reader');
 });
 
-describe('requests of other pages', () => {
+describe('cross-origin requests', () => {
   it.each([
     ['of another origin', { origin: 'http://evil.example' }],
     ['that a browser calls foreign', { 'sec-fetch-site': 'cross-site' }],
@@ -166,7 +166,7 @@ describe('requests of other pages', () => {
     expect([answer.status, await answer.json()]).toMatchObject([403, { Code: 'OriginRefused' }]);
   });
 
-  it('that a browser asks about are not allowed', async () => {
+  it('are refused at the preflight', async () => {
     const answer = await fetch(`${server.url}${ROOT}api/session`, {
       method: 'OPTIONS',
       headers: { origin: 'http://evil.example', 'access-control-request-method': 'POST' },
@@ -189,7 +189,7 @@ it.each([
 });
 
 describe('objects', () => {
-  it('have no origin, in the console and at a link', async () => {
+  it('have an opaque origin, in the console and at a presigned URL', async () => {
     const shown = await root.call('s3/photos/page.html');
     expect(shown.headers.get('content-security-policy')).toMatch(/^sandbox; default-src 'none'/);
     const { url } = (await (
@@ -222,7 +222,7 @@ describe('objects', () => {
     expect(headers.get('content-security-policy')).toMatch(/^script-src 'none'/);
   });
 
-  it('come as an archive, with the names that they have', async () => {
+  it('are downloaded as an archive with their names', async () => {
     const form = new URLSearchParams([
       ['bucket', 'photos'],
       ['prefix', 'a/'],

@@ -34,7 +34,7 @@ afterAll(async () => {
   root[Symbol.dispose]();
 });
 
-it('says where there is no such view', async () => {
+it('shows a not-found page for an unknown view', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, KEYS);
   for (const address of ['nowhere', 'cluster/nowhere', 'access/nowhere', 'live/nowhere', '100%']) {
@@ -69,7 +69,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
   };
   const button = (name: string) => page.getByRole('button', { name, exact: true });
 
-  it('makes a user with a policy, who gets no further than it allows', { tags }, async () => {
+  it('creates a user with a policy, who can do only what it allows', { tags }, async () => {
     const dialog = page.getByRole('dialog');
     await open('Access', 'Policies');
     await press(button('Create policy'));
@@ -119,7 +119,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     await button('papers-reader').waitFor({ state: 'detached' });
   });
 
-  it('sees a drive that is gone, until the empty one in its place is healed', { tags }, async () => {
+  it('sees a drive as offline, until its empty replacement is healed', { tags }, async () => {
     await open('Cluster');
     await page.getByText('Healthy', { exact: false }).first().waitFor();
     const drive = server.drives[1]!;
@@ -133,7 +133,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     rmSync(`${drive}-dead`, { recursive: true });
   });
 
-  it('is told that the server is gone, and goes on when it is back', { tags }, async () => {
+  it('sees that the server is offline, and resumes when it returns', { tags }, async () => {
     await open('Objects', 'papers');
     await page.getByRole('grid').getByText('1.txt', { exact: true }).waitFor();
     await server.end('SIGKILL');
@@ -145,7 +145,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     expect(await page.getByRole('grid').getByRole('row').count()).toBe(2);
   });
 
-  it('uploads a large file to its end, though the server was away', { tags: ['soak'] }, async () => {
+  it('completes the upload of a large file across a server outage', { tags: ['soak'] }, async () => {
     const film = join(String(root), 'film.bin');
     writeFileSync(film, '');
     truncateSync(film, 200 * 1024 * 1024);

@@ -60,7 +60,7 @@ async function signIn(page: Page, name: string): Promise<void> {
   await page.getByRole('button', { name: 'Continue' }).click();
 }
 
-it('somebody of the directory sees what the policies of his groups allow', async () => {
+it('an LDAP user sees what the policies of their groups allow', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, { accessKey: 'ada', secretKey: 'ada-secret' });
   await page.getByRole('link', { name: 'papers', exact: true }).waitFor();
@@ -68,7 +68,7 @@ it('somebody of the directory sees what the policies of his groups allow', async
   await page.context().close();
 });
 
-it('somebody of the provider comes back with a session, and no token', async () => {
+it('an OpenID user returns with a session, and no token', async () => {
   const page = await openConsole(browser, server.url);
   expect(await barriers(page)).toEqual([]);
   await signIn(page, 'ada');
@@ -88,7 +88,7 @@ it('somebody of the provider comes back with a session, and no token', async () 
   await page.context().close();
 });
 
-it('somebody without a policy is told so', async () => {
+it('a user without a policy gets an explanation', async () => {
   const page = await openConsole(browser, server.url);
   await signIn(page, 'eve');
   await page.getByRole('alert').getByText('This identity has no policy').waitFor();
@@ -96,7 +96,7 @@ it('somebody without a policy is told so', async () => {
   await page.context().close();
 });
 
-it('a code that another browser began to ask for lets nobody in', async () => {
+it('an authorization code that another browser requested is refused', async () => {
   const page = await openConsole(browser, server.url);
   const asked = page.waitForRequest(/oauth_callback\?/);
   await signIn(page, 'ada');

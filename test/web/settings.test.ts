@@ -103,7 +103,7 @@ it('retention and legal hold apply to the version that is shown', async () => {
 });
 
 describe('settings of a bucket', () => {
-  it('are versions, quota, access, expiry and tags', async () => {
+  it('include versioning, quota, access, expiry and tags', async () => {
     await open('settings/papers');
     await part('Versioning').getByRole('switch').check();
     await expect.poll(() => seen('s3/papers?versioning')).toContain('<Status>Enabled</Status>');
@@ -134,7 +134,7 @@ describe('settings of a bucket', () => {
     await expect.poll(() => seen('s3/papers?tagging')).toContain('vision');
   });
 
-  it('are its retention, where files can be locked', async () => {
+  it('include retention if object lock is enabled', async () => {
     await open('settings/locked');
     await part('Default retention').getByLabel('Retention mode').selectOption('Compliance');
     await part('Default retention').getByLabel('Retention period').fill('3');
@@ -144,7 +144,7 @@ describe('settings of a bucket', () => {
     await expect.poll(() => seen('s3/locked?object-lock')).toMatch(/COMPLIANCE.*<Days>3</s);
   });
 
-  it('end with its removal, once its name is typed', async () => {
+  it('delete the bucket once its name is typed', async () => {
     await open('settings/papers');
     await page.getByRole('button', { name: 'Delete bucket' }).click();
     const remove = page.getByRole('dialog').getByRole('button', { name: 'Delete' });

@@ -10,7 +10,7 @@ const seal = (bytes: Uint8Array, kind: SealKind = 'argon2id-aes') => sealPayload
 const pattern = (size: number): Uint8Array => Uint8Array.from({ length: size }, (_, i) => i % 251);
 const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
-describe('sealed admin bodies', () => {
+describe('encrypted admin bodies', () => {
   it.each<[SealKind, string]>([
     [
       'argon2id-aes',
@@ -24,7 +24,7 @@ describe('sealed admin bodies', () => {
       'pbkdf2-aes',
       '5f76fc24912994719470f054e9015c890b49ad5f55b3439fecd2b649593a8837281934270fc9d6f7da62b1d00bac113d9524e7d98dd3d9837787cba1c8',
     ],
-  ])('are what real servers take: %s', async (kind, tail) => {
+  ])('are in the format that MinIO accepts: %s', async (kind, tail) => {
     const sealed = await seal(Buffer.from(PLAIN), kind);
     expect(sealed.subarray(41).toString('hex')).toBe(tail);
     expect((await unsealPayload(SECRET, sealed)).toString()).toBe(PLAIN);

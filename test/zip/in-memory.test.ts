@@ -9,7 +9,7 @@ const entries = [
 ];
 
 describe('a zip archive', () => {
-  it('gives back the files it was made of', async () => {
+  it('round-trips its files', async () => {
     expect(await readZip(writeZip(entries))).toEqual(entries);
   });
 
@@ -26,7 +26,7 @@ describe('a zip archive', () => {
     expect(await readZip(deflated)).toEqual([{ name: 'a', bytes: plain }]);
   });
 
-  it('is refused where it is damaged or none', async () => {
+  it('is refused if damaged or not an archive', async () => {
     const archive = writeZip(entries);
     const flipped = Buffer.from(archive);
     flipped[65]! ^= 1;
@@ -35,13 +35,13 @@ describe('a zip archive', () => {
     await expect(readZip(archive.subarray(archive.length - 22))).rejects.toThrow('damaged');
   });
 
-  it('may hold more entries than its end can count', async () => {
+  it('may hold more entries than its end record can count', async () => {
     const many = Array.from({ length: 70_000 }, (_, index) => ({ name: `${index}`, bytes: Buffer.of(index % 256) }));
     const read = await readZip(writeZip(many));
     expect([read.length, read.at(-1)]).toEqual([many.length, many.at(-1)]);
   });
 
-  it('is refused where its entries lie over each other to be endless', async () => {
+  it('is refused if its entries overlap, as in a zip bomb', async () => {
     const archive = writeZip([{ name: 'a', bytes: Buffer.alloc(64 * 1024 * 1024) }]);
     const end = archive.subarray(-22);
     const central = archive.subarray(end.readUInt32LE(16), -22);

@@ -58,7 +58,7 @@ it('finds and unpacks a file in an archive of any size', async () => {
   expect(await buffer(extractFile(inPieces(archive.subarray(start, start + length)), file!))).toEqual(plain);
 });
 
-it('refuses what is damaged, and never hangs', async () => {
+it('refuses a damaged archive, and never hangs', async () => {
   const archive = largeArchive('docs/a', Buffer.from('hello '.repeat(100)));
   let refused = 0;
   for (let at = 0; at < archive.length; at++) {

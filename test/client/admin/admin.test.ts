@@ -23,7 +23,7 @@ describe('an admin call', () => {
     });
   });
 
-  it('that is refused gives the code and words of the JSON', async () => {
+  it('that is refused reports the code and message of the JSON error', async () => {
     const refusal = answer(
       426,
       JSON.stringify({
@@ -58,7 +58,7 @@ describe('an admin call', () => {
 });
 
 describe('a stream of JSON', () => {
-  it('is cut where objects end, however it arrives, blanks left out', async () => {
+  it('is split at object boundaries, however it is chunked, ignoring whitespace', async () => {
     const text = '  {"a":"}{\\"","b":[1,{"c":2}]}\n {"ü":1} {"d":3}';
     const bytes = Buffer.from(text);
     for (const size of [1, 3, 7, bytes.length]) {
@@ -155,7 +155,7 @@ describe('the feed of the dashboard', () => {
     } else answer(404)(asked, response);
   };
 
-  it('puts all that is shown into one value, and says when a server is lost', async () => {
+  it('combines all displayed data into one value, and reports a lost connection', async () => {
     await withServer([reply], async (s3) => {
       let nowMs = 0;
       const feed = new DashboardFeed(new Admin(s3), { now: () => nowMs });

@@ -6,7 +6,7 @@ const archive = writeZip(
   ['a/policy.json', 'ab/quota.json', 'a/quota.json'].map((name) => ({ name, bytes: Buffer.of(1) })),
 );
 
-it('an archive of all buckets has the settings of one, for servers that take in all that they are sent', async () => {
+it('filters an archive of all buckets to one, for servers that import everything', async () => {
   const names = async (bucket: string): Promise<string[]> =>
     (await readZip(await settingsOfBucket(archive, bucket))).map(({ name }) => name);
   expect([await names('a'), (await names('')).length]).toEqual([['a/policy.json', 'a/quota.json'], 3]);

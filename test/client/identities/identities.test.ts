@@ -14,7 +14,7 @@ const sealed = async (value: unknown): Promise<Reply> => {
 const opened = async (asked: Asked | undefined): Promise<unknown> =>
   JSON.parse((await unsealPayload(SECRET, asked?.body ?? Buffer.alloc(0))).toString());
 
-it('seals the secret of a new user with that of the caller', async () => {
+it('encrypts the secret key of a new user with that of the caller', async () => {
   await withServer([answer(200)], async (s3, asked) => {
     await new Identities(s3).users.add('alice', 'alice12345');
     expect(asked[0]).toMatchObject({ method: 'PUT', url: '/minio/admin/v3/add-user?accessKey=alice' });
@@ -23,14 +23,14 @@ it('seals the secret of a new user with that of the caller', async () => {
   });
 });
 
-it('opens sealed answers', async () => {
+it('decrypts encrypted responses', async () => {
   const users = { alice: { status: 'enabled', policyName: 'readwrite' } };
   await withServer([await sealed(users)], async (s3) => {
     expect(await new Identities(s3).users.list()).toEqual(users);
   });
 });
 
-it('takes a policy that is attached already for attached', async () => {
+it('treats an already attached policy as success', async () => {
   const refusal = answer(400, '{"Code":"XMinioAdminPolicyChangeAlreadyApplied","Message":"no change"}');
   await withServer([refusal], async (s3, asked) => {
     const { policies } = new Identities(s3);
@@ -40,14 +40,14 @@ it('takes a policy that is attached already for attached', async () => {
   });
 });
 
-it('asks for several users by one name', async () => {
+it('requests several users with a repeated parameter', async () => {
   await withServer([await sealed({ timestamp: '2026-05-04T12:00:00Z' })], async (s3, asked) => {
     await new Identities(s3).policies.entities({ user: ['bob', 'alice'], policy: undefined });
     expect(asked[0]?.url).toBe('/minio/admin/v3/idp/builtin/policy-entities?user=alice&user=bob');
   });
 });
 
-it('lists only the keys of the caller where those of others are none of his business', async () => {
+it("lists only the caller's keys if listing those of others is denied", async () => {
   const refusal = answer(403, '{"Code":"AccessDenied","Message":"Access Denied."}');
   const own = { alice: { serviceAccounts: null, stsKeys: null } };
   await withServer([refusal, await sealed(own), refusal], async (s3, asked) => {
@@ -58,7 +58,7 @@ it('lists only the keys of the caller where those of others are none of his busi
   });
 });
 
-it('imports into servers that do not say what they did', async () => {
+it('imports into servers that return no import report', async () => {
   const unknown = answer(426, '{"Code":"XMinioAdminVersionMismatch","Message":"not known"}');
   await withServer([unknown, answer(200)], async (s3, asked) => {
     expect(await new Identities(s3).import(writeZip([]))).toBeUndefined();
@@ -66,7 +66,7 @@ it('imports into servers that do not say what they did', async () => {
   });
 });
 
-it('disables what was disabled in the archive, and was taken in', async () => {
+it('disables imported entries that were disabled in the archive', async () => {
   const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
   const archive = writeZip([
     { name: 'iam-assets/groups.json', bytes: json({ away: { status: 'disabled' }, staff: { status: 'enabled' } }) },
@@ -83,7 +83,7 @@ it('disables what was disabled in the archive, and was taken in', async () => {
   });
 });
 
-it('seals settings of providers, and tells whether they hold at once', async () => {
+it('encrypts provider settings, and reports whether they take effect immediately', async () => {
   await withServer([answer(200, '', { 'x-minio-config-applied': 'true' }), answer(200)], async (s3, asked) => {
     const { providers } = new Identities(s3);
     expect(await providers.add('openid', 'dex', 'client_id=x client_secret=abc')).toBe(true);
@@ -96,7 +96,7 @@ it('seals settings of providers, and tells whether they hold at once', async () 
   });
 });
 
-it('signs in with name and password of LDAP, and says why not', async () => {
+it('logs in with an LDAP user name and password, and reports why a login fails', async () => {
   const granted = `<AssumeRoleWithLDAPIdentityResponse><AssumeRoleWithLDAPIdentityResult><Credentials>
     <AccessKeyId>TMP</AccessKeyId><SecretAccessKey>secret</SecretAccessKey><SessionToken>token</SessionToken>
     </Credentials></AssumeRoleWithLDAPIdentityResult></AssumeRoleWithLDAPIdentityResponse>`;

@@ -50,7 +50,7 @@ const four = format(1, 4);
 const all = (of: PoolFormat) => of.sets.flat().map((_, index) => member(of, index));
 
 describe('drives without any format', () => {
-  it('are formatted when all of them are there, or only their folders are missing', () => {
+  it('are formatted if all are online or only their directories are missing', () => {
     expect(plan([unformatted, unformatted]).kind).toBe('format-new');
     expect(plan([missing]).kind).toBe('format-new');
     expect(plan([missing, unformatted, missing, unformatted]).kind).toBe('format-new');
@@ -59,11 +59,11 @@ describe('drives without any format', () => {
     ['one cannot be read', offline, 'EIO'],
     ['one has a damaged format', damaged, 'corrupted'],
     ['one is of an old generation', old, 'version 1'],
-  ])('are not formatted where %s', (_, answer, words) =>
+  ])('are not formatted if %s', (_, answer, words) =>
     expect(() => plan([unformatted, answer, unformatted, unformatted])).toThrow(words),
   );
 
-  it('are not formatted where one looks like a mount point without its mount', () => {
+  it('are not formatted if one looks like an unmounted mount point', () => {
     const bare: FormatResponse = { kind: 'unformatted', isRootDevice: true };
     expect(() => plan([unformatted, unformatted, bare, unformatted])).toThrow('/d3 is on the root device');
     expect(plan([unformatted, unformatted, bare, unformatted], 4, true).kind).toBe('format-new');
@@ -101,14 +101,14 @@ describe('drives with a format', () => {
     expect(third).toMatchObject({ condition: 'unformatted', place: { setIndex: 0, slot: 2 }, isToFormat: true });
   });
 
-  it('an emptied drive among drives in another order gets the one slot that is left', () => {
+  it('an emptied drive among reordered drives gets the only free slot', () => {
     expect(started([member(four, 3), unformatted, member(four, 1), member(four, 0)]).drives[1]).toMatchObject({
       place: { slot: 2 },
       isToFormat: true,
     });
   });
 
-  it('emptied drives among drives in another order are left alone where their slots are not certain', () => {
+  it('emptied drives among reordered drives are not formatted if their slots are ambiguous', () => {
     const [, second, third] = started([member(four, 3), unformatted, unformatted, member(four, 0)]).drives;
     for (const drive of [second, third]) {
       expect(drive).toMatchObject({ condition: 'unformatted', isToFormat: false });
@@ -116,7 +116,7 @@ describe('drives with a format', () => {
     }
   });
 
-  it('emptied drives of a release that formatted drives in the order of their names get the slots of theirs', () => {
+  it('emptied drives get their slots by name if the release formatted drives in name order', () => {
     const twelve: PoolFormat = { ...format(1, 12), algorithm: 'CRCMOD' };
     const byName = Array.from({ length: 12 }, (_, index) => `/d${index + 1}`).sort();
     const order = Array.from({ length: 12 }, (_, index) => byName.indexOf(`/d${index + 1}`));
@@ -130,7 +130,7 @@ describe('drives with a format', () => {
     expect(started(disordered).drives.some(({ isToFormat }) => isToFormat)).toBe(false);
   });
 
-  it('an emptied drive is left alone where it looks like a mount point without its mount', () => {
+  it('an emptied drive is not formatted if it looks like an unmounted mount point', () => {
     const bare: FormatResponse = { kind: 'unformatted', isRootDevice: true };
     expect(started([member(four, 0), member(four, 1), bare, member(four, 3)]).drives[2]).toMatchObject({
       isToFormat: false,
@@ -153,7 +153,7 @@ describe('drives with a format', () => {
     });
   });
 
-  it('of two drives with the same identity one serves, the one in its own place', () => {
+  it('of two drives with the same identity, only the one in the expected position is used', () => {
     const plans = started([member(four, 2), member(four, 1), member(four, 2), member(four, 3)]).drives;
     expect(plans.map(({ condition }) => condition)).toEqual(['doubled', 'ok', 'ok', 'ok']);
     expect(plans[0]!.remark).toContain('/d1 has the same drive ID as /d3');
@@ -193,7 +193,7 @@ describe('drives with a format', () => {
     expect(() => plan(answers, setSize)).toThrow(words),
   );
 
-  it('with another set size are refused, with what to set', () => {
+  it('with another set size are refused, with the setting to change', () => {
     try {
       plan(all(format(2, 4)), 8);
       expect.unreachable();
@@ -205,7 +205,7 @@ describe('drives with a format', () => {
     }
   });
 
-  it('of an interrupted first formatting are completed, unless anything is on them', () => {
+  it('of an interrupted first format are completed, unless they contain data', () => {
     const answers = [member(four, 0, { isEmpty: true }), unformatted, unformatted, unformatted];
     const completed = started(answers);
     expect(completed.isFirstFormatting).toBe(true);
@@ -215,7 +215,7 @@ describe('drives with a format', () => {
   });
 });
 
-describe('any mixture of drives', () => {
+describe('any combination of drives', () => {
   it('is refused with a hint, or planned so that no slot is given twice and only empty drives are formatted', () => {
     const eight = format(2, 4);
     const other = format(2, 4, 'other');

@@ -31,7 +31,7 @@ const decommissioned = ({ pools, writtenNs }: PoolList, name: string): PoolList 
 });
 const both = list(['a', 'b']);
 
-describe('a start is refused', () => {
+describe('startup is refused', () => {
   it.each([
     [
       'with a new pool in the place of one that is known',
@@ -54,12 +54,12 @@ describe('a start is refused', () => {
     expect(() => checkPools(given, [both])).toThrow(words);
   });
 
-  it('where the pools that are there were last served with one more, though an old copy does not know it', () => {
+  it('if the given pools last ran with an additional pool, even if a stale copy omits it', () => {
     expect(() => checkPools([pool('a'), pool('b')], [both, list(['a', 'b', 'c'], 2n)])).toThrow(/missing: "c"/);
   });
 });
 
-describe('a start goes on', () => {
+describe('startup continues', () => {
   it.each([
     ['with a pool that is added, at the end or before', [empty('new'), pool('a'), pool('b')], both],
     ['with the pools in another order', [pool('b'), pool('a')], both],
@@ -71,12 +71,12 @@ describe('a start goes on', () => {
     expect(() => checkPools(given, known === undefined ? [] : [known])).not.toThrow();
   });
 
-  it('without a pool that is said to be gone for good, and that one only', () => {
+  it('without a pool that is declared permanently lost, and only without that one', () => {
     expect(() => checkPools([pool('b')], [both], ['a'])).not.toThrow();
     expect(() => checkPools([pool('c')], [list(['a', 'b', 'c'])], ['a'])).toThrow(/missing: "b"/);
   });
 
-  it('where what is said to be gone is there after all', () => {
+  it('if a pool that is declared lost is present', () => {
     expect(() => checkPools([pool('a')], [both], ['a'])).toThrow(/missing: "b"/);
   });
 });

@@ -98,7 +98,7 @@ describe('drives of 2017', () => {
     );
   });
 
-  it('that a crash left migrated in part are all migrated by the next start, to the same id', async () => {
+  it('that a crash left partly migrated are migrated to the same ID at the next start', async () => {
     const drives = drives2017();
     const old = readFileSync(join(drives[3]!, FORMAT));
     const first = await open([`${root}/d{1...4}`]);
@@ -111,7 +111,7 @@ describe('drives of 2017', () => {
     expect(readFileSync(join(drives[3]!, KEPT))).toEqual(old);
   });
 
-  it('are all left as they were where one of them cannot be written', async () => {
+  it('are all unchanged if one of them is not writable', async () => {
     const drives = drives2017();
     const old = drives.map((drive) => readFileSync(join(drive, FORMAT), 'utf8'));
     const openDrive = ({ path }: DriveEndpoint): Drive => {
@@ -129,7 +129,7 @@ describe('drives of 2017', () => {
     expect(drives.map((drive) => readFileSync(join(drive, FORMAT), 'utf8'))).toEqual(old);
   });
 
-  it('are opened as they are where nothing is to be written', async () => {
+  it('are opened unchanged in read-only mode', async () => {
     const drives = drives2017();
     const old = drives.map((drive) => readFileSync(join(drive, FORMAT), 'utf8'));
     const { statuses } = await open([`${root}/d{1...4}`], { isReadOnly: true });
@@ -139,7 +139,7 @@ describe('drives of 2017', () => {
 });
 
 it.each([false, true])(
-  'drives whose identity a release of 2025 blanked are known again by their objects (read only: %s)',
+  'drives whose identity a 2025 release erased are identified by their objects (read only: %s)',
   async (isReadOnly) => {
     const { drives } = unpackFixture('2017-spoilt-by-2025', root);
     const before = drives.map((drive) => readFileSync(join(drive, FORMAT), 'utf8'));

@@ -70,11 +70,11 @@ describe('ranges in drive arguments', () => {
     ['h{1...2}/e{1...3}', ['h1/e1', 'h2/e1', 'h1/e2', 'h2/e2', 'h1/e3', 'h2/e3']],
     ['a{1...2}b{1...2}', ['a1b1', 'a2b1', 'a1b2', 'a2b2']],
     ['{1...2}{3...4}', ['13', '23', '14', '24']],
-  ])('%s stands for the drives that MinIO makes of it', (argument, labels) => {
+  ])('%s expands to the same drives as in MinIO', (argument, labels) => {
     expect(expandRanges(argument).labels).toEqual(labels);
   });
 
-  it('never gives the same drive twice, and as many as the product of the lengths', () => {
+  it('expands to distinct drives, as many as the product of the range lengths', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(50), fc.nat(7)), { minLength: 1, maxLength: 3 }), (ranges) => {
         const argument = `/m${ranges.map(([start, more]) => `-{${start}...${start + more}}`).join('')}/d`;
@@ -146,7 +146,7 @@ describe('drive arguments', () => {
     ]);
   });
 
-  it('URLs of this machine and port alone are the paths of a server that is alone', async () => {
+  it('URLs that all name this host and port are the paths of a single node', async () => {
     expect(await paths(['http://localhost:9000/mnt/d{1...4}'])).toEqual(['/mnt/d1', '/mnt/d2', '/mnt/d3', '/mnt/d4']);
     expect(await paths(['http://here/mnt/d{1...2}'])).toEqual(['/mnt/d1', '/mnt/d2']);
     expect(await paths(['http://[::1]:9000/a', 'http://[::1]:9000/b'])).toEqual(['/a', '/b']);
@@ -214,7 +214,7 @@ describe('drive URLs of several nodes', () => {
     ]);
   });
 
-  it('go on without a name that does not resolve, if this server is among the others: it may come up later', async () => {
+  it("tolerate another node's unresolvable host name, because that node may start later", async () => {
     expect(await nodes(['http://h1/e{1...2}', 'http://h9/e{1...2}'])).toEqual(['[h1:9000]', 'h9:9000']);
   });
 });
@@ -315,7 +315,7 @@ describe('drive arguments that are refused with the reason and a hint', () => {
     }
   });
 
-  it('saying with which address to start a server whose port is another one', async () => {
+  it("naming the address to use if the server's port differs", async () => {
     expect((await refusal(['http://h1:9001/a{1...2}', 'http://h2:9001/a{1...2}'])).hint).toContain('--address :9001');
   });
 });
@@ -323,6 +323,6 @@ describe('drive arguments that are refused with the reason and a hint', () => {
 describe('mounts inside a drive', () => {
   const mounts = 'proc /proc proc rw 0 0\n/dev/sdb /mnt/d1 ext4 rw 0 0\n/dev/sdc /mnt/d1/inner\\040one ext4 rw 0 0\n';
   it('are refused by name', () => expect(() => checkSubmounts(mounts, ['/mnt/d1'])).toThrow('/mnt/d1/inner one'));
-  it('do not concern other drives', () =>
+  it('do not affect other drives', () =>
     expect(() => checkSubmounts(mounts, ['/mnt/d', '/mnt/d1/inner one'])).not.toThrow());
 });

@@ -28,6 +28,6 @@ describe('the size of erasure sets', () => {
     expect(() => size(count, count)).toThrow('cannot be divided'),
   );
   it('17 hosts of 2 drives have no symmetric size', () => expect(() => size(34, 17)).toThrow('spreads evenly'));
-  it('a wanted size wins over symmetry', () => expect(size(34, 17, 2)).toBe(2));
-  it('a wanted size must divide', () => expect(() => size(8, 8, 5)).toThrow('[2 4 8]'));
+  it('a configured size overrides symmetry', () => expect(size(34, 17, 2)).toBe(2));
+  it('a configured size must divide the drive count', () => expect(() => size(8, 8, 5)).toThrow('[2 4 8]'));
 });

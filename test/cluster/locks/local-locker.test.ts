@@ -13,7 +13,7 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 }
 
 describe('a lock', () => {
-  it('lets several readers hold a name together, and a writer alone', async () => {
+  it('is shared among readers and exclusive to a writer', async () => {
     const locker = new LocalLocker();
     const readers = [await locker.acquire(['k'], 'read', request), await locker.acquire(['k'], 'read', request)];
     const writer = locker.acquire(['k'], 'write', request);
@@ -24,7 +24,7 @@ describe('a lock', () => {
     expect(locker.size).toBe(0);
   });
 
-  it('serves a waiting writer before readers that ask later', async () => {
+  it('serves a waiting writer before later readers', async () => {
     const locker = new LocalLocker();
     const order: string[] = [];
     const first = await locker.acquire(['k'], 'read', request);
@@ -37,7 +37,7 @@ describe('a lock', () => {
     expect(order).toEqual(['writer', 'reader']);
   });
 
-  it('is given up with timed-out, naming what was waited for, and holds nothing then', async () => {
+  it('fails with timed-out, naming the resource, and then holds nothing', async () => {
     const locker = new LocalLocker();
     const holder = await locker.acquire(['b'], 'write', request);
     await expect(locker.acquire(['a', 'b'], 'write', { timeoutMs: 5 })).rejects.toMatchObject({
@@ -49,7 +49,7 @@ describe('a lock', () => {
     expect(locker.size).toBe(0);
   });
 
-  it('is given up with aborted when the signal fires, also before it asks', async () => {
+  it('fails with aborted when the signal fires, also before the request', async () => {
     const locker = new LocalLocker();
     const holder = await locker.acquire(['k'], 'write', request);
     const abort = new AbortController();
@@ -63,7 +63,7 @@ describe('a lock', () => {
     expect(locker.size).toBe(0);
   });
 
-  it('that a waiting writer gives up no longer holds readers back', async () => {
+  it('admits readers once a waiting writer cancels', async () => {
     const locker = new LocalLocker();
     const reader = await locker.acquire(['k'], 'read', request);
     const abort = new AbortController();
@@ -86,7 +86,7 @@ describe('a lock', () => {
     next.release();
   });
 
-  it('never lets a writer share a name, never deadlocks and leaves nothing behind, whatever is asked in whatever order', async () => {
+  it('keeps writers exclusive, never deadlocks and leaks nothing, for any order of requests', async () => {
     const claim = fc.record({
       names: fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd'), { minLength: 1, maxLength: 4 }),
       mode: fc.constantFrom<LockMode>('read', 'write'),

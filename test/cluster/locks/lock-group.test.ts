@@ -65,8 +65,8 @@ describe('the quorum of nodes', () => {
   });
 });
 
-describe('a lock of several nodes', () => {
-  it('is held by one writer, and goes to the next when it is released', async () => {
+describe('a distributed lock', () => {
+  it('is held by one writer, and passes to the next on release', async () => {
     await started();
     const first = await locked('a');
     const second = wish('b');
@@ -97,7 +97,7 @@ describe('a lock of several nodes', () => {
     expect(late.lock).toBeDefined();
   });
 
-  it('lasts as long as it is held, whatever its leases', async () => {
+  it('is renewed across leases for as long as it is held', async () => {
     await started();
     const first = await locked('a');
     const second = wish('b', 'bucket/key', 'write', 300_000);
@@ -107,7 +107,7 @@ describe('a lock of several nodes', () => {
     expect(second.lock).toBeUndefined();
   });
 
-  it('is waited for no longer than asked', async () => {
+  it('times out after the requested wait', async () => {
     await started();
     await locked('a');
     const second = wish('b', 'bucket/key', 'write', 4000);
@@ -115,7 +115,7 @@ describe('a lock of several nodes', () => {
     expect(second.error?.code).toBe('timed-out');
   });
 
-  it('of many contenders goes to one after the other', async () => {
+  it('is granted to many contenders one at a time', async () => {
     await started();
     let holders = 0;
     let served = 0;
@@ -145,7 +145,7 @@ describe('the lock of a node that is killed', () => {
     expect(next.tookMs).toBeLessThan(10_000);
   });
 
-  it('is free at once when the node stopped in order', async () => {
+  it('is free immediately after a graceful shutdown', async () => {
     await started();
     await locked('a');
     net.node('a').group.close();
@@ -154,7 +154,7 @@ describe('the lock of a node that is killed', () => {
     expect(next.lock).toBeDefined();
   });
 
-  it('is free as soon as the node runs again', async () => {
+  it('is free as soon as the node restarts', async () => {
     await started();
     await locked('a');
     net.node('a').kill();
@@ -166,8 +166,8 @@ describe('the lock of a node that is killed', () => {
   });
 });
 
-describe('a lock whose holder is cut off', () => {
-  it('is given up by the holder before somebody else gets it', async () => {
+describe('a lock whose holder is partitioned', () => {
+  it('is abandoned by the holder before another node acquires it', async () => {
     await started();
     const first = await locked('a');
     net.cut('a', 'b');
@@ -184,14 +184,14 @@ describe('a lock whose holder is cut off', () => {
     expect(next.tookMs).toBeLessThan(10_000);
   });
 
-  it('is lost to a holder that stood still, the moment it goes on', async () => {
+  it('is reported as lost as soon as a paused holder resumes', async () => {
     await started();
     const first = await locked('a');
     net.node('a').jumpMs = 30_000;
     expect(() => first.check()).toThrow('was lost');
   });
 
-  it('cannot be had on the smaller side, which is said within ten seconds, and at once when it is known', async () => {
+  it('is refused on the minority side within ten seconds, and immediately once the partition is known', async () => {
     await started();
     net.cut('a', 'b');
     net.cut('a', 'c');
@@ -206,8 +206,8 @@ describe('a lock whose holder is cut off', () => {
   });
 });
 
-describe('a node that starts again', () => {
-  it('grants nothing before it knows what it granted, so that a lock that it forgot stays held', async () => {
+describe('a node that restarts', () => {
+  it('grants nothing until it has recovered its grants, so that existing locks stay held', async () => {
     await started();
     net.cut('a', 'c');
     const first = await locked('a'); // By a and b.
@@ -224,7 +224,7 @@ describe('a node that starts again', () => {
     expect(second.lock).toBeDefined();
   });
 
-  it('waits for one lease where a node does not tell', async () => {
+  it('waits for one lease if a peer does not report its locks', async () => {
     await started();
     net.node('c').kill();
     net.node('b').kill();
@@ -237,8 +237,8 @@ describe('a node that starts again', () => {
   });
 });
 
-describe('nodes that start together, one of them away', () => {
-  it('grant a lock as soon as they can, within ten seconds, instead of refusing it, at whatever moment it is asked for', async () => {
+describe('nodes that start together while one is offline', () => {
+  it('grant a lock within ten seconds instead of refusing it, whenever it is requested', async () => {
     for (let afterMs = 0; afterMs < 120; afterMs++) {
       net = new LockNet(THREE, { ...systemRandom, fraction: () => 0.5 });
       net.node('c').kill();
@@ -251,7 +251,7 @@ describe('nodes that start together, one of them away', () => {
     }
   });
 
-  it('refuse it in time where too few of them are there', async () => {
+  it('refuse a lock in time if too few are online', async () => {
     net = new LockNet(THREE, systemRandom);
     for (const name of ['b', 'c']) net.node(name).kill();
     const wished = wish('a');
@@ -260,7 +260,7 @@ describe('nodes that start together, one of them away', () => {
   });
 });
 
-describe('whatever happens', () => {
+describe('under random faults', () => {
   it('no two writers, and no reader beside a writer, hold a name at once', async () => {
     const step = fc.oneof(
       {

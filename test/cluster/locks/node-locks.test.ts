@@ -36,7 +36,7 @@ async function node(): Promise<{
 
 const NAMES = ['bucket/key'];
 
-describe('the locks of a node, asked for by its request workers', () => {
+describe('the locks that request workers acquire from their node', () => {
   it('are held by one of them, or by the node itself', async () => {
     const {
       locker,
@@ -54,7 +54,7 @@ describe('the locks of a node, asked for by its request workers', () => {
     expect(changes()).toBe(2);
   });
 
-  it('are free again when a request goes away that waited for them', async () => {
+  it('are released when a waiting request is canceled', async () => {
     const {
       locker,
       workers: [one, other],
@@ -68,7 +68,7 @@ describe('the locks of a node, asked for by its request workers', () => {
     (await locker.acquire(NAMES, 'write', { timeoutMs: 10_000 })).release();
   });
 
-  it('go with the worker, who knows that they are lost', async () => {
+  it('are released when the worker disconnects, and the worker detects the loss', async () => {
     const {
       locker,
       workers: [one],

@@ -28,7 +28,7 @@ async function pair(): Promise<{ readonly table: LockTable; readonly remote: Rem
 }
 
 describe('the lock table of another node', () => {
-  it('grants, refuses, makes wait, and is told what is given back', async () => {
+  it('grants, refuses, queues and releases locks', async () => {
     const { table, remote } = await pair();
     const first = { id: '1', name: 'bucket/key', mode: 'write' } as const;
     const second = { id: '2', name: 'bucket/key', mode: 'write' } as const;
@@ -45,7 +45,7 @@ describe('the lock table of another node', () => {
     expect(table.size).toBe(0);
   });
 
-  it('keeps the order of what it is told, so that a claim given back and made again is granted', async () => {
+  it('preserves the order of calls, so that a claim that is released and repeated is granted', async () => {
     const { remote } = await pair();
     await remote.renew(owner, []);
     for (let number = 0; number < 200; number++) {
@@ -56,7 +56,7 @@ describe('the lock table of another node', () => {
     }
   });
 
-  it('does not take words that are none', async () => {
+  it('rejects malformed calls', async () => {
     const { peer } = await pair();
     for (const payload of [null, 7, { claim: {} }, { claim: { id: 1, name: 'n', mode: 'write' } }, { claims: 'all' }]) {
       for (const operation of ['lock.vote', 'lock.release', 'lock.renew']) {
@@ -74,7 +74,7 @@ describe('the lock table of another node', () => {
     }
   });
 
-  it('does not answer when the connection is gone', async () => {
+  it('fails when the connection is closed', async () => {
     const { remote, peer } = await pair();
     await peer.close();
     await expect(remote.vote(owner, { id: '1', name: 'k', mode: 'read' }, 0)).rejects.toMatchObject({

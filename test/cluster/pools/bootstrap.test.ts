@@ -102,20 +102,20 @@ describe('drives that all lost their identity', () => {
     );
   };
 
-  it('are no new deployment where their objects would not be found in it', async () => {
+  it('are not formatted as a new deployment in which their objects would not be found', async () => {
     await close(await open(['a{1...8}'], { setDriveCount: '4' }));
     lose([5, 1, 2, 3, 4, 6, 7, 8].map((number) => `a${number}`));
     await expect(open(['a{1...8}'], { setDriveCount: '4' })).rejects.toThrow(/a5 contains objects \(photos\/cat.jpg\)/);
     expect(existsSync(path('a1/.minio.sys/format.json'))).toBe(false);
   });
 
-  it('serve on as one set, in which every object is found', async () => {
+  it('are served as one set if every object is found in it', async () => {
     await formatted(['a{1...4}']);
     lose([1, 2, 3, 4].map((number) => `a${number}`));
     await formatted(['a{1...4}']);
   });
 
-  it('are not made one set in another order, in which their objects would read as damaged', async () => {
+  it('are not formatted in a different order, in which their objects would appear corrupted', async () => {
     await formatted(['a{1...4}']);
     lose([1, 2, 3, 4].map((number) => `a${number}`));
     await expect(open(['a2', 'a1', 'a3', 'a4'])).rejects.toThrow(/a1 contains objects \(photos\/cat.jpg\)/);
@@ -124,7 +124,7 @@ describe('drives that all lost their identity', () => {
 });
 
 describe('a first start', () => {
-  it('on one folder that is not there makes it a single drive', async () => {
+  it('on one missing directory creates a single drive', async () => {
     const { deployment } = await open(['deep/er/data']);
     const written = formatOf('deep/er/data');
     expect(written).toMatchObject({
@@ -137,7 +137,7 @@ describe('a first start', () => {
     expect(deployment.pools[0]!.sets[0]).toMatchObject({ size: 1, defaultParity: 0, reducedParity: 0 });
   });
 
-  it('on several drives gives each an identity of its own and all one deployment, over all pools', async () => {
+  it('on several drives gives each its own identity, and all pools one deployment ID', async () => {
     const { deployment, statuses } = await open(['a{1...8}', 'b{1...4}'], { setDriveCount: '4' });
     expect(deployment.pools.map((pool) => pool.sets.map((set) => set.size))).toEqual([[4, 4], [4]]);
     const formats = ['a', 'b'].flatMap((pool) =>
@@ -152,7 +152,7 @@ describe('a first start', () => {
     ).toBe(true);
   });
 
-  it('that fails on one drive leaves no format and is refused by its name', async () => {
+  it('that fails on one drive leaves no format and names the drive', async () => {
     const openDrive = ({ path: folder }: DriveEndpoint): Drive => {
       const drive = driveAt(folder);
       if (folder.endsWith('d3'))
@@ -165,25 +165,25 @@ describe('a first start', () => {
     await open(['d{1...4}']);
   });
 
-  it('where a drive is a file is refused by its name', async () => {
+  it('is refused, naming the drive, if a drive is a file', async () => {
     writeFileSync(path('d2'), 'x');
     await expect(open(['d1', 'd2'])).rejects.toThrow(/d2 cannot be created/);
     expect(existsSync(path('d1/.minio.sys'))).toBe(false);
   });
 
-  it('of a new pool takes the deployment of the old one', async () => {
+  it('of a new pool uses the deployment ID of the existing pool', async () => {
     await formatted(['a{1...4}']);
     const { deployment } = await open(['a{1...4}', 'b{1...4}']);
     expect(formatOf('b1').id).toBe(deployment.id);
     expect(formatOf('a1').id).toBe(deployment.id);
   });
 
-  it('with a parity that the sets cannot carry touches nothing', async () => {
+  it('with a parity that is too high for the sets writes nothing', async () => {
     await expect(open(['d{1...4}'], { standardClass: 'EC:3' })).rejects.toThrow('at most 2');
     expect(existsSync(path('d1'))).toBe(false);
   });
 
-  it('gets another parity while it serves, unless the sets cannot carry it', async () => {
+  it('accepts a parity change at run time, unless it is too high for the sets', async () => {
     const { deployment, setClasses } = await open(['d{1...4}']);
     const parities = (): number[] => {
       const set = deployment.pools[0]!.sets[0]!;
@@ -220,7 +220,7 @@ describe('a later start', () => {
     expect(warnings[0]).not.toContain(path('d3'));
   });
 
-  it('goes on without a drive whose folder is gone, and never makes the folder', async () => {
+  it('continues without a drive whose directory is missing, and never creates the directory', async () => {
     await formatted(['d{1...4}']);
     rmSync(path('d2'), { recursive: true });
     const { statuses } = await open(['d{1...4}']);
@@ -229,7 +229,7 @@ describe('a later start', () => {
     expect(lines.join('\n')).toContain(`${path('d2')} is offline`);
   });
 
-  it('gives an emptied drive its identity back, to be healed, and still counts it so after another start', async () => {
+  it('restores the identity of an emptied drive, and keeps it marked for healing across a restart', async () => {
     await formatted(['d{1...4}']);
     const before = formatOf('d2');
     rmSync(path('d2'), { recursive: true });
@@ -249,7 +249,7 @@ describe('a later start', () => {
     }
   });
 
-  it('leaves a drive of another deployment as it is and says so', async () => {
+  it('reports a drive of another deployment and leaves it unchanged', async () => {
     await formatted(['d{1...4}']);
     await formatted(['x{1...4}']);
     rmSync(path('d2'), { recursive: true });
@@ -290,7 +290,7 @@ describe('a later start', () => {
     expect(readFileSync(path('d/.minio.sys/format.json'), 'utf8')).toBe(text);
   });
 
-  it('is refused where nothing can be written', async () => {
+  it('is refused if no drive is writable', async () => {
     await formatted(['d']);
     const openDrive = ({ path: folder }: DriveEndpoint): Drive => {
       const drive = driveAt(folder);
@@ -301,7 +301,7 @@ describe('a later start', () => {
     await expect(open(['d'], { openDrive })).rejects.toThrow(/nothing can be written.*EROFS/);
   });
 
-  it('goes on where another node tidies the work area while a drive is tried', async () => {
+  it("continues if another node cleans the work area during a drive's write test", async () => {
     await formatted(['d']);
     const openDrive = ({ path: folder }: DriveEndpoint): Drive => {
       const drive = driveAt(folder);
@@ -316,7 +316,7 @@ describe('a later start', () => {
     expect(lines.join('\n')).not.toContain('is read-only');
   });
 
-  it('goes on where another disk is put in the place of a drive while it is tried', async () => {
+  it('continues if a drive is replaced during its write test', async () => {
     await formatted(['d']);
     const openDrive = ({ path: folder }: DriveEndpoint): Drive => {
       const drive = driveAt(folder);
@@ -327,7 +327,7 @@ describe('a later start', () => {
     expect(lines.join('\n')).not.toContain('is read-only');
   });
 
-  it('with one drive that can only be read goes on with a warning', async () => {
+  it('continues with a warning if one drive is read-only', async () => {
     await formatted(['d{1...4}']);
     const openDrive = ({ path: folder }: DriveEndpoint): Drive => {
       const drive = driveAt(folder);
@@ -339,8 +339,8 @@ describe('a later start', () => {
   });
 });
 
-describe('a drive that goes while the server runs', () => {
-  it('is reported once with the reason, and again when it is back', async () => {
+describe('a drive that goes offline at run time', () => {
+  it('is reported once with the reason, and again when it returns', async () => {
     await formatted(['d{1...4}']);
     const one = await open(['d{1...4}']);
     await one.checkDrives();
@@ -355,7 +355,7 @@ describe('a drive that goes while the server runs', () => {
     await expect(one.deployment.pools[0]!.sets[0]!.drives[1]!.makeVolume('bucket')).resolves.toBeUndefined();
   });
 
-  it('and was not there at the start is served when it comes', async () => {
+  it('or was missing at startup is used once it appears', async () => {
     await formatted(['d{1...4}']);
     renameSync(path('d3'), path('away'));
     const one = await open(['d{1...4}']);
@@ -365,7 +365,7 @@ describe('a drive that goes while the server runs', () => {
     expect(one.deployment.pools[0]!.sets[0]!.isHealing(one.deployment.pools[0]!.sets[0]!.drives[2]!)).toBe(false);
   });
 
-  it('and is back at once, while it was being looked at, is not healed as a whole', async () => {
+  it('and returns during the same check is not rebuilt', async () => {
     await formatted(['d{1...4}']);
     let isPulled = false;
     const openDrive = ({ path: folder }: DriveEndpoint): Drive => {
@@ -399,7 +399,7 @@ describe('a drive that goes while the server runs', () => {
     await settled(one, () => !one.statuses()[1]!.isHealing);
   });
 
-  it('and is replaced by an empty folder gets its identity and must be healed', async () => {
+  it('and is replaced by an empty directory gets its identity and is marked for healing', async () => {
     await formatted(['d{1...4}']);
     const one = await open(['d{1...4}']);
     const before = formatOf('d2');
@@ -429,7 +429,7 @@ describe('a drive that goes while the server runs', () => {
     expect(drives.map((drive) => drive!.endpoint)).toEqual(['d2', 'd1', 'd3', 'd4'].map(path));
   });
 
-  it('and is swapped with another takes nothing any more of what was being written to it, and keeps nothing of that', async () => {
+  it('and is swapped with another rejects and discards the writes in progress', async () => {
     await formatted(['d{1...4}']);
     const one = await open(['d{1...4}'], { openDrive: (endpoint) => new LocalDrive(endpoint.path) });
     const set = one.deployment.pools[0]!.sets[0]!;
@@ -471,7 +471,7 @@ describe('a drive that hangs', () => {
     return new LocalDrive(endpoint.path, { deadlineMs: 1000 });
   };
 
-  it('is not opened again and again, and does not keep others from coming back', async () => {
+  it('is not reopened repeatedly, and does not block the return of other drives', async () => {
     await formatted(['d{1...4}']);
     const openedPaths: string[] = [];
     const one = await open(['d{1...4}'], { openDrive: drivesWithThreads(openedPaths) });
@@ -488,7 +488,7 @@ describe('a drive that hangs', () => {
     await settled(one, () => one.statuses()[3]!.isOnline);
   });
 
-  it('when the server starts is waited for once, and served when it answers', async () => {
+  it('at startup is waited for once, and used when it responds', async () => {
     await formatted(['d{1...4}']);
     const hung = hang('d4');
     const one = await open(['d{1...4}'], { openDrive: drivesWithThreads([]) });

@@ -3,7 +3,7 @@ import { silentLog } from '../../../src/base/index.js';
 import { DriveMonitor } from '../../../src/cluster/pools/drive-monitor.js';
 import type { PoolDrives } from '../../../src/cluster/pools/pool-drives.js';
 
-it('a look at the drives that is asked for during another sees what happened since that began', async () => {
+it('a drive check requested during another one sees the changes made since that one began', async () => {
   let [state, goOn] = ['before', (): void => {}];
   const seen: string[] = [];
   const reconsider = async (): Promise<void> => {

@@ -79,7 +79,7 @@ async function formatted(): Promise<void> {
 }
 
 describe('nodes on new drives', () => {
-  it('make their own folders, and wait until the first has formatted all', async () => {
+  it('create their own directories, and wait until the first node has formatted all drives', async () => {
     await formatted();
     const formats = [1, 2, 3].flatMap((machine) =>
       [1, 2].map((drive) => JSON.parse(formatIn(folder(machine, drive))) as { id: string; xl: { sets: string[][] } }),
@@ -88,7 +88,7 @@ describe('nodes on new drives', () => {
     expect(formats[0]!.xl.sets[0]).toHaveLength(6);
   });
 
-  it('are not formatted while a node does not answer, which is said by name', async () => {
+  it('are not formatted while a node is unreachable, and name that node', async () => {
     for (const machine of [1, 2, 3]) for (const drive of [1, 2]) mkdirSync(folder(machine, drive), { recursive: true });
     down.add('127.0.0.3');
     await start('127.0.0.1', (round) => {
@@ -103,7 +103,7 @@ describe('nodes on new drives', () => {
 });
 
 describe('a node on formatted drives', () => {
-  it('waits for half of them, and goes on when it has them', async () => {
+  it('waits for half of them, then starts', async () => {
     await formatted();
     down = new Set(['127.0.0.2', '127.0.0.3']);
     const one = await start('127.0.0.1', (round) => round === 10 && down.delete('127.0.0.2'));
@@ -119,7 +119,7 @@ describe('a node on formatted drives', () => {
     expect(one.statuses().every(({ condition }) => condition === 'ok')).toBe(true);
   });
 
-  it('formats an emptied drive of its own, and leaves those of others to them', async () => {
+  it('formats its own emptied drive, but not those of other nodes', async () => {
     await formatted();
     for (const machine of [1, 2]) {
       rmSync(folder(machine, 1), { recursive: true });
@@ -141,7 +141,7 @@ describe('a node on formatted drives', () => {
     ]);
   });
 
-  it('refuses another number of drives, naming both, once no further answer can change it', async () => {
+  it('refuses a different drive count, naming both counts, once no further response can change the result', async () => {
     await formatted();
     const more = [...args(), `http://127.0.0.1:9000${root}/m1/e3`, `http://127.0.0.2:9000${root}/m2/e3`];
     await expect(start('127.0.0.1', undefined, more)).rejects.toThrow(
@@ -149,7 +149,7 @@ describe('a node on formatted drives', () => {
     );
   });
 
-  it('waits for the others where its own drives alone are of another deployment', async () => {
+  it('waits for the other nodes if only its own drives belong to another deployment', async () => {
     await formatted();
     cpSync(join(root, 'm1'), join(root, 'kept'), { recursive: true });
     for (const machine of [1, 2, 3]) rmSync(join(root, `m${machine}`), { recursive: true });

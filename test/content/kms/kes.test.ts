@@ -36,7 +36,7 @@ async function client(changes: Changes = {}): Promise<Kms> {
 
 const context = { bucket: 'bucket/<key>' };
 
-it('a data key is asked for once, and opens for what it was made for alone', async () => {
+it('a data key is requested once, and decrypts only in its own context', async () => {
   const [writer, reader] = [await client(), await client()];
   const made = await writer.newDataKey(context);
   expect(made).toMatchObject({ sealedBy: 'my-key', plain: { length: 32 } });
@@ -57,7 +57,7 @@ it('a data key is asked for once, and opens for what it was made for alone', asy
   await Promise.all([writer.close(), reader.close()]);
 });
 
-it('connections stay open for the next question', async () => {
+it('connections are reused', async () => {
   const kms = await client();
   const before = kes.connections;
   for (let i = 0; i < 20; i++) await kms.newDataKey(context);
@@ -66,7 +66,7 @@ it('connections stay open for the next question', async () => {
   await kms.close();
 });
 
-it('keys are made, listed and tried, and each refusal says what to do', async () => {
+it('keys are created, listed and tested, and each error has a hint', async () => {
   const kms = await client();
   await kms.createKey('photos');
   expect(await kms.listKeys()).toEqual(['my-key', 'photos']);
@@ -93,7 +93,7 @@ it('keys are made, listed and tried, and each refusal says what to do', async ()
   await Promise.all([kms.close(), fresh.close()]);
 });
 
-it('servers stand for each other; where all are away that is said at once, until one is back', async () => {
+it('fails over between servers, and fails immediately while all are offline', async () => {
   const kms = await client({ MINIO_KMS_KES_ENDPOINT: `${kes.url}/, ${other.url}` });
   await kes.stop();
   const made = await kms.newDataKey(context);
@@ -117,23 +117,19 @@ it('servers stand for each other; where all are away that is said at once, until
   await kms.close();
 });
 
-it(
-  'a server that takes questions and does not answer holds up the first of them alone',
-  { tags: ['long'] },
-  async () => {
-    const kms = await client();
-    kes.isHanging = true;
-    const late = { code: 'kms-away', message: expect.stringContaining('no response within') as string };
-    await expect(kms.newDataKey(context)).rejects.toMatchObject(late);
-    await sleep(3500);
-    const failure = Promise.resolve(kms.newDataKey(context)).catch((error: unknown) => error);
-    expect(await Promise.race([failure, setImmediate('still waiting')])).toMatchObject(late);
-    kes.isHanging = false;
-    await kms.close();
-  },
-);
+it('an unresponsive server delays only the first request', { tags: ['long'] }, async () => {
+  const kms = await client();
+  kes.isHanging = true;
+  const late = { code: 'kms-away', message: expect.stringContaining('no response within') as string };
+  await expect(kms.newDataKey(context)).rejects.toMatchObject(late);
+  await sleep(3500);
+  const failure = Promise.resolve(kms.newDataKey(context)).catch((error: unknown) => error);
+  expect(await Promise.race([failure, setImmediate('still waiting')])).toMatchObject(late);
+  kes.isHanging = false;
+  await kms.close();
+});
 
-it('a server that nobody stands behind is not asked', async () => {
+it('sends no request to a server whose certificate is not signed by a trusted CA', async () => {
   const settings = kmsSettings(
     { MINIO_KMS_KES_ENDPOINT: kes.url, MINIO_KMS_KES_KEY_NAME: 'my-key', MINIO_KMS_KES_API_KEY: API_KEY },
     [],
@@ -147,7 +143,7 @@ it('a server that nobody stands behind is not asked', async () => {
 });
 
 it(
-  'the server shows the certificate of its files, and a new one soon after it was renewed',
+  'presents the client certificate from its files, and reloads it soon after renewal',
   { tags: ['system'] },
   async () => {
     using folder = temporaryFolder('kes');
@@ -206,11 +202,11 @@ it.each<[Changes, RegExp]>([
   [{ MINIO_KMS_KES_API_KEY: 'kes:v1:AAAA' }, /not a valid API key/],
   [{ MINIO_KMS_SECRET_KEY: `a:${Buffer.alloc(32).toString('base64')}` }, /conflicting KMS settings/],
   [{ MINIO_KMS_KES_ENDPOINT: 'https://kes{3...1}:7373' }, /is greater than its end/],
-])('settings that no server could go by are refused: %o', async (changes, why) => {
+])('invalid settings are refused: %o', async (changes, why) => {
   await expect(client(changes)).rejects.toThrow(why);
 });
 
-it('a range stands for several servers', () => {
+it('a range expands to several servers', () => {
   const { kes: settings } = kmsSettings(
     {
       MINIO_KMS_KES_ENDPOINT: 'https://kes{1...3}:7373,https://spare:7373',

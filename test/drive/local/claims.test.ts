@@ -28,8 +28,8 @@ afterEach(async () => {
   rmSync(root, { recursive: true, force: true });
 });
 
-describe.runIf(process.platform === 'linux')('a drive that is served', () => {
-  it('is refused to others, whatever path leads to it, until it is given up', async () => {
+describe.runIf(process.platform === 'linux')('a drive that is in use', () => {
+  it('is refused to other servers, by any path, until it is released', async () => {
     const first = new DriveClaims(silentLog);
     const drive = open('d');
     await first.take(drive);
@@ -47,7 +47,7 @@ describe.runIf(process.platform === 'linux')('a drive that is served', () => {
     await second.release([link]);
   });
 
-  it('keeps nobody from a copy of it, nor does what a killed server left', async () => {
+  it('does not block a copy of it, nor does the claim of a killed server', async () => {
     const first = new DriveClaims(silentLog);
     const drive = open('d');
     await first.take(drive);
@@ -59,7 +59,7 @@ describe.runIf(process.platform === 'linux')('a drive that is served', () => {
     await Promise.all([first.release([drive]), second.release([copy])]);
   });
 
-  it('by a server whose sockets are out of sight is refused where that one answers', async () => {
+  it('by a server in another namespace is refused if that server responds', async () => {
     writeFileSync(path(note), JSON.stringify({ token: 't', host: 'elsewhere', process: 7, boot: 'b', network: 'n' }));
     const answering = setInterval(() => void rm(path('d/.minio.sys/mts/knock'), { force: true }), 50);
     try {

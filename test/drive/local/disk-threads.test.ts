@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DiskThreads, LocalDrive } from '../../../src/drive/index.js';
 
-it('drives of one disk answer for themselves, one whose folder was made later and one that nobody announced too', async () => {
+it('drives of one disk respond independently, including one created later and an unannounced one', async () => {
   const root = mkdtempSync(join(tmpdir(), 'mts-disk-'));
   const [there, later, guest] = ['there', 'later/deep', 'guest'].map((name) => join(root, name)) as [
     string,

@@ -27,8 +27,8 @@ describeDrive('LocalDrive in a shared thread', async () => {
   };
 });
 
-describe('drives in few threads', () => {
-  it('each answer for themselves, and new ones may come when all have gone', async () => {
+describe('drives that share threads', () => {
+  it('respond independently, and new ones can be opened after all were closed', async () => {
     const root = mkdtempSync(join(tmpdir(), 'mts-drive-'));
     const threads = new DriveThreads(2);
     for (let round = 0; round < 2; round++) {

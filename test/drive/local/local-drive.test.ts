@@ -81,7 +81,7 @@ describe('LocalDrive', () => {
     rmSync(base, { recursive: true, force: true });
   });
 
-  it('refuses every change where it was opened for reading only, and leaves the folder as it is', async () => {
+  it('refuses every change when opened read-only, and leaves the directory unchanged', async () => {
     await putWithParts(drive, 'bucket', 'key', 'hello');
     const stamps = (): string[] =>
       readdirSync(root, { recursive: true }).map(
@@ -101,14 +101,14 @@ describe('LocalDrive', () => {
     expect(stamps()).toEqual(before);
   });
 
-  describe('and who it is', () => {
-    it('takes calls while it carries its id', async () => {
+  describe('identity', () => {
+    it('accepts calls while its ID matches', async () => {
       await change(drive, 'bucket', 'key', putOf({}, 'x'));
       expect(drive.id).toBe(ID);
       expect(drive.state).toBe('online');
     });
 
-    it('is offline while its root is away, and works on when it is back', async () => {
+    it('is offline while its root is missing, and resumes when it returns', async () => {
       await putWithParts(drive, 'bucket', 'key', 'hello');
       renameSync(root, `${root}-away`);
       await refusal(drive.readXlMeta('bucket', 'other', { inline: true }), 'drive-not-found');
@@ -139,7 +139,7 @@ describe('LocalDrive', () => {
       expect(drive.state).toBe('unformatted');
     });
 
-    it('refuses everything as soon as another drive, or a damaged format.json, is in its place', async () => {
+    it('refuses every call once it is replaced by another drive or its format.json is damaged', async () => {
       await change(drive, 'bucket', 'key', putOf({}, 'x'));
       for (const text of [JSON.stringify({ xl: { this: randomUUID() } }), '{"xl":', '']) {
         writeFileSync(join(root, SYSTEM_VOLUME, 'format.json'), text);
@@ -153,7 +153,7 @@ describe('LocalDrive', () => {
       expect(drive.state).toBe('online');
     });
 
-    it('gives nothing to another drive that has just taken its place', async () => {
+    it('writes nothing to another drive that has just replaced it', async () => {
       mkdirSync(join(root, SYSTEM_VOLUME, 'multipart/upload'), { recursive: true });
       await change(drive, 'bucket', 'key', putOf({}, 'x'));
       format(root, randomUUID());
@@ -178,7 +178,7 @@ describe('LocalDrive', () => {
       await refusal(drive.stage(randomUUID(), 'bucket', 'key', putOf({}, 'y')), 'drive-foreign');
     });
 
-    it('is not formatted where another drive has taken the place of the empty one that was seen', async () => {
+    it('is not formatted if another drive has replaced the empty one that was checked', async () => {
       const fresh = new LocalDrive(root);
       const formatFile = join(SYSTEM_VOLUME, 'format.json');
       const before = readFileSync(join(root, formatFile), 'utf8');
@@ -198,7 +198,7 @@ describe('LocalDrive', () => {
       await fresh.close();
     });
 
-    it('reads nothing of another drive that took its place while an object was read', async () => {
+    it('reads nothing from another drive that replaced it during a read', async () => {
       const [dataDir, otherId] = [randomUUID(), '6a2b1c3d-0000-4000-8000-00000000000b'];
       const other = join(base, 'other');
       for (const [folder, id] of [
@@ -224,7 +224,7 @@ describe('LocalDrive', () => {
       expect(await readPart(drive, 'bucket', 'key', dataDir, target.length, 0, 2)).toBe(`${otherId} 2`);
     });
 
-    it('does not exist before its folder does', async () => {
+    it('does not exist until its directory does', async () => {
       const late = new LocalDrive(join(base, 'late'));
       await refusal(late.listVolumes(), 'drive-not-found');
       await refusal(late.makeVolume('bucket'), 'drive-not-found');
@@ -236,7 +236,7 @@ describe('LocalDrive', () => {
     });
   });
 
-  describe('and what a file system can do', { tags: ['system'] }, () => {
+  describe('file system faults', { tags: ['system'] }, () => {
     const canMount = process.getuid?.() === 0 && process.platform === 'linux' && tryMount();
 
     function tryMount(): boolean {
@@ -270,7 +270,7 @@ describe('LocalDrive', () => {
       }
     };
 
-    it.skipIf(!canMount)('has objects and versions removed where no inode is left (needs root)', async () => {
+    it.skipIf(!canMount)('removes objects and versions when no inode is free (needs root)', async () => {
       await onTmpfs('4m,nr_inodes=200', async (mounted, folder) => {
         const [older, newer] = [randomUUID(), randomUUID()];
         await mounted.makeVolume('bucket');
@@ -299,7 +299,7 @@ describe('LocalDrive', () => {
       });
     });
 
-    it.skipIf(!canMount)('says that it is full and keeps what it has (needs root, to mount a tmpfs)', async () => {
+    it.skipIf(!canMount)('reports that it is full and keeps its data (needs root, to mount a tmpfs)', async () => {
       await onTmpfs('1m', async (mounted) => {
         await mounted.makeVolume('bucket');
         await change(mounted, 'bucket', 'key', putOf({}, 'hello'));
@@ -324,7 +324,7 @@ describe('LocalDrive', () => {
       });
     });
 
-    it.skipIf(!canMount)('says that it is read-only and is still read (needs root, to remount)', async () => {
+    it.skipIf(!canMount)('reports that it is read-only and stays readable (needs root, to remount)', async () => {
       await onTmpfs('1m', async (mounted, folder) => {
         await mounted.makeVolume('bucket');
         await change(mounted, 'bucket', 'key', putOf({}, 'hello'));
@@ -339,7 +339,7 @@ describe('LocalDrive', () => {
       });
     });
 
-    it('ends a call that hangs, refuses others at once, and recovers', async () => {
+    it('times out a hung call, refuses others immediately, and recovers', async () => {
       const slow = new LocalDrive(root, { deadlineMs: 1500 });
       slow.attach(ID);
       execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
@@ -366,7 +366,7 @@ describe('LocalDrive', () => {
     it.each([
       [0, 'SIGTERM'],
       [1, 'SIGKILL'],
-    ])('does not keep a process from ending that hangs in it: exit code %i is %s', (code, signal) => {
+    ])('does not prevent process exit while a call hangs: exit code %i is %s', (code, signal) => {
       execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
       const program = `
         import { LocalDrive } from ${JSON.stringify(new URL('../../../dist/src/drive/index.js', import.meta.url).href)};
@@ -383,7 +383,7 @@ describe('LocalDrive', () => {
       expect(ended).toMatchObject({ stdout: 'drive-timeout\n', signal });
     });
 
-    it('is faulty for good when its thread dies, and so is everything under way', async () => {
+    it('is permanently faulty when its thread dies, and fails all calls in progress', async () => {
       const worker = new Worker(
         'const { parentPort } = require("node:worker_threads"); parentPort.on("message", () => process.exit(1));',
         { eval: true },
@@ -401,7 +401,7 @@ describe('LocalDrive', () => {
       await link.close();
     });
 
-    it('answers nothing more once it is closed', async () => {
+    it('refuses calls once it is closed', async () => {
       const closed = new LocalDrive(root);
       const under = closed.listVolumes();
       await closed.close();

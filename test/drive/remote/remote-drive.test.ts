@@ -39,7 +39,7 @@ describeDrive('RemoteDrive', async () => {
   };
 });
 
-describe('RemoteDrive over a bad line', () => {
+describe('RemoteDrive over a faulty connection', () => {
   const DEADLINE_MS = 1000;
   /** Shrunk, so that a black hole is noticed within a test. */
   const timeouts = { pingMs: 100, deadMs: 600, retryMs: 10, retryLongestMs: 50 };
@@ -114,21 +114,21 @@ describe('RemoteDrive over a bad line', () => {
     );
   }
 
-  it('answers all the same where it is slow', async () => {
+  it('responds over a slow connection', async () => {
     line.delayMs = 20;
     for (const name of ['info', 'readXlMeta', 'part', 'readData', 'walk'])
       expect(await outcome(CALLS[name]!), name).toBe('done');
   });
 
   for (const name of Object.keys(CALLS)) {
-    it(`ends ${name} with the line`, async () => {
+    it(`fails ${name} when the connection breaks`, async () => {
       // The rest of this connection is cut within the first bytes of the call.
       line.cutAfterBytes = 10;
       expect(await outcome(CALLS[name]!)).toBe('drive-not-found');
     });
   }
 
-  it('ends every call within the deadline where nothing comes through', async () => {
+  it('fails every call within the deadline if no data arrives', async () => {
     line.isBlack = true;
     const outcomes = await Promise.all(
       Object.entries(CALLS).map(async ([name, call]) => [name, await outcome(call)] as const),
@@ -137,7 +137,7 @@ describe('RemoteDrive over a bad line', () => {
     expect(drive.state).toBe('offline');
   });
 
-  it('does not go on with a part file whose beginning went to a connection that broke', async () => {
+  it('does not continue a part file that was started on a broken connection', async () => {
     const writer = drive.createPart(randomUUID(), dataDir, 1);
     await writer.write([bytesOf('beginning')]);
     line.cutAfterBytes = 10;
@@ -148,7 +148,7 @@ describe('RemoteDrive over a bad line', () => {
     await expect(writer.close()).rejects.toMatchObject({ code: 'drive-not-found' });
   });
 
-  it('serves no more of a part file at once than fits into a message', async () => {
+  it('limits each read of a part file to the message size', async () => {
     await peer.call('drive.openData', [folder, null, 4711, 'bucket', 'key', dataDir]);
     for (const length of [2 ** 40, -1, Number.NaN]) {
       await expect(peer.call('drive.readData', [folder, null, 4711, 1, 0, length])).rejects.toMatchObject({
@@ -158,13 +158,13 @@ describe('RemoteDrive over a bad line', () => {
     await peer.call('drive.closeData', [folder, null, 4711]);
   });
 
-  it('is online again with the line, and knows when the drive is not', async () => {
+  it('is online again after reconnecting, and detects an offline remote drive', async () => {
     await expect.poll(() => drive.state).toBe('online');
     await drive.info();
     expect(drive.state).toBe('online');
   });
 
-  it('drops part files that were not staged when their line breaks, and does not stage without them', async () => {
+  it('drops unstaged part files when their connection breaks, and does not stage without them', async () => {
     const work = (): string[] => readdirSync(join(folder, '.minio.sys/tmp')).filter((name) => !name.startsWith('.'));
     const before = new Set(work());
     const transaction = randomUUID();

@@ -289,7 +289,7 @@ describe('after a kill at any file call', () => {
 
   for (const scenario of scenarios) {
     for (const decision of ['forward', 'back'] as const) {
-      it(`${scenario.name} is whole when it is rolled ${decision}`, async () => {
+      it(`${scenario.name} is consistent when it is rolled ${decision}`, async () => {
         let calls = 0;
         for (; ; calls++) {
           const { isDead, told, before } = await runUntilKilled(scenario, calls);

@@ -19,7 +19,7 @@ const noteKeys = (notes: MissedChangeLog, count: number): void => {
   for (let i = 0; i < count; i++) notes.note([1], { volume: 'bucket', path: `key-${i}` });
 };
 
-it('more notes than make sense become one that says all, also over a restart', async () => {
+it('too many journal entries collapse into one for the entire drive, also across a restart', async () => {
   noteKeys(open(), 2);
   expect(open().list(10)).toMatchObject([{ slot: 1, isAll: false, count: 2 }]);
   const notes = open();

@@ -126,7 +126,7 @@ describe.each([
     expect(await contents(drive, first)).toEqual([first]);
   });
 
-  it('are separate objects on a file system that tells them apart', async () => {
+  it('are separate objects on a file system that distinguishes them', async () => {
     const drive = mount({ fold: (name) => name });
     for (const key of [first, second]) await put(drive, key);
     for (const key of [first, second]) expect(await contents(drive, key)).toEqual([key]);

@@ -10,7 +10,7 @@ import { readTree, writeTree } from './tree.js';
 const run = promisify(execFile);
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 
-describe('clients that others wrote', () => {
+describe('third-party clients', () => {
   const folder = temporaryFolder('clients');
   const root = folder.toString();
   let server: ServerProcess;
@@ -29,7 +29,7 @@ describe('clients that others wrote', () => {
     { what: 'a tree of 1,100 files', from: '', tags: ['soak'] },
   ];
   for (const { what, from, tags } of trees)
-    it(`rclone copies ${what}, finds no difference, and brings it back`, { tags, timeout: 240_000 }, async () => {
+    it(`rclone uploads ${what}, finds no difference, and downloads it`, { tags, timeout: 240_000 }, async () => {
       const tree = join(root, 'tree', from);
       const config = join(root, 'rclone.conf');
       writeFileSync(

@@ -54,7 +54,7 @@ const has = (tool: string): boolean =>
 const urls = (): string[] =>
   servers.map(({ scheme, port }) => `${scheme}://${scheme === 'http' ? '127.0.0.1' : DOMAIN}:${port}`);
 
-describe('packages for applications, over http and over TLS with buckets as hosts', () => {
+describe('client libraries, over HTTP and over TLS with virtual-hosted-style requests', () => {
   it('minio for JavaScript', async () => {
     for (const url of urls()) await minioJsSession(new URL(url), ACCESS_KEY, SECRET_KEY, readFileSync(certificate));
   });

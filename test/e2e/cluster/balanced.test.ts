@@ -138,7 +138,7 @@ describe('three nodes behind nginx', () => {
     );
   }
 
-  it('passes on what was signed, and gives back what was kept: odd keys, names of metadata, text, streams, refusals', async () => {
+  it('preserves signed requests and stored data: unusual keys, metadata names, text, streams and errors', async () => {
     const page = Buffer.from('<p>mts</p>'.repeat(10_000));
     for (const Key of ['ü + %2F?&#/~', 'a=b;c@d:e', 'page.html']) {
       await client.send(
@@ -170,7 +170,7 @@ describe('three nodes behind nginx', () => {
     expect([refused.status, await refused.text()]).toEqual([403, expect.stringContaining('<Code>AccessDenied</Code>')]);
   });
 
-  it('uploads: the SDK sees no failure while a node is killed and comes back', { timeout: LIMIT_MS }, async () => {
+  it('uploads: the SDK sees no failure while a node is killed and restarts', { timeout: LIMIT_MS }, async () => {
     let puts = 0;
     const smallOnes = each(SMALL_FILES, 8, async (index) => {
       await client.send(new PutObjectCommand({ Bucket: 'balanced', Key: smallKey(index), Body: small(index) }));
@@ -194,7 +194,7 @@ describe('three nodes behind nginx', () => {
   });
 
   it(
-    'downloads: the SDK sees no failure while another node is killed and comes back, and every byte is right',
+    'downloads: the SDK sees no failure or wrong byte while another node is killed and restarts',
     { timeout: LIMIT_MS, tags: ['soak'] },
     async () => {
       const folder = join(cluster.root, 'downloaded');
@@ -233,7 +233,7 @@ describe('three nodes behind nginx', () => {
     },
   );
 
-  it('a node that freezes holds no read up for longer than it has to begin its answer: another one is asked', async () => {
+  it('a frozen node delays a read only until the response timeout, then another node serves it', async () => {
     await using hasty = await Balancer.start({ nodes: addresses(), readSeconds: 3 });
     using reader = clientOf(hasty);
     cluster.node(3).freeze();
@@ -297,7 +297,7 @@ describe('three nodes behind nginx', () => {
     },
   );
 
-  it('lists everything that was put, whichever node is asked', async () => {
+  it('lists every uploaded object through any node', async () => {
     const wanted = Array.from({ length: SMALL_FILES }, (_, index) => smallKey(index));
     for (const node of cluster.nodes) {
       const { Contents = [] } = await node.client.send(
@@ -307,7 +307,7 @@ describe('three nodes behind nginx', () => {
     }
   });
 
-  it("says in S3's words that no node answers", async () => {
+  it('returns an S3 error if no node responds', async () => {
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     for (const method of ['GET', 'PUT', 'POST', 'DELETE']) {
       const response = await fetch(`${balancer.url}/balanced/small/0001`, {

@@ -150,7 +150,7 @@ const DAMAGES: Readonly<
 };
 
 describe('an object that is damaged on as many drives as the parity', () => {
-  it('B1, B2: is given right by every node, listed, and mended by having been read', async () => {
+  it('B1, B2: is read correctly and listed through every node, and healed after the read', async () => {
     const names = Object.keys(DAMAGES).map((name, index) => ({ name, key: `damaged-${index}`, ...DAMAGES[name]! }));
     await Promise.all(names.map(({ key, body }, index) => put(node((index % 4) + 1), key, body)));
     const before = new Map(names.map(({ key }) => [key, folders(key).map(contentOf)]));
@@ -184,7 +184,7 @@ describe('an object that is damaged on as many drives as the parity', () => {
 
 describe('an object that is damaged on more drives than the parity', () => {
   it.each(['in its data', ...(IS_SOAK ? ['in its metadata'] : [])])(
-    'B1, B2: %s, is refused as one that cannot be read now, and nothing of it is removed',
+    'B1, B2: %s, is refused as temporarily unreadable, and none of its data is removed',
     async (where) => {
       const key = `beyond-${where.length}`;
       await put(node(1), key, LARGE);
@@ -219,7 +219,7 @@ describe('an object that is damaged on more drives than the parity', () => {
   );
 
   it(
-    'D1: is not deleted by reads where its folders were removed from most drives, and is there again when they are put back',
+    'D1: is not deleted by reads if its directories were removed from most drives, and is readable once they are restored',
     { tags: ['soak'] },
     async () => {
       await put(node(1), 'removed', LARGE);
@@ -241,7 +241,7 @@ describe('an object that is damaged on more drives than the parity', () => {
   );
 
   it(
-    'D2, D3: is refused, never called missing, while a machine is away that decides; what was deleted meanwhile stays deleted',
+    'D2, D3: is refused, never reported missing, while a deciding node is offline; deletions in that time persist',
     { tags: ['soak'] },
     async () => {
       await put(node(1), 'with-others', LARGE);
@@ -295,7 +295,7 @@ function makeForeign(value: FormatFile): void {
   value.xl.sets = value.xl.sets.map((set) => set.map((id) => ids.get(id)!));
 }
 
-describe('a drive that is not what it should be', () => {
+describe('a drive in an unexpected state', () => {
   const format = (machine: number, drive: number): string =>
     join(node(machine).drive(drive), '.minio.sys', 'format.json');
   const edited = (machine: number, drive: number, change: (format: FormatFile) => void): string => {
@@ -304,7 +304,7 @@ describe('a drive that is not what it should be', () => {
     return JSON.stringify(value);
   };
 
-  it('S2, S5: one with a damaged, an empty or a foreign format.json is never written to, the others go on, and it is back when that is put right', async () => {
+  it('S2, S5: one with a damaged, empty or foreign format.json is never written to, and returns to service once repaired', async () => {
     const drives = [1, 2, 3];
     const right = drives.map((drive) => readFileSync(format(2, drive)));
     const wrong = [right[0]!.toString('latin1').replace('"this"', '"thiq"'), '', edited(2, 3, makeForeign)];
@@ -341,7 +341,7 @@ describe('a drive that is not what it should be', () => {
   });
 
   it(
-    'S5: one whose format.json is removed while its machine runs gets its identity back and what it missed, and keeps its objects',
+    'S5: one whose format.json is removed at run time regains its identity and missed writes, and keeps its objects',
     { tags: ['soak'] },
     async () => {
       const right = readFileSync(format(3, 1), 'utf8');
@@ -370,7 +370,7 @@ describe('a drive that is not what it should be', () => {
   );
 
   it(
-    'one whose folder may not be entered any more is done without, and has what it missed when it may be',
+    'one whose directory is inaccessible is skipped, and healed once it is accessible',
     { tags: ['soak'] },
     async () => {
       const drive = node(4).drive(1);
@@ -404,7 +404,7 @@ describe('a drive that is not what it should be', () => {
   );
 
   it(
-    'S3, S4: drives of another deployment and of another size do not keep their machine from starting, and nothing is written to them',
+    'S3, S4: drives of another deployment or size do not prevent their node from starting, and are not written to',
     { tags: ['soak'] },
     async () => {
       const right = [1, 2].map((drive) => readFileSync(format(1, drive)));
@@ -438,7 +438,7 @@ describe('a drive that is not what it should be', () => {
   );
 
   it(
-    'S1: drives of two machines that are swapped while these run are served by their identity',
+    'S1: drives that are swapped between two running nodes are served by their identity',
     { tags: ['soak'] },
     async () => {
       const [one, other, spare] = [node(1).drive(1), node(4).drive(2), join(cluster.root, 'spare')];

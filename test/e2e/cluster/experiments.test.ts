@@ -43,7 +43,7 @@ async function expectAll(names: readonly string[], objects: readonly string[]): 
 }
 
 describe('a cluster of three machines with two drives each', () => {
-  it('is formatted once, and shows on every node at once what was uploaded on one', async () => {
+  it('is formatted once, and an upload to one node is immediately visible on all', async () => {
     expect(cluster.output.match(/formatted pool 1: 1 set of 6 drives/g)).toHaveLength(1);
     for (const node of cluster.nodes) expect(node.output).toContain('6 drives online, 0 drives offline');
     await makeBucket(m1, 'test1');
@@ -57,7 +57,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect(new Set(cluster.nodes.flatMap((node) => node.drives.map(idOf))).size).toBe(6);
   });
 
-  it('1: goes on when an export folder is renamed, makes the folder again with its identity, and leaves the renamed one alone', async () => {
+  it('1: continues when a drive directory is renamed, recreates it with its identity, and leaves the renamed one unchanged', async () => {
     const id = idOf(m1.drive(1));
     const renamed = m1.rename(1, 'away');
     const before = readdirSync(renamed).sort();
@@ -76,14 +76,14 @@ describe('a cluster of three machines with two drives each', () => {
     expect(existsSync(join(renamed, 'test2'))).toBe(false);
   });
 
-  it('2: does not care for a copy of a drive under another name', async () => {
+  it('2: ignores a copy of a drive under another name', async () => {
     const copy = m1.copy(join(m1.drive(1), '..', 'away'), 'copy');
     await put(m1, 'copied', LARGE);
     expect((await get(m3, 'copied')).equals(LARGE)).toBe(true);
     expect(existsSync(join(copy, 'test1', 'copied'))).toBe(false);
   });
 
-  it('3: goes on when a folder is removed, without a failure, and makes it again', async () => {
+  it('3: continues without a failure when a drive directory is removed, and recreates it', async () => {
     m1.wipe(1);
     await makeBucket(m2, 'test3');
     await makeBucket(m1, 'test4');
@@ -110,7 +110,7 @@ describe('a cluster of three machines with two drives each', () => {
   const BUCKETS = ['test1', 'test2', 'test3', 'test4'];
 
   it(
-    '4: counts the drive as one to heal after a restart of its machine, and has lost nothing',
+    '4: keeps the drive marked for healing after a restart of its node, and loses nothing',
     { tags: ['soak'] },
     async () => {
       await m1.stop();
@@ -128,21 +128,25 @@ describe('a cluster of three machines with two drives each', () => {
     },
   );
 
-  it('5: lists and serves everything when both folders of a machine are removed', { tags: ['soak'] }, async () => {
-    m1.wipe(1);
-    m1.wipe(2);
-    for (let round = 0; round < 5; round++) {
-      for (const node of [m2, m3, m1]) {
-        expect(await buckets(node)).toEqual(BUCKETS);
-        expect(await keys(node)).toEqual(OBJECTS);
+  it(
+    '5: lists and serves everything when both drive directories of a node are removed',
+    { tags: ['soak'] },
+    async () => {
+      m1.wipe(1);
+      m1.wipe(2);
+      for (let round = 0; round < 5; round++) {
+        for (const node of [m2, m3, m1]) {
+          expect(await buckets(node)).toEqual(BUCKETS);
+          expect(await keys(node)).toEqual(OBJECTS);
+        }
       }
-    }
-    expect((await get(m1, 'first')).equals(LARGE)).toBe(true);
-    await put(m1, 'both-removed', LARGE);
-    expect((await get(m2, 'both-removed')).equals(LARGE)).toBe(true);
-  });
+      expect((await get(m1, 'first')).equals(LARGE)).toBe(true);
+      await put(m1, 'both-removed', LARGE);
+      expect((await get(m2, 'both-removed')).equals(LARGE)).toBe(true);
+    },
+  );
 
-  it('6: gives both drives their identities again after a restart', { tags: ['soak'] }, async () => {
+  it('6: restores the identities of both drives after a restart', { tags: ['soak'] }, async () => {
     await m1.kill();
     m1.wipe(1);
     m1.wipe(2);
@@ -156,7 +160,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect((await get(m1, 'both-removed')).equals(LARGE)).toBe(true);
   });
 
-  it('7: takes buckets and objects while a machine is stopped, without a failure', { tags: ['soak'] }, async () => {
+  it('7: accepts buckets and objects without a failure while a node is stopped', { tags: ['soak'] }, async () => {
     await until(
       'the first machine is healed',
       () => [1, 2].every((drive) => [...OBJECTS, 'both-removed'].every((key) => m1.has(drive, `test1/${key}/xl.meta`))),

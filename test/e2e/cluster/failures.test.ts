@@ -62,7 +62,7 @@ describe('a cluster of three machines with two drives each', () => {
   afterEach(healthy);
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('P3: refuses everything when one node of three is left, and goes on when another is back', async () => {
+  it('P3: refuses all requests when one node of three is left, and resumes when a second returns', async () => {
     await Promise.all([node(2).kill(), node(3).kill()]);
     // The requests of the first moment too, all at once.
     const first = await Promise.all([
@@ -117,7 +117,7 @@ describe('a cluster of three machines with two drives each', () => {
     },
   );
 
-  it('all nodes killed at once under load: when they run again, every node has each key as it was acknowledged last, or newer', async () => {
+  it("all nodes killed at once under load: after the restart, every node has each key's last acknowledged state or a newer one", async () => {
     const sent = Array.from({ length: 9 }, () => 0);
     const acknowledged = [...sent];
     let isOver = false;
@@ -151,7 +151,7 @@ describe('a cluster of three machines with two drives each', () => {
     }
   });
 
-  it('all nodes restart when one is asked to, and each has said so', async () => {
+  it('all nodes restart on a request to one, and each logs it', async () => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [MTS, 'admin', 'service', 'restart', '--json', 'local'],
@@ -164,7 +164,7 @@ describe('a cluster of three machines with two drives each', () => {
     for (const one of cluster.nodes) await one.says(/restarting at an operator's request/);
   });
 
-  it('L1: overwrites an object that is being read, without waiting, and the reader gets it whole', async () => {
+  it('L1: overwrites an object that is being read without waiting, and the reader gets the complete old object', async () => {
     const old = Buffer.alloc(8_000_000, 1);
     await put(node(1), 'read', old);
     const { Body } = await node(2).client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'read' }));
@@ -187,7 +187,7 @@ describe('a cluster of three machines with two drives each', () => {
   });
 
   it(
-    'K1: an overwrite that is cut short by a kill leaves the old object, and its leftovers go away',
+    'K1: an overwrite that is interrupted by a kill leaves the old object, and its temporary data is removed',
     { tags: ['soak'] },
     async () => {
       await put(node(1), 'cut', LARGE);
@@ -251,7 +251,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await text(node(3), 'locked')).toBe('new');
   });
 
-  it('a node that stops in order lets a download run to its end', async () => {
+  it('a graceful shutdown lets a download run to its end', async () => {
     const bytes = Buffer.alloc(12_000_000, 7);
     await put(node(1), 'download', bytes);
     const { Body } = await node(2).client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'download' }));
@@ -266,7 +266,7 @@ describe('a cluster of three machines with two drives each', () => {
   });
 
   it(
-    'a node that stops in order finishes what it has begun, and frees its locks at once',
+    'a graceful shutdown finishes requests in flight, and releases its locks immediately',
     { tags: ['soak'] },
     async () => {
       const slow = outcomeOf(put(node(2), 'finished', LARGE));
@@ -289,7 +289,7 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
   afterEach(healthy);
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('Q1: says that it cannot know, never that an object is not there, when the drives that have it are away', async () => {
+  it('Q1: returns a quorum error, never NoSuchKey, while the drives that hold an object are offline', async () => {
     await node(1).kill();
     await put(node(2), 'without-1', 'hello');
     await put(node(2), 'large-without-1', LARGE);
@@ -316,7 +316,7 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
     );
   });
 
-  it('K2, K3: finishes a write when one node is killed under it, which has it soon after its return; with two gone, reads go on and writes are refused', async () => {
+  it('K2, K3: finishes a write when one node is killed, and heals it on return; with two down, reads continue and writes are refused', async () => {
     await put(node(1), 'k3', LARGE);
     const writing = outcomeOf(put(node(1), 'k2', Buffer.alloc(20_000_000, 5)));
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -348,7 +348,7 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
   });
 
   it(
-    'K6: a bulk delete that is cut short by a kill removes some of its keys, each for everybody or for nobody',
+    'K6: a bulk delete that is interrupted by a kill leaves each key in the same state on all nodes',
     { tags: ['soak'] },
     async () => {
       const names = Array.from({ length: 160 }, (_, index) => `bulk-${String(index).padStart(3, '0')}`);
@@ -379,7 +379,7 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
     },
   );
 
-  it('K7: an upload whose completion is cut short by a kill is either whole or can be completed by another node', async () => {
+  it('K7: an upload whose completion is interrupted by a kill is either complete or can be completed by another node', async () => {
     for (const delayMs of [0, 5, 25]) {
       const key = `upload-${delayMs}`;
       const upload = await beginUpload(node(2), key, [Buffer.alloc(5 * 1024 * 1024, 1), Buffer.alloc(1000, 2)]);

@@ -27,7 +27,7 @@ async function answers({ url }: TestNode, accessKeyId: string, secretAccessKey: 
 }
 
 it(
-  'a user who is removed on one node is refused on all at once, and so are his access keys',
+  "a user who is removed on one node is immediately refused on all, as are the user's access keys",
   { tags: ['long'] },
   async () => {
     await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });

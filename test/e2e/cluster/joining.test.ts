@@ -26,8 +26,8 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-describe('a node that does not fit', () => {
-  it('because of other credentials is told so, as are the others, which go on', async () => {
+describe('an incompatible node', () => {
+  it('with different credentials is rejected, both sides log it, and the others continue', async () => {
     node(3).launch({ env: { MINIO_ROOT_PASSWORD: 'another-secret' } });
     await node(3).says(/credentials/i);
     await node(1).says(/credentials/i);
@@ -37,7 +37,7 @@ describe('a node that does not fit', () => {
     expect(node(3).output).toContain('stopped while it waited for other nodes');
   });
 
-  it('because of other arguments is told which drive differs, as are the others, which go on', async () => {
+  it('with different arguments is rejected, both sides log the differing drive, and the others continue', async () => {
     const { args } = cluster;
     node(3).launch({ args: [args[1]!, args[0]!, ...args.slice(2)] });
     await node(3).says(/as drive 1, node/);
@@ -46,7 +46,7 @@ describe('a node that does not fit', () => {
     await node(3).stop();
   });
 
-  it('because of its clock is told by how much, as are the others, which go on', async () => {
+  it('with a skewed clock is rejected, both sides log the skew, and the others continue', async () => {
     node(3).launch({ env: clockAhead(600_000) });
     await node(3).says(/clock is \d+\.\d s behind/);
     await node(1).says(/clock is \d+\.\d s ahead/);
@@ -54,7 +54,7 @@ describe('a node that does not fit', () => {
     await node(3).stop();
   });
 
-  it('by a few seconds of its clock only joins, with a warning, and what is written last stays', async () => {
+  it('with a clock skew of a few seconds joins with a warning, and the last write wins', async () => {
     node(3).launch({ env: clockAhead(5000) });
     await node(3).ready();
     await node(1).says(/the clock of node \S+ is \d\.\d s ahead of this node's/);
@@ -67,7 +67,7 @@ describe('a node that does not fit', () => {
     await node(3).stop();
   });
 
-  it('joins once it fits', async () => {
+  it('joins once it is compatible', async () => {
     await node(3).start();
     await until('it reads', async () => (await text(node(3), 'meanwhile').catch(() => '')) === 'y');
   });
@@ -83,8 +83,8 @@ describe('a cluster started with other drives than its format has', () => {
   });
 });
 
-describe('a node that is alone', () => {
-  it('waits for the others, saying for whom, and stops when it is told to', async () => {
+describe('a node without its peers', () => {
+  it('waits for the others, logs their names, and stops on a signal', async () => {
     const before = node(1).output.length;
     node(1).launch();
     // One after the other where the first is found missing before the second was asked.

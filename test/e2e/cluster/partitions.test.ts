@@ -31,7 +31,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('P1: one cut off from three: it refuses everything, the others go on', async () => {
+  it('P1: one partitioned from three: it refuses all requests, and the others continue', async () => {
     for (const other of [2, 3, 4]) cluster.hosts.cut(1, other);
     const [alone, among] = await Promise.all([
       outcomeOf(put(node(1), 'p1', 'alone')),
@@ -69,7 +69,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   });
 
   it(
-    'P2: two cut off from two: no side writes, and neither says that something is not there',
+    'P2: two partitioned from two: neither side writes or reports an object as missing',
     { tags: ['soak'] },
     async () => {
       for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
@@ -91,7 +91,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   );
 
   it.each(['both directions', 'one direction'])(
-    'one link broken in %s: everybody goes on, and everything is seen everywhere',
+    'one link broken in %s: all nodes continue, and every write is visible on all',
     { tags: ['soak'] },
     async (directions) => {
       if (directions === 'both directions') cluster.hosts.cut(1, 2);

@@ -22,7 +22,7 @@ async function originsOf({ url }: TestNode, origin: string): Promise<(string | u
   return Promise.all(Array.from({ length: REQUESTS }, ask));
 }
 
-it('a setting counts on all nodes at once', { tags: ['long'] }, async () => {
+it('a setting takes effect on all nodes immediately', { tags: ['long'] }, async () => {
   await using cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
   for (const node of cluster.nodes)
     await until('both nodes can write', async () => (await node.health('cluster')) === 200);

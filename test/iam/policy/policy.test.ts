@@ -188,7 +188,7 @@ describe('policies', () => {
     );
   });
 
-  it('are about everything where a real server has written `**`, which it makes of `*`', () => {
+  it('match every resource with `**`, which MinIO stores for `*`', () => {
     const policy = parsePolicy({ Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: ['**'] }] });
     const wish = { action: 's3:GetObject', bucket: 'photos', key: 'a/b', facts: () => undefined };
     expect(decide([policy], wish)).toBe('allowed');

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { normalName, readableName } from '../../../src/iam/index.js';
 import { isWithin } from '../../../src/iam/sources/distinguished-name.js';
 
-describe('names of entries', () => {
+describe('distinguished names', () => {
   it.each([
     ['UID=ada, OU=People ,dc=Example', 'uid=ada,ou=People,dc=Example'],
     ['cn=zoë', String.raw`cn=zo\c3\ab`],
@@ -16,12 +16,12 @@ describe('names of entries', () => {
     ['cn=a,', undefined],
     ['=a', undefined],
     ['cn=a\\', undefined],
-  ])('are kept in one form: %j', (name, kept) => {
+  ])('are normalized: %j', (name, kept) => {
     expect(normalName(name)).toBe(kept);
     if (kept !== undefined) expect(normalName(kept), 'that stays').toBe(kept);
   });
 
-  it('are read by people, and found in their subtree', () => {
+  it('are displayed readably, and matched to their subtree', () => {
     expect(readableName(String.raw`cn=zo\c3\ab`)).toBe('cn=zoë');
     expect(isWithin('uid=ada,OU=people,dc=x', 'ou=People, dc=x')).toBe(true);
     expect(isWithin(String.raw`uid=ada\,ou=people,dc=x`, 'ou=people,dc=x')).toBe(false);

@@ -29,7 +29,7 @@ async function listening(server: Server): Promise<number> {
 }
 
 describe('a directory', () => {
-  it('vouches for who has the right password, with his groups', async () => {
+  it("authenticates a user with the correct password, and returns the user's groups", async () => {
     expect(await sourceWith().identify({ name: 'ada', password: 'ada-secret' })).toEqual({
       user: 'uid=ada,ou=People,dc=example,dc=org',
       claims: {
@@ -56,11 +56,11 @@ describe('a directory', () => {
     [String.raw`\61da`, 'ada-secret'],
     ['ada\0', 'ada-secret'],
     ['%d', 'ada-secret'],
-  ])('does not for %j with %j', async (name, password) => {
+  ])('rejects %j with %j', async (name, password) => {
     expect(await refusal(sourceWith(), name, password)).toMatch(/^outsider-refused: (?:The user name or|A user name)/);
   });
 
-  it('is spoken to over TLS, of either kind, if its certificate is trusted', async () => {
+  it('is reached over TLS and StartTLS if its certificate is trusted', async () => {
     const over = [
       { server_insecure: 'off', server_addr: `localhost:${server.tlsPort}` },
       { server_insecure: 'off', server_starttls: 'on', server_addr: `localhost:${server.port}` },
@@ -133,14 +133,14 @@ describe('a directory', () => {
     expect(await logIn('ada', 'ada-secret')).toBe('ok');
   });
 
-  it('that is down or talks nonsense lets nobody in', async () => {
+  it('authenticates no user while it is down or returns invalid responses', async () => {
     const babbling = createServer((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
     for (const port of [await reservePort(), await listening(babbling)])
       expect(await refusal(sourceWith({ server_addr: `127.0.0.1:${port}` }), 'ada', 'ada-secret')).toMatch(NO_ANSWER);
     babbling.close();
   });
 
-  it('that is silent is not waited for longer than 10 s', { tags: ['long'] }, async () => {
+  it('times out after 10 s if it is unresponsive', { tags: ['long'] }, async () => {
     const silent = createServer();
     const source = sourceWith({ server_addr: `127.0.0.1:${await listening(silent)}` });
     expect(await refusal(source, 'ada', 'ada-secret')).toMatch(NO_ANSWER);

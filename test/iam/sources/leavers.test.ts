@@ -42,7 +42,7 @@ function changesOf(drives: Map<string, Uint8Array>): Changes {
   });
 }
 
-it('loses who left his access keys, and gives who changed groups the new ones', async () => {
+it('removes the access keys of deleted users, and updates changed group memberships', async () => {
   await using server = await LdapServer.start();
   const ldap = new LdapSource((name) => server.settings[name] ?? '', []);
   const drives = new Map<string, Uint8Array>();
@@ -89,7 +89,7 @@ it('loses who left his access keys, and gives who changed groups the new ones', 
   expect([...drives.keys()].filter((path) => path.startsWith('service-accounts/'))).toHaveLength(2);
 });
 
-it('removes temporary credentials that have ended, and no others', async () => {
+it('removes only expired temporary credentials', async () => {
   const drives = new Map<string, Uint8Array>();
   for (const [name, expiration] of Object.entries({ one: '2020-01-01', two: '2020-01-01', last: '2999-01-01' }))
     drives.set(

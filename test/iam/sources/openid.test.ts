@@ -50,7 +50,7 @@ async function announcing(changes: object): Promise<string> {
 }
 
 describe('a provider', () => {
-  it('vouches for whom it signed a token', async () => {
+  it('authenticates the subject of a token that it signed', async () => {
     const { user, claims, policies, groups, endsMs } = await sourceWith().identify(ada);
     expect(user).toBe(createHash('sha256').update(`openid:ada:${provider.url}`).digest('base64url'));
     expect(policies).toEqual(['readers', 'writers', 'more']);
@@ -60,13 +60,13 @@ describe('a provider', () => {
     expect(endsMs).toBe(Number(claims['exp']) * 1000);
   });
 
-  it('can have one role for all', async () => {
+  it('can have one role for all users', async () => {
     const role = sourceWith({ role_policy: 'readers' });
     expect(role.roleArn).toBe(`arn:minio:iam:::role/${createHash('sha1').update('app').digest('base64url')}`);
     expect(await role.identify(ada)).toMatchObject({ claims: { roleArn: role.roleArn }, policies: undefined });
   });
 
-  it('is asked for claims that it keeps out of tokens', async () => {
+  it('is queried for claims that it omits from tokens', async () => {
     const source = sourceWith({ claim_userinfo: 'on' });
     expect((await source.identify(ada)).claims['email']).toBe('ada@example.org');
     expect(await refusal(source, ada.token)).toMatch(/WebIdentityAccessToken is required/);
@@ -111,7 +111,7 @@ describe('a provider', () => {
     expect(await refusal(sourceWith({ config_url: await announcing(changes) }), ada.token)).toMatch(/iss differs/);
   });
 
-  it('does not vouch by tokens that are expired, foreign, unsigned, changed or for others', async () => {
+  it('rejects tokens that are expired, foreign, unsigned, modified or for another audience', async () => {
     const [head = '', body = '', signature = ''] = ada.token.split('.');
     const changed = part({ ...claimsOf(ada.token), sub: 'root' });
     const source = sourceWith();
@@ -129,7 +129,7 @@ describe('a provider', () => {
       expect(await refusal(source, token), token).toMatch(/^outsider-refused: The token is not valid/);
   });
 
-  it('that is down or talks nonsense vouches for nobody, and is asked again', async () => {
+  it('authenticates no user while it is down or returns invalid responses, and is retried', async () => {
     let answer = '<html>';
     const server = createServer((_request, response) => response.end(answer)).listen(0, '127.0.0.1');
     await new Promise((resolve) => server.once('listening', resolve));
@@ -146,7 +146,7 @@ describe('a provider', () => {
   });
 });
 
-describe('a browser that a provider sends back', () => {
+describe('a redirect from a provider', () => {
   const visit = { state: 'a state', nonce: 'a nonce', verifier: 'v'.repeat(43), returnTo: CALLBACK };
   const comeBack = async (source: OpenIdSource): Promise<{ readonly code: string; readonly issuer: string }> => {
     const { searchParams: query } = await provider.visit(await source.signInUrl(visit), 'ada');
@@ -154,7 +154,7 @@ describe('a browser that a provider sends back', () => {
     return { code: query.get('code') ?? '', issuer: query.get('iss') ?? '' };
   };
 
-  it('is known by its code, once', async () => {
+  it('is authenticated by its code, once', async () => {
     const source = sourceWith();
     const { code, issuer } = await comeBack(source);
     expect(issuer).toBe(provider.url);
@@ -172,7 +172,7 @@ describe('a browser that a provider sends back', () => {
     await expect(source.handleCallback(code, issuer, { ...visit, ...changed })).rejects.toThrow(message);
   });
 
-  it('returns to where the settings say, and is asked for the scopes that they name', async () => {
+  it('uses the configured redirect URI and scopes', async () => {
     const settings = { redirect_uri: 'https://proxy.example.org/oauth_callback', scopes: 'openid,email' };
     const asked = async (more: Record<string, string>): Promise<URLSearchParams> =>
       new URL(await sourceWith({ ...settings, ...more }).signInUrl(visit)).searchParams;

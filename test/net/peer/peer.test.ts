@@ -52,7 +52,7 @@ for (const scheme of ['http', 'https'] as const) {
     const settings: NodeSettings =
       scheme === 'https' ? { certificate: { cert: Buffer.from(one.cert), key: Buffer.from(one.key) } } : {};
 
-    it('carries values of every kind there and back', async () => {
+    it('round-trips values of every type', async () => {
       const there = await node(settings);
       there.server.handle('echo', ({ payload }) => payload);
       const peer = await connected(there);
@@ -73,7 +73,7 @@ for (const scheme of ['http', 'https'] as const) {
       expect(peer.processId).toBe('answering-9000-process');
     });
 
-    it('sends data along and fills memory with what comes back', async () => {
+    it('sends a data buffer and receives the response into a given buffer', async () => {
       const there = await node(settings);
       there.server.handle('reverse', ({ data }) => new DataResponse(null, Uint8Array.from(data).reverse()));
       const peer = await connected(there);
@@ -88,7 +88,7 @@ for (const scheme of ['http', 'https'] as const) {
 }
 
 describe('a call', () => {
-  it('fails with what the handler threw, names and all', async () => {
+  it("fails with the handler's error, including its fields", async () => {
     const there = await node();
     there.server.handle('fail', () => {
       throw new StorageError('volume-not-empty', 'it is full of things', { bucket: 'b', modTimeNs: 12n, drive: '/d1' });
@@ -107,13 +107,13 @@ describe('a call', () => {
     await refusal(peer.call('unheard-of', null), 'unsupported');
   });
 
-  it('tells faults by codes too, which is what release 0.1.0 reads', () => {
+  it('also reports faults as codes, which release 0.1.0 reads', () => {
     const told = (fault: PeerFault): unknown => decodeValue(encodeFailure(new PeerError(fault, 'why')));
     expect(told('late')).toEqual({ code: 'drive-timeout', message: 'why', fault: 'late' });
     expect(told('unsupported')).toEqual({ code: 'drive-not-found', message: 'why', fault: 'unsupported' });
   });
 
-  it('ends at its deadline, and its handler hears of it', async () => {
+  it('fails at its deadline, and aborts its handler', async () => {
     const there = await node();
     let hasHeard: () => void = () => {};
     const heard = new Promise<void>((resolve) => (hasHeard = resolve));
@@ -150,7 +150,7 @@ describe('a call', () => {
     expect(order).toEqual(['small', 'small', 'data']);
   });
 
-  it('with data keeps its place among others', async () => {
+  it('with data keeps its order among other calls', async () => {
     const there = await node();
     const seen: number[] = [];
     there.server.handle('note', ({ payload }) => void seen.push(payload as number));
@@ -163,7 +163,7 @@ describe('a call', () => {
     expect(seen).toEqual(Array.from({ length: 50 }, (_, index) => index));
   });
 
-  it('on a connection that broke is not made on the next', async () => {
+  it('on a broken connection is not replayed on the next', async () => {
     const there = await node();
     there.server.handle('echo', ({ payload }) => payload);
     const peer = await connected(there);
@@ -203,7 +203,7 @@ describe('a stream', () => {
     expect(seen).toEqual(['one']);
   });
 
-  it('stops the sender when nobody takes, and is cancelled when the reader leaves', async () => {
+  it('applies backpressure to the sender, and is cancelled when the reader stops', async () => {
     const there = await node();
     let sent = 0;
     let isOver: (error: unknown) => void = () => {};
@@ -230,7 +230,7 @@ describe('a stream', () => {
 });
 
 describe('a connection', () => {
-  it('is refused to who has other credentials, and both say so', async () => {
+  it('is refused for different credentials, and both sides report it', async () => {
     const there = await node();
     const logged: string[] = [];
     const peer = dialing(there, { secret: 'another', logged });
@@ -242,7 +242,7 @@ describe('a connection', () => {
     expect((await refusal(peer.call('x', null), 'unreachable')).message).toContain('different root credentials');
   });
 
-  it('holds while nodes are given new credentials one after the other', async () => {
+  it('stays up during a rolling change of credentials', async () => {
     const renewed = { secret: 'a-new-secret', formerSecret: 'a-secret-of-the-cluster' };
     const [old, there] = [await node(), await node(renewed)];
     const timeouts = { retryMs: 10 };
@@ -250,7 +250,7 @@ describe('a connection', () => {
     for (const peer of peers) expect(await stateOf(peer, 'connected')).toBe('');
   });
 
-  it('is refused where the clocks are far apart, and said where they are not quite the same', async () => {
+  it('is refused for a large clock skew, and warns of a small one', async () => {
     const ahead = (ms: number): NodeSettings => ({
       clock: new (class extends SystemClock {
         override now(): number {
@@ -269,7 +269,7 @@ describe('a connection', () => {
     expect(peer.roundTripMs).toBeGreaterThanOrEqual(0);
   });
 
-  it('is refused where the facts of the cluster differ, by either side', async () => {
+  it('is refused by either side if the cluster information differs', async () => {
     const facts = (own: string, isStrict: boolean): ClusterInfo => ({
       own: () => own,
       check: (name, theirs) =>
@@ -295,7 +295,7 @@ describe('a connection', () => {
     );
   });
 
-  it('comes back by itself, and calls under way do not wait for it', async () => {
+  it('reconnects automatically, and calls in progress do not wait for it', async () => {
     const there = await node();
     there.server.handle('hang', () => new Promise(() => {}));
     there.server.handle('echo', ({ payload }) => payload);
@@ -312,7 +312,7 @@ describe('a connection', () => {
 });
 
 describe('the port', () => {
-  it('is of no use to who repeats what nodes said before him, and keeps nothing of his open', async () => {
+  it('rejects a replayed handshake, and closes its connection', async () => {
     const there = await node();
     const noted: unknown[] = [];
     there.server.handle('note', ({ payload }) => void noted.push(payload));
@@ -359,7 +359,7 @@ describe('the port', () => {
     await expect.poll(openSockets, { timeout: 10_000 }).toBe(0);
   });
 
-  it('serves others who ask for an upgrade as if they had not', async () => {
+  it('serves other upgrade requests as ordinary requests', async () => {
     const { listener } = await node();
     const answer = await new Promise<string>((resolve, reject) => {
       request(
@@ -381,7 +381,7 @@ describe('the port', () => {
     expect(answer).toBe('/bucket/key');
   });
 
-  it('hangs up on who does not say hello or proves nothing', async () => {
+  it('disconnects a client that sends no hello or no proof', async () => {
     const there = await node({ timeouts: { connectMs: 200 } });
     const hello = `1 data evil:9000 answering:9000 process 1700000000000 ${'00'.repeat(32)}`;
     const knock = (head: string, proof: Uint8Array): Promise<string> =>
@@ -404,7 +404,7 @@ describe('the port', () => {
     expect(await knock(`X-Mts-Peer: ${hello}`, new Uint8Array(0))).toMatch(/\r\n\r\n$/);
   });
 
-  it('does not fill the log with the names that strangers give themselves', async () => {
+  it('does not flood the log with the names of unauthenticated clients', async () => {
     const there = await node({ timeouts: { connectMs: 200 } });
     const knock = (name: string): Promise<void> =>
       new Promise((resolve) => {

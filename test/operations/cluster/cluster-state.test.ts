@@ -39,7 +39,7 @@ describe('the state of a cluster', () => {
     expect(state.sets[0]).toMatchObject({ readFailuresLeft, writeFailuresLeft });
   });
 
-  it('knows whose drives those of a lost node are', () => {
+  it('attributes the drives of a lost node to it', () => {
     const state = stateOf({}, [2]);
     expect(state.nodes[1]).toMatchObject({ state: 'offline', drivesOnline: 0, drivesTotal: 2 });
     expect(state.sets[0]?.drives.filter((drive) => drive.state === 'offline').map(({ node }) => node)).toEqual([
@@ -72,7 +72,7 @@ describe('the state of a cluster', () => {
     });
   });
 
-  it('is degraded while a drive lacks changes: what it missed does not survive as much', () => {
+  it('is degraded while a drive has missed writes, which have less redundancy', () => {
     const facts = cluster();
     const drives = [{ endpoint: 'http://m2:9000/export1', missed: 3 }];
     const servers = facts.info.servers!.map((server) => ({
@@ -89,7 +89,7 @@ describe('the state of a cluster', () => {
     });
   });
 
-  it('tells the states that MinIO has no word for', () => {
+  it('reports drive states that MinIO lacks', () => {
     const state = stateOf({
       0: { mts: { readOnly: true } },
       1: { usedspace: 995, availspace: 5 },
@@ -121,7 +121,7 @@ describe('the state of a cluster', () => {
     expect(drives[2]?.remark).toBe('the drive belongs to another deployment');
   });
 
-  it('calls a drive full that has bytes and no inodes left', () => {
+  it('reports a drive with free space but no inodes as full', () => {
     const state = stateOf({
       0: { used_inodes: 20_000, free_inodes: 3 },
       1: { used_inodes: 0, free_inodes: 0 },
@@ -132,7 +132,7 @@ describe('the state of a cluster', () => {
     expect(uncounted?.state).toBe('online');
   });
 
-  it('never says that a drive heals whose heal cannot go on, or calls a set healthy with a drive that refuses what it lacks', () => {
+  it('never reports a blocked heal as running, or a set as healthy if a drive rejects its missed writes', () => {
     const heal_info = { objects_total_count: 10, items_healed: 2, items_failed: 8 };
     const state = stateOf({
       0: { healing: true, heal_info, mts: { trouble: 'full', remark: 'the drive is too small' } },
@@ -149,7 +149,7 @@ describe('the state of a cluster', () => {
     expect(stateOf({ 2: { mts: { trouble: 'failing', remark: 'why' } } }).health).toBe('degraded');
   });
 
-  it('fills slots that have no drive, and keeps drives without a place apart', () => {
+  it('fills empty slots, and lists drives without a slot separately', () => {
     const state = stateOf({ 4: { pool_index: -1, set_index: -1, disk_index: -1, state: 'unformatted' } });
     expect(state.sets[0]?.drives[4]).toMatchObject({
       state: 'offline',

@@ -35,7 +35,7 @@ describe('metrics in text', () => {
 describe('traffic between two samples', () => {
   const before = trafficSample(text(100, 1, 100, '1000'), 0);
 
-  it('is counted by the second, with the times of the requests between', () => {
+  it('is a rate per second, with the latencies of the requests in between', () => {
     const rates = trafficRates(before, trafficSample(text(200, 3, 150, '21000'), 2000));
     expect(rates).toMatchObject({ requestsPerSecond: 50, errorsPerSecond: 1, sentBytesPerSecond: 10_000, p50Ms: 50 });
     expect(rates.p99Ms).toBeCloseTo(99);
@@ -49,7 +49,7 @@ describe('traffic between two samples', () => {
     });
   });
 
-  it('has no times where nothing was asked', () => {
+  it('has no latencies if there were no requests', () => {
     expect(trafficRates(before, { ...before, atMs: 1000 })).toMatchObject({
       requestsPerSecond: 0,
       p50Ms: undefined,

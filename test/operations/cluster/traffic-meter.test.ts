@@ -4,7 +4,7 @@ import { MINIO_COUNTS_EVERY_MS, TrafficMeter } from '../../../src/operations/clu
 const metrics = (requests: number): string =>
   `minio_s3_requests_total{api="getobject",server="127.0.0.1:9000"} ${requests}\n`;
 
-it('traffic of a server that counts every ten seconds is even, not nothing and then all at once', () => {
+it('the traffic of a server that updates its counters every ten seconds is smoothed', () => {
   const meter = new TrafficMeter();
   const perSecond = Array.from(
     { length: 41 },
@@ -18,7 +18,7 @@ it('traffic of a server that counts every ten seconds is even, not nothing and t
   expect(perSecond.slice(31)).toEqual(Array<number>(10).fill(0));
 });
 
-it('the first traffic of such a server is not told as more than it was', () => {
+it('the first traffic sample of such a server is not overstated', () => {
   const meter = new TrafficMeter();
   expect(
     [0, 0, 0, 50].map(
@@ -27,7 +27,7 @@ it('the first traffic of such a server is not told as more than it was', () => {
   ).toEqual([undefined, undefined, undefined, 5]);
 });
 
-it('traffic of a server that always counts is that of the last poll', () => {
+it('the traffic of a server with live counters is that of the last poll', () => {
   const meter = new TrafficMeter();
   expect(
     [1, 1, 11, 11].map((requests, second) => meter.add(metrics(requests), second * 1000, 0)?.requestsPerSecond),

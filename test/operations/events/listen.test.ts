@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { parseEvents } from '../../../src/operations/events/listen.js';
 
-describe('events as servers tell them', () => {
+describe('event records from servers', () => {
   it.each([
     ['a/b+c%20.txt', 'a/b+c%20.txt'],
     ['100%', '100%'],

@@ -144,7 +144,7 @@ describe('contents are compared, not clocks', () => {
     },
   );
 
-  it('an object in parts is known by them, whatever their size, without what was remembered', async () => {
+  it('a multipart object is compared by its parts, of any size, without cached results', async () => {
     const bytes = Buffer.alloc(12 * MIB, 'x');
     file('src/big', bytes);
     const id = await s3.createUpload(bucket, 'big');
@@ -185,7 +185,7 @@ describe('contents are compared, not clocks', () => {
     expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toHaveLength(1);
   });
 
-  it('diff tells other contents of one size', async () => {
+  it('diff detects different contents of the same size', async () => {
     file('a/same', '1');
     file('a/f', 'old');
     file('b/same', '1');
@@ -203,8 +203,8 @@ describe('contents are compared, not clocks', () => {
   });
 });
 
-describe('there and back', () => {
-  it('any tree is the same tree', async () => {
+describe('a round trip', () => {
+  it('preserves any tree', async () => {
     const name = fc.string({
       minLength: 1,
       maxLength: 6,
@@ -243,7 +243,7 @@ describe('there and back', () => {
     );
   });
 
-  it('a whole server comes back from a folder, with its buckets', async () => {
+  it('restores an entire server from a directory, with its buckets', async () => {
     const name = `n${'é'.repeat(127)}`;
     file(`saved/fresh-one/${name}`, 'long');
     mkdirSync(path('saved/fresh-empty'));
@@ -266,7 +266,7 @@ describe('there and back', () => {
     ]);
   });
 
-  it('what cannot be a file is named, and the others are copied', async () => {
+  it('reports keys that cannot be files, and copies the others', async () => {
     for (const key of ['a', 'a/b', 'c/', 'z']) await s3.put(bucket, key, Buffer.from('x'));
     const { failed } = await mirror(remote(), folder('down'));
     expect(failed).toHaveLength(2);
@@ -341,7 +341,7 @@ describe('there and back', () => {
     ]);
   });
 
-  it('pipes and dead links in a folder are told and passed over', async () => {
+  it('reports and skips pipes and dangling links in a directory', async () => {
     file('src/f', '1');
     execFileSync('mkfifo', [path('src/pipe')]);
     symlinkSync('nowhere', path('src/link'));
@@ -450,7 +450,7 @@ describe('removal', () => {
     expect((await mirror(folder('src'), remote(), { isRemoving: true })).removed).toEqual([]);
   });
 
-  it('takes what the source lacks, folders too, and makes room for what has its name', async () => {
+  it('removes what the source lacks, including directories, and entries whose names conflict', async () => {
     await s3.put(bucket, 'a/b', Buffer.from('1'));
     file('down/a', 'in the way');
     file('down/old/deep/f', '1');
@@ -458,7 +458,7 @@ describe('removal', () => {
     expect([told.failed, readdirSync(path('down'), { recursive: true }).sort()]).toEqual([[], ['a', 'a/b']]);
   });
 
-  it('waits for the whole listing: nothing goes when the source is empty or left something out', async () => {
+  it('waits for the complete listing, and removes nothing if the source is empty or incomplete', async () => {
     file('down/f', '1');
     file('down/g', '1');
     const empty = await mirror(remote(), folder('down'), { isRemoving: true });

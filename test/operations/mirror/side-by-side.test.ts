@@ -46,7 +46,7 @@ describe('two listings side by side', () => {
     );
   });
 
-  it('let no name below a folder that cannot be read pass for missing', async () => {
+  it('never treat a name below an unreadable directory as missing', async () => {
     expect(await pairs([unreadable('d/'), object('e')], ['d/a', 'd/b', 'e'].map(object))).toEqual([
       ['d/', undefined],
       ['d/', 'd/a'],
@@ -55,7 +55,7 @@ describe('two listings side by side', () => {
     ]);
   });
 
-  it('are refused when one is out of order, for then nobody knows what is missing', async () => {
+  it('are refused if one is out of order, because missing names cannot be determined', async () => {
     await expect(pairs(['b', 'a'].map(object), ['a', 'b'].map(object))).rejects.toThrow(/`a` came after `b`/);
   });
 });

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
 
-describe('watching a folder', () => {
-  it('reports new, changed, moved and removed names, in folders made meanwhile too', async () => {
+describe('watching a directory', () => {
+  it('reports new, changed, moved and removed names, also in new directories', async () => {
     const root = await mkdtemp(join(tmpdir(), 'transfers-watch-'));
     await mkdir(join(root, 'old'));
     await writeFile(join(root, 'old/file'), '1');

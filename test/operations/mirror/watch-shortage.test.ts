@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
 
-it('a folder is followed, and it is said once, where the system has no watches left', async () => {
+it('a directory is still watched, with one warning, if the system has no watches left', async () => {
   const root = fs.mkdtempSync(join(tmpdir(), 'mts-test-watch-'));
   const spy = vi.spyOn(fs, 'watch').mockImplementation(() => {
     throw Object.assign(new Error('no space left on device, watch'), { code: 'ENOSPC' });

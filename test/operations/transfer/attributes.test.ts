@@ -19,7 +19,7 @@ describe('--attr', () => {
     expect(parseAttributes([text])).toEqual(headers);
   });
 
-  it('may be given several times; the last value of a name counts', () => {
+  it('may be given several times; the last value of a name wins', () => {
     expect(parseAttributes(['a=1;b=2', 'a=3'])).toEqual({ 'x-amz-meta-a': '3', 'x-amz-meta-b': '2' });
     expect(parseAttributes(undefined)).toEqual({});
   });

@@ -9,7 +9,7 @@ it.each([
   ['a large one in the pieces of a socket', 9 * MIB + 5, 65_537],
   ['a large one in the pieces of a file', 8 * MIB, 3 * MIB],
   ['nothing', 0, 1],
-])('is right for %s, though its memory is used again', async (_, sizeBytes, pieceBytes) => {
+])('is correct for %s, although its buffer is reused', async (_, sizeBytes, pieceBytes) => {
   const body = Buffer.alloc(sizeBytes, 'some bytes of a body, ');
   const md5 = new BodyDigest('md5', sizeBytes);
   const piece = Buffer.alloc(pieceBytes);

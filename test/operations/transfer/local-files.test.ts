@@ -36,14 +36,14 @@ const context = () => ({ ...transferContext(path('config'), new AbortController(
 const receive = (content: string, name: string): Promise<void> =>
   receiveObject(source(content), path(name), undefined, context(), () => Promise.resolve());
 
-describe('what is downloaded onto', () => {
-  it('a name of 255 bytes is a file of that name', async () => {
+describe('the target of a download', () => {
+  it('may have a name of 255 bytes', async () => {
     const name = 'é'.repeat(127);
     await receive('new', `${name}x`);
     expect(readFileSync(path(`${name}x`), 'utf8')).toBe('new');
   });
 
-  it('a link stays one, and what it leads to is written, there or not', async () => {
+  it('stays a symbolic link, and its target is written, whether or not it exists', async () => {
     writeFileSync(path('real'), 'old');
     symlinkSync('real', path('link'));
     symlinkSync('later', path('dangling'));
@@ -63,7 +63,7 @@ describe('what is downloaded onto', () => {
     expect([mode, uid, gid]).toEqual([before.mode, before.uid, before.gid]);
   });
 
-  it('a named pipe is written into, once somebody reads it', async () => {
+  it('a named pipe is written once it has a reader', async () => {
     execFileSync('mkfifo', [path('pipe')]);
     const received = receive('through', 'pipe');
     expect(await text(spawn('cat', [path('pipe')]).stdout)).toBe('through');
@@ -71,7 +71,7 @@ describe('what is downloaded onto', () => {
     expect(statSync(path('pipe')).isFIFO()).toBe(true);
   });
 
-  it('a folder is refused, and nothing is left beside it', async () => {
+  it('a directory is refused, and no temporary file is left', async () => {
     await expect(receive('new', '.')).rejects.toThrow(/is a directory/);
     expect(readdirSync(root)).toEqual(['source']);
   });
@@ -88,7 +88,7 @@ describe('a file that changes while it is read', () => {
     return all;
   }
 
-  it('is not taken for whole, whatever its times say', async () => {
+  it('is not accepted as complete, whatever its timestamps', async () => {
     const at = new Date(1e12);
     const change = (): void => {
       writeFileSync(path('source'), 'b'.repeat(2 * 1024 * 1024));
@@ -98,7 +98,7 @@ describe('a file that changes while it is read', () => {
     await expect(readWhile(() => writeFileSync(path('source'), 'short'))).rejects.toThrow(/changed while/);
   });
 
-  it('is taken as it was when it only grew, or only got another name', async () => {
+  it('is copied in its original state if it was only appended to or renamed', async () => {
     expect(await readWhile(() => appendFileSync(path('source'), 'more'))).toBe('a'.repeat(2 * 1024 * 1024));
     expect(await readWhile(() => linkSync(path('source'), path('other')))).toHaveLength(2 * 1024 * 1024);
     expect(existsSync(path('other'))).toBe(true);

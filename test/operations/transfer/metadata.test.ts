@@ -18,7 +18,7 @@ describe('content types', () => {
 });
 
 describe('file attributes', () => {
-  it('go with an object and come back to a file', async () => {
+  it('round-trip through an object', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'transfers-'));
     try {
       const [from, to] = [join(folder, 'from'), join(folder, 'to')];
@@ -56,7 +56,7 @@ describe('checksums', () => {
     expect(Buffer.from(Object.values(headers)[0]!, 'base64').toString('hex')).toBe(hex);
   });
 
-  it('refuses a name that is none', () => {
+  it('refuses an unknown algorithm', () => {
     expect(() => parseChecksum('CRC7')).toThrow(/unknown checksum type: CRC7/);
   });
 });

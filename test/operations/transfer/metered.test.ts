@@ -17,7 +17,7 @@ describe('a meter', () => {
     return seen;
   };
 
-  it('counts what goes by', async () => {
+  it('counts the transferred bytes', async () => {
     const seen = metered(5);
     const chunks: Uint8Array[] = [];
     for await (const chunk of seen.meter.chunks(source('he', 'llo'))) chunks.push(chunk);
@@ -28,7 +28,7 @@ describe('a meter', () => {
   it.each([
     [4, 'he', 'llo'],
     [6, 'he', 'llo'],
-  ])('refuses a source that has not the %i bytes it announced', async (sizeBytes, ...texts) => {
+  ])('refuses a source that does not have its declared %i bytes', async (sizeBytes, ...texts) => {
     const reading = async (): Promise<void> => {
       for await (const chunk of metered(sizeBytes).meter.chunks(source(...texts)))
         expect(chunk.length).toBeGreaterThan(0);
@@ -36,7 +36,7 @@ describe('a meter', () => {
     await expect(reading()).rejects.toThrow(/The source (returned more|ended after)/);
   });
 
-  it('counts nothing more of an attempt that failed: a copy to a closed port had moved three times the file', async () => {
+  it('does not count the bytes of a failed attempt', async () => {
     const seen = metered(5);
     const chunks = seen.meter.chunks(source('he', 'llo'));
     expect((await chunks.next()).done).toBe(false);

@@ -39,7 +39,7 @@ describe('parallel work', () => {
     expect(ended).toBeGreaterThanOrEqual(6);
   });
 
-  it('shares slots among all, and gives them back after failures', async () => {
+  it('shares slots among all callers, and releases them after failures', async () => {
     const slots = new Slots(2);
     let [running, most] = [0, 0];
     const task = async (fails: boolean): Promise<void> => {

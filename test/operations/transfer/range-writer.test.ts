@@ -32,7 +32,7 @@ const sizeOf = (count: number): number => chunks(count).reduce((sum, { length })
 it.each([
   ['a small range', 40],
   ['a large one, hashed in a thread', 150],
-])('writes all chunks of %s in their places, though the file takes them piece by piece', async (_, count) => {
+])('writes all chunks of %s at their offsets, despite short writes', async (_, count) => {
   const { file, bytes } = fileOf(100_001);
   const writer = new RangeWriter(file, 7, openDigest('md5', sizeOf(count)));
   for (const chunk of chunks(count)) await writer.write(chunk);
@@ -51,7 +51,7 @@ it('falls back to buffered writes if direct I/O is rejected', async () => {
   expect(bytes.subarray(0, sizeOf(40)).equals(Buffer.concat(chunks(40)))).toBe(true);
 });
 
-it('tells of a write that failed, be it the last', async () => {
+it('reports a failed write, even the last one', async () => {
   for (const room of [500_000, 2_590_000]) {
     const writer = new RangeWriter(fileOf(Infinity, room).file, 0, openDigest('md5', sizeOf(40)));
     const write = async (): Promise<void> => {

@@ -19,7 +19,7 @@ const part = {
   checksum: {},
 };
 
-describe('what is kept of a transfer', () => {
+describe('a transfer session', () => {
   let folder: string;
   let store: SessionStore;
   beforeEach(() => {
@@ -49,13 +49,13 @@ describe('what is kept of a transfer', () => {
     expect((store.resume(key) as Session).parts.size).toBe(1);
   });
 
-  it('ignores a file that is no session', () => {
+  it('ignores a file that is not a session', () => {
     store.create(key, 'upload-1');
     writeFileSync(onlyFile(), 'garbage\n');
     expect(store.resume(key)).toBeUndefined();
   });
 
-  it('is left alone while its process lives, and taken over when it does not', () => {
+  it('is not resumed while its process is running, but is afterwards', () => {
     store.create(key, 'upload-1')?.add(part);
     const text = readFileSync(onlyFile(), 'utf8');
     writeFileSync(onlyFile(), text.replace(`"pid":${process.pid}`, `"pid":${process.ppid}`));
@@ -73,7 +73,7 @@ describe('what is kept of a transfer', () => {
     expect(() => session.remove()).not.toThrow();
   });
 
-  it('is gone when the transfer is complete', () => {
+  it('is deleted when the transfer is complete', () => {
     store.create(key, 'upload-1')?.remove();
     expect(readdirSync(folder)).toEqual([]);
   });

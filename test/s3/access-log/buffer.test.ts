@@ -22,7 +22,7 @@ beforeEach(() => {
 });
 afterEach(() => vi.useRealTimers());
 
-it('lines are written when nobody has added any for a moment, those of one place together', async () => {
+it('lines are written after an idle period, grouped by destination', async () => {
   const books = makeBooks();
   books.add('logs/a', 'logs/a', 'photos', 'one');
   await vi.advanceTimersByTimeAsync(2000);
@@ -37,7 +37,7 @@ it('lines are written when nobody has added any for a moment, those of one place
   ]);
 });
 
-it('a bucket that is never quiet has an object a minute, and more where there is much to say', async () => {
+it('a busy bucket gets one log object per minute, and more at high volume', async () => {
   const books = makeBooks();
   for (let second = 0; second < 120; second++) {
     books.add('logs/', 'logs/', 'photos', 'line');
@@ -51,14 +51,14 @@ it('a bucket that is never quiet has an object a minute, and more where there is
   expect(written.at(-1)).toEqual(['logs/', 'photos: 4']);
 });
 
-it('what waits is written when the server closes', async () => {
+it('buffered lines are written when the server closes', async () => {
   const books = makeBooks();
   books.add('logs/', 'logs/', 'photos', 'line');
   await books.close();
   expect(written).toHaveLength(1);
 });
 
-it('lines are left out, and memory is kept, while the drives take none', () => {
+it('lines are dropped to bound memory while the drives reject writes', () => {
   write = () => new Promise(() => undefined);
   const books = makeBooks();
   for (let count = 0; count < 70; count++) books.add('logs/', 'logs/', 'photos', 'x'.repeat(1024 * 1024));

@@ -67,8 +67,8 @@ async function post(
 
 const stat = (key: string) => door.store.stat('photos', key, {});
 
-describe('an upload by form', () => {
-  it('is stored with what its fields say', async () => {
+describe('a form upload', () => {
+  it('is stored with the metadata in its fields', async () => {
     const fields = {
       key: 'a/${filename}',
       'Content-Type': 'image/jpeg',
@@ -94,7 +94,7 @@ describe('an upload by form', () => {
     });
   });
 
-  it('has the type that its key suggests where the form names none', async () => {
+  it("gets the content type of its key's extension if the form names none", async () => {
     for (const [key, type] of [
       ['cat.PNG', 'image/png'],
       ['cat', 'application/octet-stream'],
@@ -104,7 +104,7 @@ describe('an upload by form', () => {
     }
   });
 
-  it('comes whole, whatever its size', async () => {
+  it('is stored completely, at any size', async () => {
     for (const size of [0, 1, 262_144, 1_048_577, 9_000_000]) {
       const bytes = Buffer.alloc(size, '\r\n--x');
       const { status, headers } = await post(allowed({ key: `size-${size}` }), { bytes });
@@ -114,7 +114,7 @@ describe('an upload by form', () => {
     }
   });
 
-  it('is compressed by its name, also where its size only shows at its end', async () => {
+  it('is compressed according to its name, even if its size is not known in advance', async () => {
     for (const size of [5000, 1_048_577]) {
       const bytes = Buffer.alloc(size, 'a line of text\n');
       const { headers } = await post(allowed({ key: `${size}.txt` }), { bytes });
@@ -125,7 +125,7 @@ describe('an upload by form', () => {
     }
   });
 
-  it('is answered as the form wants', async () => {
+  it('gets the response that the form requests', async () => {
     expect(await post(allowed({ key: 'k', success_action_status: '200' }))).toMatchObject({ status: 200, text: '' });
     expect(await post(allowed({ key: 'k', success_action_status: '404' }))).toMatchObject({ status: 204 });
     const created = await post(allowed({ key: 'k&k', success_action_status: '201' }));
@@ -179,7 +179,7 @@ describe('the file of a form', () => {
     expect(sent).toBeLessThan(13);
   });
 
-  it('lets go of the connection where nobody wants it', async () => {
+  it('releases the connection if it is not consumed', async () => {
     let isLetGo = false;
     const stream = async function* () {
       try {
@@ -192,7 +192,7 @@ describe('the file of a form', () => {
     expect(isLetGo).toBe(true);
   });
 
-  it('fails where the client hangs up', async () => {
+  it('fails if the client disconnects', async () => {
     const stream = async function* () {
       yield await Promise.resolve(Buffer.from(`${head}hello`));
       throw new Error('gone');
@@ -292,7 +292,7 @@ describe('a form is refused', () => {
     );
   });
 
-  it('when the file is not what its checksum says', async () => {
+  it('when the file does not match its checksum', async () => {
     await refused(allowed({ key: 'no', 'x-amz-checksum-crc32': 'AAAAAA==' }), { status: 400, code: 'BadDigest' });
     await refused(allowed({ key: 'no', 'content-md5': 'AAAAAAAAAAAAAAAAAAAAAA==' }), {
       status: 400,
@@ -300,7 +300,7 @@ describe('a form is refused', () => {
     });
   });
 
-  it('with two files, or too much before the file', async () => {
+  it('with two files, or too much data before the file', async () => {
     const form = new FormData();
     for (const [name, value] of Object.entries(allowed({ key: 'no' }))) form.append(name, value);
     form.append('file', new Blob(['1']), 'a');

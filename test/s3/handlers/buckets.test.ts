@@ -33,7 +33,7 @@ onEachStore((backend) => {
     );
 
   describe('buckets', () => {
-    it('are made, shown, listed and deleted', async () => {
+    it('are created, shown, listed and deleted', async () => {
       expect((await s3.send(new CreateBucketCommand({ Bucket: 'one' }))).Location).toBe('/one');
       expect(await codeOf(s3.send(new CreateBucketCommand({ Bucket: 'one' })))).toBe('BucketAlreadyOwnedByYou');
       await s3.send(
@@ -69,7 +69,7 @@ onEachStore((backend) => {
       ).toBe('InvalidLocationConstraint');
     });
 
-    it('that hold something are deleted only by force', async () => {
+    it('that are not empty are deleted only by force', async () => {
       await s3.send(new CreateBucketCommand({ Bucket: 'full' }));
       await s3.send(new PutObjectCommand({ Bucket: 'full', Key: 'a', Body: 'x' }));
       expect(await codeOf(s3.send(new DeleteBucketCommand({ Bucket: 'full' })))).toBe('BucketNotEmpty');
@@ -82,7 +82,7 @@ onEachStore((backend) => {
       expect(forced.status).toBe(204);
     });
 
-    it('lose all below a key by force, and the object itself, with all versions', async () => {
+    it('force-delete a key and everything below it, with all versions', async () => {
       const force = (target: string, value = 'true') =>
         request(door.port, {
           method: 'DELETE',
@@ -106,7 +106,7 @@ onEachStore((backend) => {
       expect(await left()).toEqual(['ab']);
     });
 
-    it('with object lock lose nothing by force', async () => {
+    it('with object lock refuse forced deletion', async () => {
       await door.store.makeBucket('held', { objectLock: true });
       for (const [target, status] of [
         ['/held', 405],
@@ -123,7 +123,7 @@ onEachStore((backend) => {
       ['', undefined],
       ['us-east-1', 'us-east-1'],
       ['eu-central-1', 'eu-central-1'],
-    ] as const)('tell their location as MinIO does: of region "%s", %s', async (region, location) => {
+    ] as const)('report their location as MinIO does: in region "%s", %s', async (region, location) => {
       const other = await openDoor({ region, realTime: true });
       await other.store.makeBucket('one', {});
       const client = other.client({ region: region || 'us-east-1' });
@@ -131,7 +131,7 @@ onEachStore((backend) => {
       await other.close();
     });
 
-    it('that do not exist answer NoSuchBucket everywhere', async () => {
+    it('that do not exist return NoSuchBucket for every operation', async () => {
       for (const target of [
         '/absent',
         '/absent/?list-type=2',
@@ -152,7 +152,7 @@ onEachStore((backend) => {
   });
 
   it.each(['ab', 'Bad_Name', '192.168.1.1', 'a'.repeat(64)])(
-    'named %s cannot exist, which is told apart from one that is missing',
+    'named %s are reported as invalid, not as missing',
     async (name) => {
       for (const [method, target, headers] of [
         ['GET', name, {}],
@@ -170,7 +170,7 @@ onEachStore((backend) => {
   );
 
   describe('settings of buckets', () => {
-    it('versioning is off until it is switched, and cannot be switched off again', async () => {
+    it('versioning is off until it is enabled, and cannot be turned off again', async () => {
       expect((await s3.send(new GetBucketVersioningCommand({ Bucket: 'one' }))).Status).toBeUndefined();
       for (const Status of ['Enabled', 'Suspended'] as const) {
         await s3.send(new PutBucketVersioningCommand({ Bucket: 'one', VersioningConfiguration: { Status } }));
@@ -201,7 +201,7 @@ onEachStore((backend) => {
       ['versioning', '<Status>Suspended</Status><ExcludedPrefixes><Prefix>a</Prefix></ExcludedPrefixes>'],
       ['tagging', '<TagSet><Tag><Key>share</Key><Value>50%</Value></Tag></TagSet>'],
       ['tagging', '<TagSet><Tag><Key>größe</Key><Value>1</Value></Tag></TagSet>'],
-    ])('%s that MinIO would not read is refused: it could not open the bucket (%s)', async (name, content) => {
+    ])('%s that would prevent MinIO from opening the bucket is refused (%s)', async (name, content) => {
       const root = name === 'tagging' ? 'Tagging' : 'VersioningConfiguration';
       const body = `<${root}>${content}</${root}>`;
       const answer = await request(door.port, { method: 'PUT', target: `/one?${name}`, body, timeMs: Date.now() });
@@ -218,7 +218,7 @@ onEachStore((backend) => {
       expect(await codeOf(s3.send(new GetBucketTaggingCommand({ Bucket: 'one' })))).toBe('NoSuchTagSet');
     });
 
-    it('the access list names the owner alone, and takes no other', async () => {
+    it('the ACL names only the owner, and no other ACL is accepted', async () => {
       expect((await s3.send(new GetBucketAclCommand({ Bucket: 'one' }))).Grants).toMatchObject([
         { Permission: 'FULL_CONTROL' },
       ]);
@@ -244,7 +244,7 @@ onEachStore((backend) => {
       ['website', 'NoSuchWebsiteConfiguration'],
       ['ownershipControls', 'OwnershipControlsNotFoundError'],
       ['publicAccessBlock', 'NoSuchPublicAccessBlockConfiguration'],
-    ])('%s, unset, answers %s', async (name, code) => {
+    ])('%s, unset, returns %s', async (name, code) => {
       expect(await request(door.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() })).toMatchObject({
         status: 404,
         code,

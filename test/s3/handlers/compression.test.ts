@@ -59,7 +59,7 @@ onEachStore((backend) => {
     expect(await range.Body!.transformToString()).toBe(bytes.toString('latin1', from, from + 100));
   }
 
-  it('an object whose name or type fits is compressed, and no other', async () => {
+  it('only objects with a matching name or content type are compressed', async () => {
     const put = (Key: string, Body: Buffer, ContentType?: string) =>
       s3.send(new PutObjectCommand({ Bucket, Key, Body, ContentType, ChecksumAlgorithm: 'CRC32C' }));
     const body = text(100_000);
@@ -81,7 +81,7 @@ onEachStore((backend) => {
     ).toMatchObject({ ObjectSize: body.length, Checksum: { ChecksumCRC32C } });
   });
 
-  it('a body that is not what its client says is not stored', async () => {
+  it('a body that does not match its Content-MD5 is not stored', async () => {
     const ContentMD5 = createHash('md5').update('other').digest('base64');
     await expect(
       s3.send(new PutObjectCommand({ Bucket, Key: 'wrong.txt', Body: text(300_000), ContentMD5 })),
@@ -89,7 +89,7 @@ onEachStore((backend) => {
     await expect(door.store.stat(Bucket, 'wrong.txt', {})).rejects.toMatchObject({ code: 'object-not-found' });
   });
 
-  it('of an upload each part is compressed by itself, copied ones too, and large ones get an index', async () => {
+  it('each part of an upload is compressed separately, copied ones too, and large ones get an index', async () => {
     const Key = 'parts.txt';
     const { UploadId } = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key }));
     const upload = { Bucket, Key, UploadId };
@@ -116,7 +116,7 @@ onEachStore((backend) => {
     await expectObject(Key, Buffer.concat(bodies), ETag);
   });
 
-  it('a copy is kept as its own name says', async () => {
+  it('a copy is compressed according to its own name', async () => {
     const body = text(200_000);
     await s3.send(new PutObjectCommand({ Bucket, Key: 'from', Body: body }));
     const copy = (Key: string, source: string) =>
@@ -128,7 +128,7 @@ onEachStore((backend) => {
     for (const key of ['to.txt', 'back']) await expectObject(key, body);
   });
 
-  it('what is encrypted is compressed only where that is allowed', async () => {
+  it('encrypted objects are compressed only if that is enabled', async () => {
     const body = text(300_000);
     const put = (Key: string) =>
       s3.send(new PutObjectCommand({ Bucket, Key, Body: body, ServerSideEncryption: 'AES256' }));
@@ -144,7 +144,7 @@ onEachStore((backend) => {
     await expectObject('sealed and small.txt', body);
   });
 
-  it('files of an archive are compressed each by its own name', async () => {
+  it('each file of an archive is compressed according to its own name', async () => {
     const archive = pack();
     for (const name of ['in/a.txt', 'in/b']) archive.entry({ name }, text(50_000, name));
     archive.finalize();

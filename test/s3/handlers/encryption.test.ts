@@ -55,7 +55,7 @@ it.each([
     { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: 'a-key', SSEKMSEncryptionContext: 'eyJhIjoiMSJ9' },
     { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: 'arn:aws:kms:a-key' },
   ],
-] as const)('an object put with %o says so, and is read as it came', async (asked, told) => {
+] as const)('an object uploaded with %o reports its encryption, and is read back unchanged', async (asked, told) => {
   const put = await s3.send(new PutObjectCommand({ Bucket, Key: 'one', Body: 'hello', ...asked }));
   expect(put).toMatchObject(told);
   expect(await isStoredSealed('one')).toBe(true);
@@ -80,7 +80,7 @@ it.each([
   expect(await refusal(s3.send(new HeadObjectCommand({ Bucket, Key: 'refused' })))).toBe('NotFound');
 });
 
-describe('an upload in parts', () => {
+describe('a multipart upload', () => {
   it.each(['AES256', 'aws:kms'] as const)('with %s is one object, whose parts may be copies', async (asked) => {
     const Key = `parts/${asked}`;
     const begun = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key, ServerSideEncryption: asked }));
@@ -116,7 +116,7 @@ describe('an upload in parts', () => {
     expect(await text(Key)).toBe(`${Body.toString()}ell`);
   });
 
-  it('takes no part that is to be encrypted where it is not itself', async () => {
+  it('refuses an encrypted part if the upload is not encrypted', async () => {
     const { UploadId } = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key: 'open' }));
     const part = new UploadPartCommand({ Bucket, Key: 'open', UploadId, PartNumber: 1, Body: 'x' });
     part.middlewareStack.add(
@@ -130,7 +130,7 @@ describe('an upload in parts', () => {
   });
 });
 
-it('copies are kept as they are asked for, whatever their source is, also onto itself', async () => {
+it('a copy is encrypted as requested, whatever its source, also onto itself', async () => {
   const copy = (Key: string, from: string, asked?: 'AES256' | 'aws:kms') =>
     s3.send(new CopyObjectCommand({ Bucket, Key, CopySource: `${Bucket}/${from}`, ServerSideEncryption: asked }));
   await s3.send(new PutObjectCommand({ Bucket, Key: 'plain', Body: 'hello' }));
@@ -151,7 +151,7 @@ it('copies are kept as they are asked for, whatever their source is, also onto i
   expect(await refusal(copy('plain', 'plain'))).toBe('InvalidRequest');
 });
 
-it('a bucket’s default holds for whoever says nothing, until it is taken back', async () => {
+it('a bucket’s default encryption applies to requests without encryption headers, until it is removed', async () => {
   await s3.send(new CreateBucketCommand({ Bucket: 'sealed' }));
   const put = async () =>
     (await s3.send(new PutObjectCommand({ Bucket: 'sealed', Key: 'k', Body: 'x' }))).ServerSideEncryption;
@@ -176,7 +176,7 @@ it('a bucket’s default holds for whoever says nothing, until it is taken back'
   expect(await put()).toBeUndefined();
 });
 
-it('a server without a KMS key stores nothing in the clear that is to be encrypted', async () => {
+it('a server without a KMS key refuses writes that require encryption', async () => {
   const poor = await openDoor({ realTime: true });
   const client = poor.client();
   try {
@@ -201,7 +201,7 @@ it('a server without a KMS key stores nothing in the clear that is to be encrypt
   }
 });
 
-it('a server that encrypts all does so where neither client nor bucket say anything', async () => {
+it('automatic encryption applies if neither the client nor the bucket specifies any', async () => {
   const strict = await openDoor({ kms, encryptsAll: true, realTime: true });
   const client = strict.client();
   try {

@@ -16,7 +16,7 @@ import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 const Bucket = 'expiring';
 
 onEachStore((backend) => {
-  it('keeps the rules of a bucket, and tells of each object when it expires', async () => {
+  it('stores the lifecycle rules of a bucket, and reports when each object expires', async () => {
     const door: DoorFixture<ObjectStore> = await openDoorOn(backend);
     try {
       const s3 = door.client();

@@ -56,7 +56,7 @@ async function linesIn(bucket: string): Promise<string[][]> {
   return lines;
 }
 
-it('says where the access logs of a bucket go', async () => {
+it('stores and returns the logging configuration of a bucket', async () => {
   await makeBuckets('told', 'told-logs');
   await setPolicy('told-logs', statement('told', 'told-logs'));
   const get = async (): Promise<LoggingEnabled | undefined> =>
@@ -74,7 +74,7 @@ it('says where the access logs of a bucket go', async () => {
   expect(await get()).toBeUndefined();
 });
 
-it('takes no target that cannot have the logs, and says why', async () => {
+it('refuses a target that cannot receive the logs, with the reason', async () => {
   await makeBuckets('source', 'logs', 'logged');
   const setting = (target: string): Promise<unknown> => setLogging('source', toLogs(target));
   await expect(setting('nowhere')).rejects.toMatchObject({ name: 'InvalidTargetBucketForLogging' });
@@ -96,7 +96,7 @@ it('takes no target that cannot have the logs, and says why', async () => {
   await setting('logs');
 });
 
-it('a policy gives back what it says to services beside what it says to everybody', async () => {
+it('a bucket policy returns both its service statements and its anonymous statements', async () => {
   await makeBuckets('both');
   const forAll = {
     Effect: 'Allow',
@@ -116,7 +116,7 @@ it('a policy gives back what it says to services beside what it says to everybod
   await expect(s3.send(new GetBucketPolicyCommand({ Bucket: 'both' }))).rejects.toThrow(/does not exist/);
 });
 
-it('each request has its line in the logs of the bucket that it is about', async () => {
+it('each request is logged for the bucket that it addresses', async () => {
   await makeBuckets('photos', 'copies', 'photo-logs');
   await setPolicy('photo-logs', statement('photos', 'photo-logs'));
   await setLogging('photos', toLogs('photo-logs'));

@@ -56,7 +56,7 @@ onEachStore((backend) => {
       (error: Error) => error.name,
     );
 
-  describe('an upload in parts', () => {
+  describe('a multipart upload', () => {
     it('becomes one object, whose parts can be read by number', async () => {
       const Key = 'two';
       const UploadId = await create(Key, { Metadata: { a: '1' }, ContentType: 'text/plain' });
@@ -83,7 +83,7 @@ onEachStore((backend) => {
       );
     });
 
-    it('gives its parts by their place, whatever numbers they were uploaded with', async () => {
+    it('addresses its parts by position, whatever numbers they were uploaded with', async () => {
       const Key = 'with-gaps';
       const UploadId = await create(Key);
       const part = Buffer.alloc(5 * 1024 * 1024, 'p');
@@ -97,7 +97,7 @@ onEachStore((backend) => {
       expect(await codeOf(s3.send(new GetObjectCommand({ Bucket, Key, PartNumber: 3 })))).toBe('InvalidPartNumber');
     });
 
-    it('answers a repeated completion like the first', async () => {
+    it('responds to a repeated completion as to the first', async () => {
       const UploadId = await create('again');
       const parts = [await upload('again', UploadId, 1, TAIL)];
       const first = await complete('again', UploadId, parts);
@@ -108,7 +108,7 @@ onEachStore((backend) => {
       ).toBe('NoSuchUpload');
     });
 
-    it('that was aborted cannot be completed, though the same bytes are there', async () => {
+    it('that was aborted cannot be completed, even if an identical object exists', async () => {
       const [done, aborted] = [await create('aborted'), await create('aborted')];
       const parts = [await upload('aborted', done, 1, TAIL)];
       await upload('aborted', aborted, 1, TAIL);
@@ -117,7 +117,7 @@ onEachStore((backend) => {
       expect(await codeOf(complete('aborted', aborted, parts))).toBe('NoSuchUpload');
     });
 
-    it('may be aborted at the end of a program, whatever became of it', async () => {
+    it('may be aborted in any state, as programs do on exit', async () => {
       const UploadId = await create('done');
       await complete('done', UploadId, [await upload('done', UploadId, 1, TAIL)]);
       const abort = (bucket: string, id = UploadId) =>
@@ -127,7 +127,7 @@ onEachStore((backend) => {
       expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'done' }))).ContentLength).toBe(TAIL.length);
     });
 
-    it('that was completed is not found again once the object is another', async () => {
+    it('that was completed is no longer found once the object is replaced', async () => {
       const UploadId = await create('overwritten');
       const parts = [await upload('overwritten', UploadId, 1, TAIL)];
       await complete('overwritten', UploadId, parts);
@@ -183,17 +183,15 @@ onEachStore((backend) => {
       expect(await tail.Body?.transformToString()).toBe('the');
     });
 
-    it.each(['bytes=0-99999999', 'bytes=5-', 'bytes=-5', '0-5', 'bytes=5-1'])(
-      'does not take the range %s',
-      async (range) => {
-        const UploadId = await create('ranges');
-        const target = `/photos/ranges?partNumber=1&uploadId=${UploadId}`;
-        const headers = { 'x-amz-copy-source': '/photos/two', 'x-amz-copy-source-range': range };
-        expect(
-          await request(door.port, { method: 'PUT', target, body: '', headers, timeMs: Date.now() }),
-        ).toMatchObject({ status: 400, code: 'InvalidArgument' });
-      },
-    );
+    it.each(['bytes=0-99999999', 'bytes=5-', 'bytes=-5', '0-5', 'bytes=5-1'])('refuses the range %s', async (range) => {
+      const UploadId = await create('ranges');
+      const target = `/photos/ranges?partNumber=1&uploadId=${UploadId}`;
+      const headers = { 'x-amz-copy-source': '/photos/two', 'x-amz-copy-source-range': range };
+      expect(await request(door.port, { method: 'PUT', target, body: '', headers, timeMs: Date.now() })).toMatchObject({
+        status: 400,
+        code: 'InvalidArgument',
+      });
+    });
   });
 
   describe('a completion', () => {
@@ -219,7 +217,7 @@ onEachStore((backend) => {
       expect(await send(document(part(1) + part(1)))).toMatchObject({ status: 400, code: 'InvalidPartOrder' });
     });
 
-    it('with a part that is not there is refused with InvalidPart', async () => {
+    it('with a missing part is refused with InvalidPart', async () => {
       expect(await send(document(part(7)))).toMatchObject({ status: 400, code: 'InvalidPart' });
     });
 
@@ -278,8 +276,8 @@ onEachStore((backend) => {
     });
   });
 
-  describe('checksums of uploads in parts', () => {
-    it('are checksums of checksums where that was asked for', async () => {
+  describe('checksums of multipart uploads', () => {
+    it('are composite if requested', async () => {
       const Key = 'composite';
       const UploadId = await create(Key, { ChecksumAlgorithm: 'SHA256' });
       const parts = [
@@ -311,7 +309,7 @@ onEachStore((backend) => {
       });
     });
 
-    it('are those of the whole object where that was asked for', async () => {
+    it('cover the full object if requested', async () => {
       const Key = 'full';
       const UploadId = await create(Key, { ChecksumAlgorithm: 'CRC32C', ChecksumType: 'FULL_OBJECT' });
       const parts = [

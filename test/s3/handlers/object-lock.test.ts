@@ -56,7 +56,7 @@ const sent = async (target: string, body: string): Promise<string> => {
   return `${status} ${code}`;
 };
 
-it('a version is locked by headers, shown so, and given back to who may bypass governance', async () => {
+it('a version is locked by headers, reports its lock, and can be released with a governance bypass', async () => {
   const Key = 'by-headers';
   const lock = { ObjectLockMode: 'GOVERNANCE', ObjectLockRetainUntilDate: NextYear } as const;
   const { VersionId } = await s3.send(new PutObjectCommand({ Bucket, Key, Body: 'x', ...lock }));
@@ -110,7 +110,7 @@ it('documents change the lock of a version, and the default of a bucket', async 
   );
 });
 
-it('who may only write objects neither locks them, nor bypasses governance, nor sees it', async () => {
+it('a user who may only write objects cannot set, bypass or read locks', async () => {
   const Key = 'of-root';
   const lock = { ObjectLockMode: 'GOVERNANCE', ObjectLockRetainUntilDate: NextYear } as const;
   const { VersionId } = await s3.send(new PutObjectCommand({ Bucket, Key, Body: 'x', ...lock }));
@@ -130,7 +130,7 @@ it('who may only write objects neither locks them, nor bypasses governance, nor 
   expect((await s3.send(new HeadObjectCommand(version))).ObjectLockRetainUntilDate).toEqual(NextYear);
 });
 
-describe('what cannot be is refused as by Amazon', () => {
+describe('invalid lock requests are refused as by AWS', () => {
   const rule = (inner: string): string =>
     `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>${inner}</DefaultRetention></Rule></ObjectLockConfiguration>`;
   const retention = (mode: string, until: string): string =>
@@ -158,7 +158,7 @@ describe('what cannot be is refused as by Amazon', () => {
     expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'free' }))).ObjectLockMode).toBeUndefined();
   });
 
-  it('the lifting of a default that a bucket without object lock cannot have', async () => {
+  it('removing the default retention of a bucket without object lock', async () => {
     await s3.send(new CreateBucketCommand({ Bucket: 'versions' }));
     const VersioningConfiguration = { Status: 'Enabled' } as const;
     await s3.send(new PutBucketVersioningCommand({ Bucket: 'versions', VersioningConfiguration }));
@@ -168,7 +168,7 @@ describe('what cannot be is refused as by Amazon', () => {
     expect(await sent('/versions?object-lock', lifted)).toBe('200 undefined');
   });
 
-  it('any lock in a bucket without', async () => {
+  it('any lock in a bucket without object lock', async () => {
     const open = { Bucket: 'open', Key: 'key' };
     expect(await sent('/open?object-lock', rule('<Mode>GOVERNANCE</Mode><Days>1</Days>'))).toBe(
       '409 InvalidBucketState',

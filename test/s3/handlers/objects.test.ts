@@ -44,7 +44,7 @@ onEachStore((backend) => {
   };
 
   describe('metadata', () => {
-    it('comes back as it was given', async () => {
+    it('is returned as it was uploaded', async () => {
       await put('meta', 'x', {
         Metadata: { color: 'blue', 'two-words': 'a  b' },
         ContentType: 'text/css',
@@ -87,7 +87,7 @@ onEachStore((backend) => {
       ).toBe('=?UTF-8?q?gr=C3=BCn_=E4=BD=A0=E5=A5=BD?=');
     });
 
-    it('of header names that JavaScript objects know is nothing special', async () => {
+    it('may use the property names of JavaScript objects', async () => {
       const answer = await request(door.port, {
         method: 'PUT',
         target: '/photos/proto',
@@ -104,7 +104,7 @@ onEachStore((backend) => {
       expect(head).toMatchObject({ status: 200, headers: { 'x-amz-meta-__proto__': 'b' } });
     });
 
-    it('may have the names that MinIO gives it beside those of S3', async () => {
+    it("may use MinIO's header names as well as those of S3", async () => {
       const [method, target] = ['HEAD', '/photos/own'];
       const headers = { 'x-minio-meta-color': 'red' };
       await request(door.port, { method: 'PUT', target, body: 'x', timeMs: Date.now(), headers });
@@ -160,7 +160,7 @@ onEachStore((backend) => {
     });
   });
 
-  it('are read with the headers that the client wants, however their parameters are written', async () => {
+  it('are read with the requested response headers, however their parameters are written', async () => {
     await put('named', 'x', { ContentType: 'image/png' });
     const ask = async (query: string) =>
       (await request(door.port, { method: 'GET', target: `/photos/named?${query}`, timeMs: Date.now() })).headers;
@@ -168,7 +168,7 @@ onEachStore((backend) => {
     expect(await ask('response-Content-Type=text%2Fplain')).toMatchObject({ 'content-type': 'text/plain' });
   });
 
-  it('are read, copied and deleted without a version where its id is empty', async () => {
+  it('treat an empty version ID as no version in reads, copies and deletions', async () => {
     await put('idless', 'x');
     const ask = async (method: string, target: string, headers = {}) =>
       (await request(door.port, { method, target: `/photos/${target}`, body: '', timeMs: Date.now(), headers })).status;
@@ -188,7 +188,7 @@ onEachStore((backend) => {
     });
     const get = (conditions: object) => s3.send(new GetObjectCommand({ Bucket, Key: 'cond', ...conditions }));
 
-    it('that hold let the read pass', async () => {
+    it('that hold allow the read', async () => {
       await get({ IfMatch: ETag });
       await get({ IfMatch: '*' });
       await get({ IfNoneMatch: '"other"' });
@@ -197,7 +197,7 @@ onEachStore((backend) => {
       await get({ IfMatch: ETag, IfUnmodifiedSince: new Date(0) });
     });
 
-    it('that fail answer 412 or 304', async () => {
+    it('that fail return 412 or 304', async () => {
       expect((await failureOf(get({ IfMatch: '"other"' }))).status).toBe(412);
       expect((await failureOf(get({ IfUnmodifiedSince: new Date(modified.getTime() - 1000) }))).status).toBe(412);
       expect((await failureOf(get({ IfNoneMatch: ETag }))).status).toBe(304);
@@ -231,7 +231,7 @@ onEachStore((backend) => {
 
   describe('checksums', () => {
     it.each(['CRC32', 'CRC32C', 'SHA1', 'SHA256', 'CRC64NVME'] as const)(
-      '%s is verified, kept and shown when asked for',
+      '%s is verified, stored and returned on request',
       async (ChecksumAlgorithm) => {
         const field = `Checksum${ChecksumAlgorithm}` as const;
         // The SDK here computes all but CRC64NVME by itself.
@@ -265,7 +265,7 @@ onEachStore((backend) => {
     const copy = (Key: string, more: object = {}) =>
       s3.send(new CopyObjectCommand({ Bucket, Key, CopySource: `${Bucket}/source`, ...more }));
 
-    it('take metadata and tags along, or replace them', async () => {
+    it('keep or replace metadata and tags', async () => {
       await copy('kept');
       expect(await s3.send(new HeadObjectCommand({ Bucket, Key: 'kept' }))).toMatchObject({
         Metadata: { a: '1' },
@@ -288,7 +288,7 @@ onEachStore((backend) => {
       ]);
     });
 
-    it('keep the storage class of their source unless another is asked for', async () => {
+    it('keep the storage class of their source unless another is requested', async () => {
       await put('reduced', 'content', { StorageClass: 'REDUCED_REDUNDANCY' });
       const classOf = async (Key: string, more: object = {}) => {
         await copy(Key, { CopySource: `${Bucket}/reduced`, ...more });
@@ -358,7 +358,7 @@ onEachStore((backend) => {
       expect((await request(door.port, spec)).headers['etag']).toBe('"9a0364b9e99bb480dd25e1f0284c8555"');
     });
 
-    it('of what does not exist answer 404', async () => {
+    it('of a missing source return 404', async () => {
       expect(
         await failureOf(s3.send(new CopyObjectCommand({ Bucket, Key: 'd', CopySource: 'photos/absent' }))),
       ).toEqual({ code: 'NoSuchKey', status: 404 });
@@ -392,7 +392,7 @@ onEachStore((backend) => {
       expect(seen.sort()).toEqual(['a', 'b/', 'c d', 'e+f', 'g<&>', 'h\ufffd', 'ü']);
     });
 
-    it('encode keys when asked, so that every key survives', async () => {
+    it('encode keys on request, so that every key survives', async () => {
       const page = await s3.send(new ListObjectsCommand({ Bucket: 'listed', EncodingType: 'url' }));
       expect(page.Contents?.map(({ Key }) => decodeURIComponent(Key ?? ''))).toEqual(keys);
       expect(page.Contents?.map(({ Key }) => Key)).toContain('e%2Bf');
@@ -403,7 +403,7 @@ onEachStore((backend) => {
       expect(page).toMatchObject({ KeyCount: 0, IsTruncated: false });
     });
 
-    it('start behind a key or marker', async () => {
+    it('start after a key or marker', async () => {
       expect(
         (await s3.send(new ListObjectsV2Command({ Bucket: 'listed', StartAfter: 'c d' }))).Contents?.[0]?.Key,
       ).toBe('e+f');
@@ -414,7 +414,7 @@ onEachStore((backend) => {
       ).toEqual(['b/2']);
     });
 
-    it('carry owner and metadata when asked', async () => {
+    it('include owner and metadata on request', async () => {
       expect((await s3.send(new ListObjectsV2Command({ Bucket: 'listed' }))).Contents?.[0]?.Owner).toBeUndefined();
       expect(
         (await s3.send(new ListObjectsV2Command({ Bucket: 'listed', FetchOwner: true }))).Contents?.[0]?.Owner
@@ -470,7 +470,7 @@ onEachStore((backend) => {
       );
     });
 
-    it('are hidden by a delete marker, which says so, and come back when it is removed', async () => {
+    it('are hidden by a delete marker, which is reported, and reappear when it is removed', async () => {
       const deleted = await s3.send(new DeleteObjectCommand({ ...bucket, Key }));
       expect(deleted).toMatchObject({ DeleteMarker: true });
       const VersionId = deleted.VersionId ?? '';
@@ -500,7 +500,7 @@ onEachStore((backend) => {
       expect((await s3.send(new GetObjectCommand({ ...bucket, Key }))).VersionId).toBe(second);
     });
 
-    it('of a key that never was get no delete marker', async () => {
+    it('of a key that never existed get no delete marker', async () => {
       for (const condition of [{ IfMatch: '*' }, {}])
         expect(
           (await s3.send(new DeleteObjectCommand({ ...bucket, Key: 'never', ...condition }))).DeleteMarker,
@@ -511,8 +511,8 @@ onEachStore((backend) => {
     });
   });
 
-  describe('keys that are left out of versioning', () => {
-    it('have one version, and others all', async () => {
+  describe('keys that are excluded from versioning', () => {
+    it('have one version, while other keys keep all', async () => {
       const bucket = { Bucket: 'partly' };
       await door.store.makeBucket('partly', {});
       const document =
@@ -539,11 +539,11 @@ onEachStore((backend) => {
     });
   });
 
-  describe('deletions of many', () => {
+  describe('bulk deletions', () => {
     const send = (body: string, headers: Record<string, string> = { 'content-md5': md5(body) }) =>
       request(door.port, { method: 'POST', target: '/photos/?delete=', body, headers, timeMs: Date.now() });
 
-    it('answer for each key, also for one that never was', async () => {
+    it('report a result for each key, even one that never existed', async () => {
       await put('d1', 'x');
       const result = await s3.send(
         new DeleteObjectsCommand({ Bucket, Delete: { Objects: [{ Key: 'd1' }, { Key: 'never' }, { Key: 'a/../b' }] } }),
@@ -552,7 +552,7 @@ onEachStore((backend) => {
       expect(result.Errors).toMatchObject([{ Key: 'a/../b', Code: 'XMinioInvalidObjectName' }]);
     });
 
-    it('say only what failed when they are quiet', async () => {
+    it('report only failures in quiet mode', async () => {
       const result = await s3.send(
         new DeleteObjectsCommand({ Bucket, Delete: { Quiet: true, Objects: [{ Key: 'never' }] } }),
       );

@@ -41,7 +41,7 @@ const putPolicy = (Bucket: string, principal = '*'): Promise<unknown> =>
   s3.send(new PutBucketPolicyCommand({ Bucket, Policy: policyFor(Bucket, principal) }));
 const status = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${door.port}/${path}`)).status;
 
-it('a bucket that is restricted is open to nobody without a signature, until the block is taken away', async () => {
+it('a restricted bucket denies anonymous access until the block is removed', async () => {
   const Bucket = 'restricted';
   await s3.send(new CreateBucketCommand({ Bucket }));
   await s3.send(new PutObjectCommand({ Bucket, Key: 'k', Body: 'hello' }));
@@ -61,7 +61,7 @@ it('a bucket that is restricted is open to nobody without a signature, until the
   await expect(s3.send(new GetPublicAccessBlockCommand({ Bucket }))).rejects.toThrow(/was not found/);
 });
 
-it('a bucket that blocks public policies takes only others', async () => {
+it('a bucket that blocks public policies accepts only non-public ones', async () => {
   const Bucket = 'no-public-policy';
   await s3.send(new CreateBucketCommand({ Bucket }));
   await block(Bucket, { BlockPublicPolicy: true });
@@ -69,7 +69,7 @@ it('a bucket that blocks public policies takes only others', async () => {
   await putPolicy(Bucket, 'arn:aws:iam::123456789012:root');
 });
 
-it('a bucket that blocks public access lists refuses what brings one', async () => {
+it('a bucket that blocks public ACLs refuses requests that include one', async () => {
   const Bucket = 'no-public-acl';
   await s3.send(new CreateBucketCommand({ Bucket }));
   await block(Bucket, { BlockPublicAcls: true });
@@ -81,7 +81,7 @@ it('a bucket that blocks public access lists refuses what brings one', async () 
   await expect(s3.send(acl)).rejects.toMatchObject({ name: 'AccessDenied' });
 });
 
-it('a bucket tells whose its objects are, and without access lists refuses all but the owner’s', async () => {
+it('a bucket reports its object ownership, and with ACLs disabled refuses all but the owner’s', async () => {
   const Bucket = 'owned';
   const ownership = async (): Promise<ObjectOwnership | undefined> =>
     (await s3.send(new GetBucketOwnershipControlsCommand({ Bucket }))).OwnershipControls?.Rules?.[0]?.ObjectOwnership;
@@ -100,7 +100,7 @@ it('a bucket tells whose its objects are, and without access lists refuses all b
   await expect(ownership()).rejects.toMatchObject({ name: 'OwnershipControlsNotFoundError' });
 });
 
-it('the owner’s access list can be set as it was read; one that names others is refused with what is wrong with it', async () => {
+it('the owner’s ACL can be set as it was read; one with other grantees is refused with the reason', async () => {
   const Bucket = 'listed';
   await s3.send(new CreateBucketCommand({ Bucket }));
   const { Owner, Grants = [] } = await s3.send(new GetBucketAclCommand({ Bucket }));
@@ -126,7 +126,7 @@ it.each([
   ],
   ['ownershipControls', '<OwnershipControls><Rule><ObjectOwnership>Mine</ObjectOwnership></Rule></OwnershipControls>'],
   ['ownershipControls', '<OwnershipControls></OwnershipControls>'],
-])('a document for %s that says nothing known is refused', async (name, body) => {
+])('a document for %s without any known element is refused', async (name, body) => {
   await s3.send(new CreateBucketCommand({ Bucket: 'malformed' })).catch(() => undefined);
   const answer = await request(door.port, { method: 'PUT', target: `/malformed?${name}`, body, timeMs: Date.now() });
   expect([answer.status, answer.body.toString()]).toEqual([400, expect.stringContaining('MalformedXML')]);

@@ -3,7 +3,7 @@ import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 import { openDoorOn } from '../api-fixture.js';
 
-it('takes as much as it may hold', async () => {
+it('accepts writes up to the quota', async () => {
   const door = await openDoorOn('drives');
   const s3 = door.client();
   const put = (size: number): Promise<string> =>

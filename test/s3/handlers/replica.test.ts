@@ -120,7 +120,7 @@ describe('a replica', () => {
     expect((await target.send('HEAD', 'copy')).headers).not.toHaveProperty('x-amz-replication-status');
   });
 
-  it('is answered with 412 only if the same version is there, and replaces any other with its id', async () => {
+  it('gets 412 only if the same version exists, and replaces any other with its ID', async () => {
     const target = await Target.start();
     for (const id of [ONE, 'null']) {
       await target.put(id, 'first');

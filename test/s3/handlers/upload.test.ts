@@ -30,7 +30,7 @@ describe('a plain body', () => {
     expect(await read('/photos/plain')).toBe('hello');
   });
 
-  it('that is empty is an object of no bytes', async () => {
+  it('that is empty creates an empty object', async () => {
     expect((await request(door.port, { method: 'PUT', target: '/photos/empty', body: '' })).headers['etag']).toBe(
       '"d41d8cd98f00b204e9800998ecf8427e"',
     );
@@ -41,7 +41,7 @@ describe('a plain body', () => {
     });
   });
 
-  it('that is not what was signed is refused and stores nothing', async () => {
+  it('that differs from the signed hash is refused and stores nothing', async () => {
     const answer = await request(door.port, {
       method: 'PUT',
       target: '/photos/forged',
@@ -82,7 +82,7 @@ describe('a plain body', () => {
     expect((await head('/photos/refused')).status).toBe(404);
   });
 
-  it('without a body or a word about one is an empty object, as curl -X PUT sends it', async () => {
+  it('without a body or length header creates an empty object, as curl -X PUT sends it', async () => {
     const [method, target] = ['PUT', '/photos/bodiless'];
     expect((await request(door.port, { method, target })).status).toBe(200);
     expect((await head(target)).headers['content-length']).toBe('0');
@@ -110,7 +110,7 @@ describe('a plain body', () => {
     expect((await head('/photos/short')).status).toBe(404);
   });
 
-  it('that goes on behind its declared length is cut there, and the rest is no second request', async () => {
+  it('that exceeds its declared length is truncated, and the rest is not parsed as a request', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/long', body: 'hello' });
     const lines = Object.entries({ ...headers, 'content-length': '5' }).map(([name, value]) => `${name}: ${value}`);
     const answer = await exchange(
@@ -203,7 +203,7 @@ describe.each([
     await expectNothing();
   });
 
-  it('is refused when its decoded length is not said', async () => {
+  it('is refused when its decoded length is missing', async () => {
     const seed = sign({ method: 'PUT', target: refused, payloadHash });
     const answer = await rawRequest(door.port, {
       method: 'PUT',
@@ -254,7 +254,7 @@ describe.each([
       await expectNothing();
     });
 
-  it('may have blanks behind its chunk headers', async () => {
+  it('may have spaces after its chunk headers', async () => {
     const cut = (body: Buffer) => Buffer.from(body.toString('latin1').replace('\r\n', ' \r\n'), 'latin1');
     expect(await upload(target, { cut })).toMatchObject({ status: 200 });
   });
@@ -283,7 +283,7 @@ describe.each([
 });
 
 describe('Expect: 100-continue', () => {
-  it('is answered when the signature is good', async () => {
+  it('gets 100 Continue if the signature is valid', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/asked', body: 'hello' });
     const lines = Object.entries({ ...headers, 'content-length': '5', expect: '100-continue' }).map(
       ([name, value]) => `${name}: ${value}`,
@@ -298,7 +298,7 @@ describe('Expect: 100-continue', () => {
     socket.destroy();
   });
 
-  it('is answered where nothing is to come, which keeps the connection', async () => {
+  it('gets 100 Continue for an empty body, which keeps the connection open', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/empty' });
     const answer = await rawRequest(door.port, {
       method: 'PUT',
@@ -308,7 +308,7 @@ describe('Expect: 100-continue', () => {
     expect(answer).toMatchObject({ status: 200, wasContinued: true });
   });
 
-  it('is not answered when the signature is bad: the refusal comes first', async () => {
+  it('gets an error instead if the signature is invalid', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/asked', body: 'hello', secretKey: 'wrong' });
     const answer = await rawRequest(door.port, {
       method: 'PUT',
@@ -319,7 +319,7 @@ describe('Expect: 100-continue', () => {
     expect(answer.headers['connection']).toBe('close');
   });
 
-  it('is not answered when a condition fails', async () => {
+  it('gets an error instead if a condition fails', async () => {
     await request(door.port, { method: 'PUT', target: '/photos/there', body: 'x' });
     const { headers } = sign({
       method: 'PUT',
@@ -335,7 +335,7 @@ describe('Expect: 100-continue', () => {
     expect(answer).toMatchObject({ status: 412, code: 'PreconditionFailed', wasContinued: false });
   });
 
-  it('is not answered when the bucket does not exist', async () => {
+  it('gets an error instead if the bucket does not exist', async () => {
     const { headers } = sign({ method: 'PUT', target: '/nowhere/asked', body: 'hello' });
     const answer = await rawRequest(door.port, {
       method: 'PUT',
@@ -346,14 +346,14 @@ describe('Expect: 100-continue', () => {
   });
 });
 
-describe('a refused upload whose body is still coming', () => {
-  it('is answered before the connection is closed', async () => {
+describe('a refused upload whose body is still being sent', () => {
+  it('gets its response before the connection is closed', async () => {
     const body = Buffer.alloc(2 * 1024 * 1024);
     const answer = await request(door.port, { method: 'PUT', target: '/nowhere/big', body });
     expect(answer).toMatchObject({ status: 404, code: 'NoSuchBucket', headers: { connection: 'close' } });
   });
 
-  it('is answered to a client that listens only after the last byte, where the store refuses before the first', async () => {
+  it('gets its response if the client reads only after the last byte and the store refuses before the first', async () => {
     const full = await openDoor({
       wrap: (store) =>
         override(store, { put: () => Promise.reject(new StorageError('quota-exceeded', 'The bucket is full')) }),
@@ -436,7 +436,7 @@ describe('a client that hangs up', () => {
   });
 });
 
-describe('a download that fails on the way', () => {
+describe('a download that fails midway', () => {
   const failing = (before: number) =>
     openDoor({
       wrap: (store) =>
@@ -451,7 +451,7 @@ describe('a download that fails on the way', () => {
         }),
     });
 
-  it('is answered with 503 when nothing was sent yet', async () => {
+  it('gets 503 if nothing was sent yet', async () => {
     const other = await failing(0);
     await other.store.makeBucket('photos', {});
     await request(other.port, { method: 'PUT', target: '/photos/big', body: Buffer.alloc(256 * 1024) });
@@ -462,7 +462,7 @@ describe('a download that fails on the way', () => {
     await other.close();
   });
 
-  it('breaks the connection when a part of it was sent, so that nobody takes it for whole', async () => {
+  it('breaks the connection if data was sent, so that the client detects the truncation', async () => {
     const other = await failing(2);
     await other.store.makeBucket('photos', {});
     await request(other.port, { method: 'PUT', target: '/photos/big', body: Buffer.alloc(256 * 1024) });

@@ -29,7 +29,7 @@ function named(
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [prefix + name, value]));
 }
 
-describe('the key of a customer', () => {
+describe('a customer key (SSE-C)', () => {
   it('is taken from its three headers, of the object and of the source of a copy', () => {
     expect(Buffer.from(customerKey(requestWith(named(GOOD)))!.key).equals(KEY)).toBe(true);
     const source = requestWith(named(GOOD, 'x-amz-copy-source-server-side-encryption-customer-'));
@@ -45,13 +45,13 @@ describe('the key of a customer', () => {
     [{ ...GOOD, key: Buffer.alloc(16).toString('base64') }, 'invalid for the specified algorithm'],
     [{ ...GOOD, 'key-md5': createHash('md5').update('other').digest('base64') }, 'did not match'],
     [{ ...GOOD, 'key-md5': 'c2hvcnQ=' }, 'did not match'],
-  ])('is refused where something of it is wrong: %o', (headers, message) => {
+  ])('is refused if invalid: %o', (headers, message) => {
     expect(() => customerKey(requestWith(named(headers as Record<string, string>)))).toThrow(
       expect.objectContaining({ code: 'InvalidArgument', message: expect.stringContaining(message) as string }),
     );
   });
 
-  it('is not taken from a line that others can listen to', () => {
+  it('is refused over an unencrypted connection', () => {
     expect(() => customerKey(requestWith(named(GOOD), false))).toThrow(
       expect.objectContaining({ code: 'InvalidRequest' }),
     );
@@ -61,7 +61,7 @@ describe('the key of a customer', () => {
 describe('encryption of a new object', () => {
   const SSE = 'x-amz-server-side-encryption';
 
-  it('is what its headers say', () => {
+  it('follows its headers', () => {
     expect(requestedEncryption(requestWith({}))).toBeUndefined();
     for (const name of ['AES256', 'aes256'])
       expect(requestedEncryption(requestWith({ [SSE]: name }))).toEqual({ kind: 'SSE-S3' });
@@ -74,7 +74,7 @@ describe('encryption of a new object', () => {
     expect(requestedEncryption(requestWith(named(GOOD)))).toMatchObject({ kind: 'SSE-C', key: KEY });
   });
 
-  it('is refused where they contradict each other, and so are keys for a source that is not there', () => {
+  it('is refused for conflicting headers, as are source keys without a copy source', () => {
     for (const headers of [
       { ...named(GOOD), [SSE]: 'AES256' },
       { [SSE]: '' },
@@ -88,7 +88,7 @@ describe('encryption of a new object', () => {
     expect(requestedEncryption(requestWith({ ...source, 'x-amz-copy-source': 'a/b' }))).toBeUndefined();
   });
 
-  it('is no parameter of a read', () => {
+  it('is not accepted on a read', () => {
     expect(() => refuseEncryptionOnRead(requestWith({ 'x-amz-server-side-encryption': 'AES256' }))).toThrow(
       expect.objectContaining({ code: 'BadRequest' }),
     );

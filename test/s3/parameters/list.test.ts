@@ -18,7 +18,7 @@ it.each([
   ['ListObjects', `marker=${encodeURIComponent(MARKER)}`],
   ['ListObjectsV2', `list-type=2&continuation-token=${encodeURIComponent(Buffer.from(MARKER).toString('base64'))}`],
   ['ListObjectVersions', `versions=&key-marker=${encodeURIComponent(MARKER)}`],
-])('goes on after the page of %s that a MinIO gave last', async (_, query) => {
+])('continues after the page of %s that MinIO returned last', async (_, query) => {
   const { body } = await request(door.port, { method: 'GET', target: `/photos?${query}` });
   expect([...body.matchAll(/<Key>(.*?)<\/Key>/g)].map(([, key]) => key)).toEqual(['a-1', 'a.txt', 'b']);
 });

@@ -30,8 +30,8 @@ const OLD = {
   'x-minio-source-etag': '0123456789abcdef0123456789abcdef-3',
 };
 
-describe('a version that says what it was elsewhere', () => {
-  it('keeps its id, time and ETag, and takes its place below newer ones', async () => {
+describe('a version with origin headers', () => {
+  it('keeps its ID, time and ETag, and is ordered below newer versions', async () => {
     const newer = await s3.put('kept', 'a', Buffer.from('newer'));
     const versionId = randomUUID();
     const put = await s3.put('kept', 'a', Buffer.from('old'), { headers: OLD, versionId });
@@ -67,11 +67,11 @@ describe('a version that says what it was elsewhere', () => {
     [{ versionId: randomUUID() }, 'plain'],
     [{ headers: { 'x-minio-source-mtime': 'yesterday' } }, 'kept'],
     [{ headers: { 'x-minio-source-etag': '"><' } }, 'kept'],
-  ])('is refused where it makes no sense: %j', async (options, bucket) => {
+  ])('is refused if invalid: %j', async (options, bucket) => {
     await expect(s3.put(bucket, 'c', Buffer.from('x'), options)).rejects.toMatchObject({ code: 'InvalidArgument' });
   });
 
-  it('is not taken from the holder of a presigned URL, who could add headers that nobody signed', async () => {
+  it('is not accepted with a presigned URL, whose holder could add unsigned headers', async () => {
     const url = s3.presign('PUT', 'plain', 'd', 60);
     expect(
       (await fetch(url, { method: 'PUT', body: 'x', headers: { 'x-minio-source-mtime': OLD['x-minio-source-mtime'] } }))

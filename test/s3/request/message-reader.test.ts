@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { MessageReader } from '../../../src/s3/request/message-reader.js';
 
-it('takes a buffer back when the next one is asked for', async () => {
+it('reclaims a buffer when the next one is requested', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = request({ port: (server.address() as AddressInfo).port, method: 'PUT' });

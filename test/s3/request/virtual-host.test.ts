@@ -21,7 +21,7 @@ it.each([
   expect(bucketOfHost(host, ['s3.example.com', 'localhost'])).toBe(bucket);
 });
 
-it('objects are put and listed through a host that is their bucket', async () => {
+it('objects are uploaded and listed with virtual-hosted-style requests', async () => {
   const headers = { host: 'photos.s3.example.com' };
   expect((await request(door.port, { method: 'PUT', target: '/2024/cat.jpg', body: 'meow', headers })).status).toBe(
     200,
@@ -35,7 +35,7 @@ it('objects are put and listed through a host that is their bucket', async () =>
   ).toContain('<Name>photos</Name>');
 });
 
-it('an upload in parts is told where its object is, as its client calls the server', async () => {
+it('a completed multipart upload returns a location with the host that the client used', async () => {
   const send = (method: string, query: string, body: string) =>
     request(door.port, { method, target: `/a%20b?${query}`, headers: { host: 'photos.s3.example.com' }, body });
   const uploadId = /<UploadId>(.*)<\/UploadId>/.exec((await send('POST', 'uploads', '')).body)?.[1] ?? '';

@@ -32,7 +32,7 @@ it.each([
   expect(encodeWords(text)).toBe(encoded);
 });
 
-it('makes words of at most 75 ASCII characters that give the text back', () => {
+it('produces encoded words of at most 75 ASCII characters that decode to the text', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 200 }), (text) => {
       const encoded = encodeWords(`${text}ü`);

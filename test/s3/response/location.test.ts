@@ -10,7 +10,7 @@ it.each([
   [{ 'x-forwarded-scheme': 'https' }, 'https'],
   [{ forwarded: 'for=192.0.2.7;host=s3.example.com;proto=https, for=192.0.2.8;proto=http' }, 'https'],
   [{ 'x-forwarded-proto': 'javascript' }, 'http'],
-])('is what the client called, behind a proxy that serves TLS too: %j', (told, scheme) => {
+])('is the URL that the client used, also behind a proxy that terminates TLS: %j', (told, scheme) => {
   const message = {
     headers: { host: 's3.example.com', ...told },
     rawHeaders: [],

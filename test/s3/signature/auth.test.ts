@@ -92,7 +92,7 @@ describe('a signature in the Authorization header', () => {
   });
 
   it.each(['x-amz-cf-id', 'x-amz-acl', 'x-amz-checksum-mode', 'x-amz-user-agent'])(
-    'is accepted where %s came to it on the way',
+    'is accepted if %s was added in transit',
     async (name) => {
       expect((await get({ unsigned: { [name]: 'private' } })).status).toBe(200);
       const target = presign({ method: 'GET', path: '/photos/cat' });
@@ -308,7 +308,7 @@ describe('a presigned URL', () => {
     expect((await fetchUrl(conditional, 'DELETE')).status).toBe(412);
   });
 
-  it('may override headers of the answer', async () => {
+  it('may override response headers', async () => {
     const url = presign({ method: 'GET', path: '/photos/cat', query: 'response-content-type=text%2Fplain' });
     expect((await fetchUrl(url)).headers['content-type']).toBe('text/plain');
   });
@@ -339,14 +339,14 @@ describe('signature version 2', () => {
     ).toBe(200);
   });
 
-  it('is accepted for a bucket with and without the slash behind it', async () => {
+  it('is accepted for a bucket with and without a trailing slash', async () => {
     for (const path of ['/photos', '/photos/']) {
       const authorization = `AWS ${ACCESS_KEY}:${v2(`GET\n\n\n${date}\n${path}`)}`;
       expect((await send('GET', '/photos', { date, authorization })).status).toBe(200);
     }
   });
 
-  it('is refused when it is wrong, late or by nobody', async () => {
+  it('is refused if it is wrong, expired or has an unknown access key', async () => {
     const wrong = v2(`GET\n\n\n${date}\n/photos/cat`, 'other');
     expect((await send('GET', '/photos/cat', { date, authorization: `AWS ${ACCESS_KEY}:${wrong}` })).code).toBe(
       'SignatureDoesNotMatch',

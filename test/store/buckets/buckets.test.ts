@@ -11,7 +11,7 @@ import { body, content, judgeByMd5 } from '../life.js';
 const PUT = { metaUser: new Map<string, string>(), judge: judgeByMd5 } as const;
 
 describe('removing a bucket', () => {
-  it('waits for what its removed objects leave drives to do after the answer', async () => {
+  it('waits for the drives to finish cleaning up after its deleted objects', async () => {
     const slow: NaughtyDrive[] = [];
     await using fresh = new FreshDeployment(4, (drive) => {
       const naughty = new NaughtyDrive(drive);
@@ -61,7 +61,7 @@ describe('creating a bucket', () => {
     ['commit', { loseAnswer: 'drive-timeout' }],
     ['makeVolume', { fail: 'drive-full' }],
     ['makeVolume', { loseAnswer: 'drive-timeout' }],
-  ] as const)('leaves none or a complete one where %s ends with %j', async (call, mischief) => {
+  ] as const)('leaves no bucket or a complete one if %s ends with %j', async (call, mischief) => {
     await using fresh = new FreshDeployment(4);
     const { id } = fresh.deployment;
     const drives = fresh.drives.map((drive) => new NaughtyDrive(drive));
@@ -142,7 +142,7 @@ describe('a bucket that some drives missed', () => {
     [[0, 1, 2], 'read-quorum'],
     [[1, 2, 3], 'read-quorum'],
     [[0, 1, 2, 3], 'read-quorum'],
-  ])('is there, or cannot be told, but never missing: without drives %j', async (slots, expected) => {
+  ])('exists or returns a quorum error, but is never reported missing: without drives %j', async (slots, expected) => {
     await using fresh = await missed('made');
     fresh.away(...slots);
     expect(await said(fresh.other)).toEqual([expected, expected]);
@@ -162,14 +162,14 @@ describe('a bucket that some drives missed', () => {
       [0, 1, 2],
       ['read-quorum', 'read-quorum'],
     ],
-  ])('stays removed, or cannot be told: without drives %j', async (slots, expected) => {
+  ])('stays removed or returns a quorum error: without drives %j', async (slots, expected) => {
     await using fresh = await missed('removed');
     fresh.away(...slots);
     expect(await said(fresh.other)).toEqual(expected);
   });
 });
 
-describe('a bucket whose set has just been given two new drives', () => {
+describe('a bucket whose set has two newly replaced drives', () => {
   async function withNewDrives() {
     const drives: NaughtyDrive[] = [];
     const fresh = new FreshDeployment(4, (drive) => drives[drives.push(new NaughtyDrive(drive)) - 1]!);
@@ -190,7 +190,7 @@ describe('a bucket whose set has just been given two new drives', () => {
   ] as const;
 
   it.each(TROUBLES)(
-    'is there, though it is of an old release and has no settings, with another drive %s',
+    'exists, although it is from an old release and has no settings, with another drive %s',
     async (_, mischief) => {
       await using life = await withNewDrives();
       for (const path of life.fresh.paths) rmSync(join(path, '.minio.sys/buckets/bucket'), { recursive: true });
@@ -200,7 +200,7 @@ describe('a bucket whose set has just been given two new drives', () => {
     },
   );
 
-  it.each(TROUBLES)('keeps its settings where somebody makes it again, with another drive %s', async (_, mischief) => {
+  it.each(TROUBLES)('keeps its settings if it is created again, with another drive %s', async (_, mischief) => {
     await using life = await withNewDrives();
     life.misbehave(mischief);
     await expect(life.store.makeBucket('bucket', {})).rejects.toMatchObject({ code: 'bucket-exists' });
@@ -209,7 +209,7 @@ describe('a bucket whose set has just been given two new drives', () => {
 });
 
 describe('a bucket changed on another server', () => {
-  it('is so here at once', async () => {
+  it('is updated on this one immediately', async () => {
     await using fresh = new FreshDeployment(4);
     const stores: ReturnType<typeof storeOver>[] = [];
     for (const index of [0, 1]) {

@@ -24,12 +24,12 @@ describe('findFsDrive', () => {
       { listen: { host: '127.0.0.1', port: 0 }, hosts: systemHosts, setDriveCount: undefined },
     );
 
-  it('finds a drive that stands alone', async () => {
+  it('finds a single drive', async () => {
     const [drive] = unpackFixture('2017-fs', root).drives;
     expect(await findFsDrive(await layoutOf(relative(root, drive!)))).toMatchObject({ path: drive });
   });
 
-  it('leaves several drives alone: one of them may hang', async () => {
+  it('does not probe several drives, because one of them may hang', async () => {
     mkdirSync(join(root, 'd4/.minio.sys'), { recursive: true });
     // Opening a named pipe hangs until somebody writes to it.
     execFileSync('mkfifo', [join(root, 'd4/.minio.sys/format.json')]);

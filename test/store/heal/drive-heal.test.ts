@@ -63,7 +63,7 @@ async function populated(life: Life): Promise<Map<string, Buffer>> {
 }
 
 describe('an emptied drive', () => {
-  it('counts as whole on all servers before its own says so', async () => {
+  it('is marked as healed on all other servers before its own reports it', async () => {
     await using life = await Life.begin(4);
     await populated(life);
     await replaceDrive(life);
@@ -79,7 +79,7 @@ describe('an emptied drive', () => {
     expect(told).toEqual([[true, true]]);
   });
 
-  it('is filled again, system first, and its tracker tells how', async () => {
+  it('is rebuilt, system data first, and its tracker records the progress', async () => {
     await using life = await Life.begin(4);
     const before = await populated(life);
     await replaceDrive(life);
@@ -101,7 +101,7 @@ describe('an emptied drive', () => {
     expect(set!.isHealing(set!.drives[SLOT]!)).toBe(false);
   });
 
-  it('goes on after a crash where its tracker was saved', async () => {
+  it('resumes from its saved tracker after a crash', async () => {
     await using life = await Life.begin(4);
     const before = await populated(life);
     await replaceDrive(life);
@@ -127,7 +127,7 @@ describe('an emptied drive', () => {
     expect(trackerOf(life).counters.get('RetryAttempts')).toBe(1);
   });
 
-  it('is finished despite objects that fail; those are tried again by themselves', async () => {
+  it('finishes despite objects that fail, which are retried separately', async () => {
     await using life = await Life.begin(4);
     const before = await populated(life);
     await replaceDrive(life);
@@ -149,7 +149,7 @@ describe('an emptied drive', () => {
     expect([...lasting(life).keys()]).toEqual([...before.keys()]);
   });
 
-  it('is not called whole, with nothing on it, while nobody can tell whether the others are', async () => {
+  it('is not marked as healed while empty if the state of the other drives is unknown', async () => {
     await using life = await Life.begin(4);
     await Promise.all(life.drives.map((drive) => drive.deleteVolume(BUCKET, { force: false })));
     await storeOver(life).makeBucket(BUCKET, {});
@@ -175,7 +175,7 @@ describe('an emptied drive', () => {
     expect([...lasting(life).keys()]).toEqual([...before.keys()]);
   });
 
-  it('proves nothing by what it lacks until it is filled', async () => {
+  it('is not evidence that an object is absent until it is rebuilt', async () => {
     await using life = await Life.begin(4);
     await populated(life);
     await replaceDrive(life);

@@ -20,27 +20,27 @@ function driveOf(endpoint: string, info: Partial<DriveInfo>): Drive {
 const setOf = (drives: readonly Drive[]): ErasureSet =>
   ({ drives, size: drives.length, isHealing: (drive: Drive) => drive === drives[0] }) as unknown as ErasureSet;
 
-describe('the room that a drive needs', () => {
+describe('the capacity that a drive needs', () => {
   const words = async (own: Partial<DriveInfo>, other: Partial<DriveInfo>): Promise<string | undefined> => {
     const drives = [driveOf('/new', own), driveOf('/a', other), driveOf('/b', { ...other, usedBytes: 900 * MiB })];
     const room = await capacityOf(setOf(drives), drives[0]!);
     return tooSmall(drives[0]!, room!);
   };
 
-  it('is what the others of its set hold, however large they are', async () => {
+  it('is the usage of the other drives of its set, whatever their size', async () => {
     expect(await words({ freeBytes: 100 * MiB }, { usedBytes: 300 * MiB, freeBytes: 1 })).toBe(
       'drive /new is too small for its set: it has 100 MiB and needs 300 MiB to match the other drives; replace it with a larger drive',
     );
     expect(await words({ freeBytes: 100 * MiB }, { usedBytes: 30 * MiB, freeBytes: 9000 * MiB })).toBeUndefined();
   });
 
-  it('counts files, too, where a file system has a number of them', async () => {
+  it('includes inodes if the file system limits them', async () => {
     const other = { totalInodes: 9000, freeInodes: 4000 };
     expect(await words({ totalInodes: 1000, freeInodes: 900 }, other)).toMatch(/1000 inodes and needs 5000/);
     expect(await words({}, other)).toBeUndefined();
   });
 
-  it('may have been taken by something else', async () => {
+  it('may be occupied by unrelated data', async () => {
     const drives = [driveOf('/new', { usedBytes: 500 * MiB }), driveOf('/a', { usedBytes: 300 * MiB })];
     const room = await capacityOf(setOf(drives), drives[0]!);
     expect(fullTooSoon(drives[0]!, room!)).toMatch(/it has 500 MiB, .* hold 300 MiB; delete unrelated files from it/);
@@ -48,7 +48,7 @@ describe('the room that a drive needs', () => {
 });
 
 describe('a drive that cannot be healed', () => {
-  it('is not healed for ever where it is full: that is said once, and it goes on when there is room', async () => {
+  it('is reported once if it is full, and resumes healing when there is space', async () => {
     await using life = await Life.begin(4);
     for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(300_000, i));
     await life.idle();
@@ -67,7 +67,7 @@ describe('a drive that cannot be healed', () => {
     expect(await wanting(healing)).toEqual([]);
   });
 
-  it('is named with the reason where its files belong to somebody else, until they do not', async () => {
+  it('is reported with the reason while its files belong to another user', async () => {
     await using life = await Life.begin(4);
     life.naughty[2]!.misbehave('stage', { fail: 'file-access-denied' });
     for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(3000, i));
@@ -84,8 +84,8 @@ describe('a drive that cannot be healed', () => {
   });
 });
 
-describe('a drive from which the folder of a bucket was taken', () => {
-  it('does not count as whole until it has all of it again, though nothing was written or read', async () => {
+describe('a drive whose bucket directory was removed', () => {
+  it('is not healthy until the bucket is rebuilt, even without reads or writes', async () => {
     await using life = await Life.begin(4);
     for (let i = 0; i < 20; i++) await life.put(`key-${i}`, content(3000, i));
     await life.idle();
@@ -104,7 +104,7 @@ describe('a drive from which the folder of a bucket was taken', () => {
     rmSync(join(away, '..'), { recursive: true });
   });
 
-  it('is noticed as well where the folder is there and what was in it is not', async () => {
+  it('is also detected if the directory exists but its contents are gone', async () => {
     await using life = await Life.begin(4);
     for (let i = 0; i < 150; i++) await life.put(`key-${i}`, content(100, i));
     await life.idle();
@@ -121,7 +121,7 @@ describe('a drive from which the folder of a bucket was taken', () => {
     expect([...filesBelow(folder).keys()]).toEqual([...before.keys()]);
   });
 
-  it('is told from one that was away when the bucket was made', async () => {
+  it('is distinguished from one that was offline when the bucket was created', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(3000));
     await life.idle();

@@ -24,7 +24,7 @@ const isHealing = (life: Life): boolean => {
 const generationOn = (path: string): string => join(path, '.minio.sys/mts/generation', String(SLOT));
 
 describe('a drive that is older than it looks', () => {
-  it('is healed as a whole: an old copy under the right identity', async () => {
+  it('is rebuilt: an old copy under the right identity', async () => {
     await using life = await Life.begin(4);
     const store = storeOver(life);
     await store.recover();
@@ -64,7 +64,7 @@ describe('a drive that is older than it looks', () => {
     expect(isHealing(life)).toBe(false);
   });
 
-  it('is healed as a whole: an old copy that took its place between two looks of a running server', async () => {
+  it('is rebuilt: an old copy that replaced it between two checks of a running server', async () => {
     await using life = await Life.begin(4);
     const path = life.paths[SLOT]!;
     const copy = `${path}-copy`;
@@ -83,7 +83,7 @@ describe('a drive that is older than it looks', () => {
     await store.healing.close();
   });
 
-  it('is healed as a whole: an identity without anything', async () => {
+  it('is rebuilt: an identity without any data', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(3000));
     await life.idle();
@@ -98,7 +98,7 @@ describe('a drive that is older than it looks', () => {
     expect(existsSync(join(life.paths[SLOT]!, BUCKET, 'key/xl.meta'))).toBe(true);
   });
 
-  it('is not what a drive is that was away for a while', async () => {
+  it('is not confused with a drive that was temporarily offline', async () => {
     await using life = await Life.begin(4);
     const store = storeOver(life);
     await store.recover();

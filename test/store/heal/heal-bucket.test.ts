@@ -8,7 +8,7 @@ import { BUCKET, Life } from '../life.js';
 const REAL = { isDryRun: false, remove: false };
 
 describe('healing a bucket', () => {
-  it('makes the folder on drives that lack it', async () => {
+  it('creates the directory on drives that lack it', async () => {
     await using life = await Life.begin(4);
     rmSync(join(life.paths[1]!, BUCKET), { recursive: true });
 
@@ -28,7 +28,7 @@ describe('healing a bucket', () => {
     expect((await healBucket(life.context, BUCKET, REAL)).outcome).toBe('ok');
   });
 
-  it('reports one that a minority has, and removes it only when told to', async () => {
+  it('reports one that a minority has, and removes it only on request', async () => {
     await using life = await Life.begin(4);
     for (const path of life.paths.slice(1)) rmSync(join(path, BUCKET), { recursive: true });
 
@@ -39,7 +39,7 @@ describe('healing a bucket', () => {
     expect(existsSync(join(life.paths[0]!, BUCKET))).toBe(false);
   });
 
-  it('leaves one alone that somebody is making or removing, until that is done', async () => {
+  it('skips one that is being created or removed, until that is done', async () => {
     await using life = await Life.begin(4);
     for (const path of life.paths.slice(2)) rmSync(join(path, BUCKET), { recursive: true });
     const lock = await life.context.locker.acquire([`.minio.sys/buckets/${BUCKET}`], 'write', { timeoutMs: 1000 });
@@ -62,7 +62,7 @@ describe('healing a bucket', () => {
     expect((await healBucket(life.context, BUCKET, { ...REAL, isDryRun: true })).outcome).toBe('failed');
   });
 
-  it('never removes one with anything in it', async () => {
+  it('never removes one that is not empty', async () => {
     await using life = await Life.begin(4);
     await life.put('key', Buffer.from('hello'));
     await life.idle();

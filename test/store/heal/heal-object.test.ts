@@ -29,7 +29,7 @@ const rotate = (damages: readonly Damage[], slots: readonly number[], turn: numb
   slots.map((slot, i) => [slot, damages[(turn + i * (1 + (turn % 3))) % damages.length]!]);
 
 describe('healing an object', () => {
-  it('mends every pair of damages on 4 drives, byte for byte', { tags: ['soak'] }, async () => {
+  it('repairs every pair of faults on 4 drives, byte for byte', { tags: ['soak'] }, async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -54,7 +54,7 @@ describe('healing an object', () => {
     [6, 2_500_000, 1],
     [8, 1_500_000, 7],
     [16, 2_500_000, 100],
-  ])('mends damages up to parity on %d drives, byte for byte', async (size, bytes, step) => {
+  ])('repairs faults up to the parity on %d drives, byte for byte', async (size, bytes, step) => {
     await using life = await Life.begin(size);
     await life.put('key', content(bytes));
     await life.idle();
@@ -69,7 +69,7 @@ describe('healing an object', () => {
     }
   });
 
-  it.each([4, 16])('mends inline objects on %d drives', async (size) => {
+  it.each([4, 16])('repairs inline objects on %d drives', async (size) => {
     await using life = await Life.begin(size);
     await life.put('key', content(5000));
     await life.idle();
@@ -89,7 +89,7 @@ describe('healing an object', () => {
     [6, 500_000],
     [8, 5000],
     [16, 5000],
-  ])('beyond parity on %d drives changes nothing and says why', async (size, bytes) => {
+  ])('beyond parity on %d drives changes nothing and reports why', async (size, bytes) => {
     await using life = await Life.begin(size);
     await life.put('key', content(bytes));
     await life.idle();
@@ -109,7 +109,7 @@ describe('healing an object', () => {
     expect(await life.get('key')).toEqual(content(bytes));
   });
 
-  it('brings a drive a large object where it still has a small one, inline and of the same version id', async () => {
+  it("replaces a drive's stale inline object with the large one of the same version ID", async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(5000));
     await life.idle();
@@ -124,7 +124,7 @@ describe('healing an object', () => {
     expect(await life.get('key')).toEqual(content(600_000));
   });
 
-  it('says what a dry run would do, and does nothing', async () => {
+  it('reports its actions in a dry run, and changes nothing', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -147,7 +147,7 @@ describe('healing an object', () => {
     expect(files.changed()).toEqual([1, 3]);
   });
 
-  it('finds rotten bits by a normal heal where it reads them, and mends those too', async () => {
+  it('detects and repairs bitrot in the data that a normal heal reads', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -161,7 +161,7 @@ describe('healing an object', () => {
     expect(files.changed()).toEqual([]);
   });
 
-  it('brings back all versions and delete markers, in their order', async () => {
+  it('restores all versions and delete markers in order', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(1000, 1), { versioning: 'enabled' });
     await life.put('key', content(300_000, 2), { versioning: 'enabled' });
@@ -184,7 +184,7 @@ describe('healing an object', () => {
     expect(litter(life)).toEqual([]);
   });
 
-  it('carries what one drive missed to it: an overwrite, changed metadata', async () => {
+  it('applies the overwrite and the metadata change that one drive missed', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000, 1));
     await life.idle();
@@ -210,31 +210,28 @@ describe('healing an object', () => {
   it.each([
     ['in part files', 1_500_000],
     ['in metadata', 900],
-  ])(
-    'reads past what other drives of the set should hold, and puts each shard back where it belongs: %s',
-    async (_, size) => {
-      await using life = await Life.begin(4);
-      const bytes = content(size);
-      await life.put('key', bytes);
+  ])('detects shards on the wrong drives, and restores each to its own: %s', async (_, size) => {
+    await using life = await Life.begin(4);
+    const bytes = content(size);
+    await life.put('key', bytes);
+    await life.idle();
+    const files = new ObjectFiles(life, BUCKET, 'key');
+    for (const [a, b] of choices(4, 2) as [number, number][]) {
+      // As where two drives change places while something is written, or somebody copies folders.
+      files.swap(a, b);
+      expect((await life.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
+      await updateMetadata(life.context, BUCKET, 'key', {}, (current) => current).catch((error: unknown) =>
+        expect(error).toMatchObject({ code: 'write-quorum' }),
+      );
       await life.idle();
-      const files = new ObjectFiles(life, BUCKET, 'key');
-      for (const [a, b] of choices(4, 2) as [number, number][]) {
-        // As where two drives change places while something is written, or somebody copies folders.
-        files.swap(a, b);
-        expect((await life.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
-        await updateMetadata(life.context, BUCKET, 'key', {}, (current) => current).catch((error: unknown) =>
-          expect(error).toMatchObject({ code: 'write-quorum' }),
-        );
-        await life.idle();
-        expect((await life.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
-        const [item] = await heal(life, 'key', { scan: 'normal' });
-        expect(item?.outcome, item?.reason).toBe('healed');
-        expect(files.changed(), `drives ${a} and ${b}`).toEqual([]);
-      }
-    },
-  );
+      expect((await life.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
+      const [item] = await heal(life, 'key', { scan: 'normal' });
+      expect(item?.outcome, item?.reason).toBe('healed');
+      expect(files.changed(), `drives ${a} and ${b}`).toEqual([]);
+    }
+  });
 
-  it('only writes metadata where the data is whole', async () => {
+  it('writes only metadata if the data is intact', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000, 1));
     await life.idle();
@@ -258,7 +255,7 @@ describe('healing an object', () => {
     expect(await life.get('key')).toEqual(content(300_000, 1));
   });
 
-  it('leaves drives that are offline alone and says so', async () => {
+  it('skips and reports offline drives', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -269,7 +266,7 @@ describe('healing an object', () => {
     expect(states(item, 'after')).toBe('ok ok ok offline');
   });
 
-  it('says of each drive why it could not be healed', async () => {
+  it('reports why each drive could not be healed', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -288,7 +285,7 @@ describe('healing an object', () => {
     expect(litter(life)).toEqual([]);
   });
 
-  it('removes metadata that cannot be read from a drive that missed the removal of its object, once every other drive has told so', async () => {
+  it("removes unreadable metadata from a drive that missed the object's deletion, once every other drive confirms it", async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -313,7 +310,7 @@ describe('healing an object', () => {
     expect(litter(life)).toEqual([]);
   });
 
-  it.each(['readXlMeta', 'verifyPart'] as const)('replaces files that may not be read: %s', async (call) => {
+  it.each(['readXlMeta', 'verifyPart'] as const)('replaces files without read permission: %s', async (call) => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -328,7 +325,7 @@ describe('healing an object', () => {
     expect(files.changed()).toEqual([]);
   });
 
-  it('keeps metadata that cannot be read while half of the drives have some', async () => {
+  it('keeps unreadable metadata while half of the drives have metadata', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(3000));
     await life.idle();
@@ -339,7 +336,7 @@ describe('healing an object', () => {
     expect(paths.map((path) => existsSync(path))).toEqual([true, true, false, false]);
   });
 
-  it('hands a version that too few drives have to whoever judges strays', async () => {
+  it('passes a version on too few drives to the handler of dangling versions', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -360,7 +357,7 @@ describe('healing an object', () => {
     expect(files.isThere(3)).toBe(true);
   });
 
-  it('knows a version of too few drives for a stray also where the metadata of one of them is damaged', async () => {
+  it('treats a version on too few drives as dangling even if the metadata of one is damaged', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -369,7 +366,7 @@ describe('healing an object', () => {
     expect(await heal(life, 'key')).toMatchObject([{ outcome: 'dangling' }]);
   });
 
-  it('wants no data of a removed version that MinIO keeps until its removal is replicated', async () => {
+  it('needs no data for a deleted version that MinIO keeps until its deletion is replicated', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(50));
     await updateMetadata(life.context, BUCKET, 'key', {}, ({ metaUser, metaSys }) => ({

@@ -5,7 +5,7 @@ import { HealQueue, type HealPriority } from '../../../src/store/heal/heal-queue
 
 const SET = {} as ErasureSet;
 
-it('serves the most urgent first, as many at once as it may, and each set by itself', async () => {
+it('runs the most urgent heals first, up to the concurrency limit, and separately for each set', async () => {
   const queue = new HealQueue(1);
   const order: string[] = [];
   let release: () => void = () => undefined;
@@ -20,7 +20,7 @@ it('serves the most urgent first, as many at once as it may, and each set by its
   expect(order.slice(1)).toEqual(['system 4', 'read 3', 'read 5', 'journal 2', 'drive 1', 'scanner 0']);
 });
 
-it('gives the turn on after a failure, and refuses who waits when it is closed', async () => {
+it('continues after a failure, and rejects waiters when it is closed', async () => {
   const queue = new HealQueue(1);
   await expect(queue.run(SET, 'read', () => Promise.reject(new Error('broken')))).rejects.toThrow('broken');
   let release: () => void = () => undefined;

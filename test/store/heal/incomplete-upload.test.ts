@@ -38,7 +38,7 @@ describe('an upload of which different drives missed different parts', () => {
   });
   afterEach(() => life[Symbol.asyncDispose]());
 
-  it('is read with one more drive away: two drives have all parts, and two each of the halves', async () => {
+  it('is read with one more drive offline: two drives have all parts, and two have each half', async () => {
     for (const away of [0, 1]) {
       life.naughty[away]!.pretend('offline');
       expect((await life.get('large')).equals(WHOLE), `without drive ${away + 1}`).toBe(true);
@@ -46,7 +46,7 @@ describe('an upload of which different drives missed different parts', () => {
     }
   });
 
-  it('is brought to each of them', async () => {
+  it('is healed on each of them', async () => {
     expect(await notes(life)).toBe(4 * 6);
     const healing = healingOf(life);
     expect(await wanting(healing)).toMatchObject([{ outcome: 'healable' }]);

@@ -51,7 +51,7 @@ function storeOver(life: Life): Store {
   return createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry });
 }
 
-describe('what a drive missed', () => {
+describe('a missed write', () => {
   it('is cleared for a deleted object while three of five drives are online', async () => {
     await using life = await Life.begin(5);
     life.naughty[4]!.pretend('offline');
@@ -68,7 +68,7 @@ describe('what a drive missed', () => {
     await healing.close();
   });
 
-  it('is brought to it when it is back, without any read: overwrites, deletions, markers, metadata', async () => {
+  it('is healed when the drive returns, without a read: overwrites, deletions, markers, metadata', async () => {
     await using life = await Life.begin(4);
     await populate(life);
     life.naughty[2]!.pretend('offline');
@@ -90,7 +90,7 @@ describe('what a drive missed', () => {
     expect(await life.get('new/inline')).toEqual(content(5000, 15));
   });
 
-  it('is brought by a heal that somebody asks for, removals too', async () => {
+  it('is healed by a manual heal, including deletions', async () => {
     await using life = await Life.begin(4);
     await populate(life);
     life.naughty[2]!.pretend('offline');
@@ -109,7 +109,7 @@ describe('what a drive missed', () => {
     await healing.close();
   });
 
-  it('is no removal where another drive that lacks it has missed something too, or cannot say', async () => {
+  it('is not a deletion if another drive that lacks the object has missed writes too, or is unavailable', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(5000));
     await life.idle();
@@ -155,7 +155,7 @@ describe('what a drive missed', () => {
     expect(await life.get('key')).toEqual(content(300_000));
   });
 
-  it('is known after a crash right behind the answers, when nothing was noted yet', async () => {
+  it('is recovered after a crash between the response and the journal entry', async () => {
     await using life = await Life.begin(4);
     await populate(life);
     const before = await notes(life, 1);
@@ -179,7 +179,7 @@ describe('what a drive missed', () => {
     expect(existsSync(join(life.paths[1]!, BUCKET, 'gone'))).toBe(false);
   });
 
-  it('is not left out of a list where others of the set are away: that is refused', async () => {
+  it('fails a listing instead of being omitted if other drives of the set are offline', async () => {
     await using life = await Life.begin(4);
     life.naughty[3]!.pretend('offline');
     await life.put('key', content(5000));
@@ -201,7 +201,7 @@ describe('what a drive missed', () => {
     await healing.close();
   });
 
-  it('because the metadata there had rotted is brought to it: a removal, too', async () => {
+  it('that corrupted metadata caused is healed, including a deletion', async () => {
     await using life = await Life.begin(4);
     await populate(life);
     const rotten = ['gone', 'overwritten'].map((key) => join(life.paths[2]!, BUCKET, key, 'xl.meta'));
@@ -216,7 +216,7 @@ describe('what a drive missed', () => {
   });
 
   it.each(['drive-timeout', 'drive-not-found'] as const)(
-    'is still known where the drive could not say what it has when it was to be brought: %s',
+    'stays in the journal if the drive cannot be read during the heal: %s',
     async (code) => {
       await using life = await Life.begin(4);
       await populate(life);
@@ -251,7 +251,7 @@ describe('what a drive missed', () => {
     },
   );
 
-  it('survives a restart while the drive is away', async () => {
+  it('survives a restart while the drive is offline', async () => {
     await using life = await Life.begin(4);
     await populate(life);
     life.naughty[3]!.pretend('offline');
@@ -265,7 +265,7 @@ describe('what a drive missed', () => {
     expect(await wanting(healing)).toEqual([]);
   });
 
-  it('because it failed or was full is brought to it as well', async () => {
+  it('of a drive that failed or was full is healed too', async () => {
     await using life = await Life.begin(4);
     const healing = healingOf(life);
     healing.start();
@@ -280,7 +280,7 @@ describe('what a drive missed', () => {
     expect(await wanting(healing)).toEqual([]);
   });
 
-  it('by two drives is brought to both, a removal included', async () => {
+  it('of two drives is healed on both, including a deletion', async () => {
     await using life = await Life.begin(6);
     await populate(life);
     for (const slot of [1, 4]) life.naughty[slot]!.pretend('offline');
@@ -296,7 +296,7 @@ describe('what a drive missed', () => {
     for (const slot of [1, 4]) expect(existsSync(join(life.paths[slot]!, BUCKET, 'gone'))).toBe(false);
   });
 
-  it('of buckets is made up for: made ones and removed ones', async () => {
+  it('of a bucket is healed: creations and deletions', async () => {
     await using life = await Life.begin(4);
     const store = storeOver(life);
     await store.makeBucket('removed', {});
@@ -314,7 +314,7 @@ describe('what a drive missed', () => {
     expect(existsSync(join(life.paths[2]!, '.minio.sys/buckets/removed'))).toBe(false);
   });
 
-  it('is not forgotten while too few drives can tell what is right', async () => {
+  it('stays in the journal while too few drives are online to determine the correct state', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000, 1));
     await life.idle();
@@ -334,8 +334,8 @@ describe('what a drive missed', () => {
   });
 });
 
-describe('what a read notices', () => {
-  it.each([5000, 300_000])('is healed soon after: a copy of %d bytes that is missing or rotten', async (size) => {
+describe('damage that a read detects', () => {
+  it.each([5000, 300_000])('is healed soon after: a copy of %d bytes that is missing or corrupted', async (size) => {
     await using life = await Life.begin(4);
     await life.put('key', content(size));
     await life.idle();

@@ -7,7 +7,7 @@ it.each([
   ['live-1/', ['live-1/a']],
   ['live-10', ['live-10/b']],
   ['live', ['live-1', 'live-1/a', 'live-10/b']],
-])('a heal below %s looks at what is called so, else at what begins so', async (prefix, looked) => {
+])('a heal of %s selects the exact key, or else the prefix', async (prefix, looked) => {
   await using life = await Life.begin(4);
   for (const key of ['live-1', 'live-1/a', 'live-10/b', 'other']) await life.put(key, Buffer.from(key));
   const keys: string[] = [];

@@ -47,7 +47,7 @@ async function stranded(size = 300_000): Promise<
 
 describe('the quarantine', () => {
   it.each([5000, 300_000])(
-    'takes a version of %d bytes after two looks and an hour, and gives it back as it was',
+    'takes a version of %d bytes after two checks and an hour, and restores it unchanged',
     async (size) => {
       await using stuck = await stranded(size);
       const { life, files, quarantine, clock, heal } = stuck;
@@ -99,7 +99,7 @@ describe('the quarantine', () => {
     await quarantine.restore(entry!.id);
   });
 
-  it('takes nothing that was seen once, and nothing while a drive is away', async () => {
+  it('takes nothing that was seen only once, and nothing while a drive is offline', async () => {
     await using stuck = await stranded();
     const { life, files, clock, heal } = stuck;
     clock.aheadMs = 2 * 61 * MINUTE_MS;
@@ -112,7 +112,7 @@ describe('the quarantine', () => {
     expect(files.isThere(3), 'a GET deletes nothing').toBe(true);
   });
 
-  it('takes damaged metadata along that is left beside what it took', async () => {
+  it('includes damaged metadata that is left beside a quarantined version', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.idle();
@@ -179,7 +179,7 @@ describe('the quarantine', () => {
     expect(files.changed()).toEqual([0, 1, 2]);
   });
 
-  it('does not put back what was written anew, and is emptied by age', async () => {
+  it('does not restore over a rewritten object, and is emptied by age', async () => {
     await using stuck = await stranded();
     const { life, quarantine, clock, heal } = stuck;
     await heal();
@@ -196,7 +196,7 @@ describe('the quarantine', () => {
     expect(await life.get('dir/key')).toEqual(content(100));
   });
 
-  it('takes what a removal left on a drive that could not read it, with its data, and nothing of objects below it', async () => {
+  it('takes the remnants of a deletion on a drive that could not read them, but no objects below that key', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(300_000));
     await life.put('key/below', content(300_000));

@@ -20,12 +20,12 @@ function triesOf(retries: Retries, rounds: number): number[] {
   return tries;
 }
 
-describe('what fails again and again', () => {
-  it('is tried less and less often, but never given up', () => {
+describe('a heal that fails repeatedly', () => {
+  it('is retried with growing delays, but never abandoned', () => {
     expect(triesOf(new Retries(), 260)).toEqual([1, 2, 4, 8, 16, 32, 64, 124, 184, 244]);
   });
 
-  it('is tried as often as at first once it succeeded, and at once under other circumstances', () => {
+  it('resets its delay after a success, and is retried immediately when conditions change', () => {
     const retries = new Retries();
     triesOf(retries, 70);
     retries.succeeded('a');
@@ -35,7 +35,7 @@ describe('what fails again and again', () => {
     expect(retries.isDue('a')).toBe(true);
   });
 
-  it('is forgotten when nobody wants it any more', () => {
+  it('is discarded when it is no longer requested', () => {
     const retries = new Retries();
     for (const name of ['a', 'b']) retries.failed(name);
     retries.keepOnly(new Map([['b', {}]]));
@@ -44,7 +44,7 @@ describe('what fails again and again', () => {
 });
 
 describe('the journal', () => {
-  it('leaves an object that cannot be brought alone for longer and longer, and brings the others meanwhile', async () => {
+  it('backs off from an object that cannot be healed, and heals the others meanwhile', async () => {
     await using life = await Life.begin(4);
     const tried = new Map<string, number[]>();
     let round = 0;

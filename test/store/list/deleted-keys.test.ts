@@ -48,7 +48,7 @@ describe('a directory on the drives', () => {
     expect(await prefixesOf(life, 'gone/')).toEqual([]);
   });
 
-  it('is no prefix once its last object is deleted, although that is still being read', async () => {
+  it('is not a prefix once its last object is deleted, although that is still being read', async () => {
     await using life = await Life.begin(4);
     const bytes = content(3_000_000);
     await life.put('monday/rows', bytes);
@@ -62,7 +62,7 @@ describe('a directory on the drives', () => {
     expect(Buffer.concat(chunks).equals(bytes)).toBe(true);
   });
 
-  it('is no prefix where all versions below it are deleted and await replication', async () => {
+  it('is not a prefix if all versions below it are deleted and await replication', async () => {
     await using life = await Life.begin(4);
     await putPurged(life, 'folder/key');
     expect(await prefixesOf(life)).toEqual([]);

@@ -21,7 +21,7 @@ function liveKeys(deployment: FixtureDeployment, bucket: string): string[] {
 }
 
 describe.each(['2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'])('listing %s', (name) => {
-  it('gives every live key of every bucket once, in order, page by page', async () => {
+  it('returns every live key of every bucket once, in order, page by page', async () => {
     await using drives = new FixtureDeployment(name);
     for (const bucket of Object.keys(drives.fixture.manifest.buckets)) {
       const keys: string[] = [];
@@ -42,7 +42,7 @@ describe.each(['2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'])(
     }
   });
 
-  it('gives every version, newest first, also when pages end inside a key', async () => {
+  it('returns every version, newest first, also when pages end inside a key', async () => {
     await using drives = new FixtureDeployment(name);
     for (const [bucket, { versioning, objects }] of Object.entries(drives.fixture.manifest.buckets)) {
       if (versioning === undefined) continue;
@@ -87,7 +87,7 @@ describe.each(['2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'])(
 });
 
 describe('listing with a drive that lost its files', () => {
-  it('still gives every key', async () => {
+  it('still returns every key', async () => {
     await using drives = new FixtureDeployment('2025-xl4');
     const bucket = Object.keys(drives.fixture.manifest.buckets).find((name) => name.endsWith('photos'))!;
     rmSync(join(drives.fixture.drives[2]!, bucket, 'docs'), { recursive: true });
@@ -98,7 +98,7 @@ describe('listing with a drive that lost its files', () => {
     }
   });
 
-  it('answers read-quorum rather than short when too few drives are left', async () => {
+  it('fails with read-quorum instead of returning a partial listing when too few drives are left', async () => {
     await using drives = new FixtureDeployment('2025-xl4');
     const bucket = Object.keys(drives.fixture.manifest.buckets)[0]!;
     for (const drive of drives.fixture.drives.slice(0, 3)) rmSync(drive, { recursive: true });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Drive, WalkOptions } from '../../../src/drive/index.js';
 import { keysOfSet } from '../../../src/store/list/set-keys.js';
 
-it('lists the keys of sixteen drives of other nodes, all of which listen for the end, without a word from node about a leak', async () => {
+it('lists the keys of sixteen remote drives without a Node.js warning about leaked abort listeners', async () => {
   const warnings: string[] = [];
   const listen = (warning: Error): void => void warnings.push(warning.message);
   process.on('warning', listen);

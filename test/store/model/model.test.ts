@@ -37,6 +37,8 @@ async function run(sequences: number): Promise<void> {
   );
 }
 
-it('a bucket keeps what its model keeps, whatever comes in whatever order', () => run(100));
+it('a bucket matches its model for any sequence of operations', () => run(100));
 
-it('the same, two thousand times', { tags: ['soak'], timeout: 600_000 }, () => run(2000));
+it('a bucket matches its model for 2,000 sequences of operations', { tags: ['soak'], timeout: 600_000 }, () =>
+  run(2000),
+);

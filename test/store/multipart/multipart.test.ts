@@ -56,7 +56,7 @@ const uploadFolders = (): string[] =>
     }
   });
 
-describe('an upload in parts', () => {
+describe('a multipart upload', () => {
   it('becomes one object, whatever the numbers and the order of its parts', async () => {
     const upload = await begin('deep/er/object', [
       ['X-Amz-Meta-A', 'b'],
@@ -100,7 +100,7 @@ describe('an upload in parts', () => {
     await expect(complete(upload, kept)).rejects.toMatchObject({ code: 'upload-not-found' });
   });
 
-  it('tells its parts page by page, across gaps, and reads the records of each page only', async () => {
+  it('lists its parts page by page, across gaps, and reads only the records of each page', async () => {
     const { key, uploadId } = await begin('pages');
     const upload = await findUpload(life.context, BUCKET, key, uploadId);
     for (const number of [1, 2, 1001, 10_000]) await send(upload.info, number, content(10, number));
@@ -114,7 +114,7 @@ describe('an upload in parts', () => {
     await abortUpload(life.context, BUCKET, key, uploadId);
   });
 
-  it('is known again by its id as long as what it became is the current version', async () => {
+  it('is recognized by its ID as long as its object is the current version', async () => {
     const known = (upload: UploadInfo) => completedUpload(life.context, BUCKET, upload.key, upload.uploadId);
     const [upload, twin] = [await begin('again'), await begin('again')];
     const [part] = [await send(upload, 1, content(10)), await send(twin, 1, content(10))];
@@ -130,7 +130,7 @@ describe('an upload in parts', () => {
     await expect(known(twin)).rejects.toMatchObject({ code: 'upload-not-found' });
   });
 
-  it('is known as completed where its server was killed before it had removed it', async () => {
+  it('is recognized as completed if its server was killed before removing it', async () => {
     const upload = await begin('cut-off');
     const part = await send(upload, 1, content(1000));
     for (const drive of life.naughty) drive.misbehave('remove', { fail: 'drive-faulty' });
@@ -142,7 +142,7 @@ describe('an upload in parts', () => {
     expect(uploadFolders()).toEqual([]);
   });
 
-  it('replaces the object only when it is completed, and is gone when it is aborted', async () => {
+  it('replaces the object only when it is completed, and is removed when it is aborted', async () => {
     await life.put('replaced', content(10));
     const upload = await begin('replaced');
     await send(upload, 1, content(50, 4));
@@ -211,7 +211,7 @@ describe('an upload in parts', () => {
     expect(litter(life)).toEqual([]);
   });
 
-  it('waits for a drive that keeps a part a little later than the others', async () => {
+  it('waits for a drive that stores a part slightly later than the others', async () => {
     const upload = await begin('patient');
     life.naughty[2]!.misbehave('commitPart', { delayMs: 1200 });
     await send(upload, 1, content(100));
@@ -220,7 +220,7 @@ describe('an upload in parts', () => {
     await abortUpload(life.context, BUCKET, upload.key, upload.uploadId);
   });
 
-  it('is never said to lack a part that was taken and that drives which are away may have', async () => {
+  it('never reports an acknowledged part as missing if offline drives may have it', async () => {
     const away = (...slots: number[]): void =>
       life.naughty.forEach((drive, slot) => (slots.includes(slot) ? drive.pretend('offline') : drive.behave()));
     const upload = await begin('away');
@@ -269,7 +269,7 @@ describe('an upload in parts', () => {
     expect(uploadFolders()).toEqual([]);
   });
 
-  it('takes parts side by side, and the last of the same number wins', async () => {
+  it('accepts concurrent parts, and the last of the same number wins', async () => {
     const upload = await begin('parallel');
     const sent = await Promise.all(Array.from({ length: 12 }, (_, i) => send(upload, 1 + (i % 4), content(FULL, i))));
     const parts = await readParts(life.context, await findUpload(life.context, BUCKET, 'parallel', upload.uploadId));
@@ -309,7 +309,7 @@ describe('the choice of parts', () => {
     },
   };
 
-  it('takes ten thousand of them', () => {
+  it('accepts 10,000 parts', () => {
     const all = new Map(Array.from({ length: 10_000 }, (_, i) => [i + 1, part(i + 1, `e${i}`)] as const));
     const wanted = [...all.values()].map(({ info }) => ({ number: info.number, etag: info.etag }));
     expect(choose(upload, wanted, all)).toHaveLength(10_000);
@@ -324,7 +324,7 @@ describe('the choice of parts', () => {
     );
   });
 
-  it('believes what a quorum of drives has', () => {
+  it('uses the parts that a quorum of drives has', () => {
     const [a, b] = [meta(1, 'a'), meta(1, 'b')];
     expect(agreeOnPart([a, b, b, b], 2)).toMatchObject({ slots: [1, 2, 3], info: { etag: 'b' } });
     expect(agreeOnPart([a, b, undefined, undefined], 2)).toBeUndefined();

@@ -26,17 +26,17 @@ function entry(versionId: string, modTime: number, dataShards = 2, parityShards 
 const ids = (entries: readonly XlVersionEntry[]): string[] =>
   entries.map(({ header }) => `${header.versionId}@${header.modTimeNs}`);
 
-describe('merging what drives say of a key', () => {
+describe('merging the versions of a key from several drives', () => {
   it('takes what half of the drives hold, newest first', () => {
     const [old, young] = [entry('a', 1), entry('b', 2)];
     expect(ids(mergeVersions([[young, old], [young, old], [old], 'absent']))).toEqual(['b@2', 'a@1']);
   });
 
-  it('passes over a leftover that too few drives hold to have been acknowledged', () => {
+  it('ignores a leftover that too few drives hold to have been acknowledged', () => {
     expect(mergeVersions([[entry('a', 1)], 'absent', 'absent', 'absent'])).toEqual([]);
   });
 
-  it('cannot know when no version of an id is on enough drives, and too few lack all of them', () => {
+  it('is undecided if no version of an ID is on enough drives, and too few lack all of them', () => {
     const [old, young, other] = [entry('null', 1), entry('null', 2), entry('a', 3)];
     expect(() => mergeVersions([[young], [young], [old], [old], 'absent', 'absent'])).toThrow(StorageError);
     expect(() => mergeVersions([[other, young], [other, young], [other, old], [other, old], [other], [other]])).toThrow(
@@ -47,11 +47,11 @@ describe('merging what drives say of a key', () => {
     ]);
   });
 
-  it('cannot know when the drives that do not answer could make the difference', () => {
+  it('is undecided if the unresponsive drives could change the result', () => {
     expect(() => mergeVersions([[entry('a', 1)], 'absent', 'unknown', 'unknown'])).toThrow(StorageError);
   });
 
-  it('cannot know when enough drives for an acknowledged version do not answer, though no other has one', () => {
+  it('is undecided if enough drives are unresponsive to hide an acknowledged version', () => {
     expect(() => mergeVersions(['unknown', 'unknown', 'unknown', 'unknown'])).toThrow(StorageError);
     expect(() => mergeVersions(['absent', 'unknown', 'unknown', 'unknown'])).toThrow(StorageError);
     expect(mergeVersions(['absent', 'absent', 'unknown', 'unknown'])).toEqual([]);
@@ -62,7 +62,7 @@ describe('merging what drives say of a key', () => {
     expect(ids(mergeVersions([[young], [young], [old], [old]]))).toEqual(['null@2']);
   });
 
-  it('shows the metadata that most drives have, whichever answers first', () => {
+  it('shows the metadata that most drives have, whichever responds first', () => {
     const signed = (signature: number): XlVersionEntry => {
       const one = entry('a', 1);
       return { ...one, header: { ...one.header, signature: Uint8Array.of(signature, 0, 0, 0) } };

@@ -48,7 +48,7 @@ const freeOn = (fixture: FixtureDeployment, bucket: string, key: string): Versio
   );
 
 describe('objects on a tier', () => {
-  it('are whole again after each drive was emptied in turn', { timeout: 120_000 }, async () => {
+  it('are healthy after each drive was emptied and healed in turn', { timeout: 120_000 }, async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     const before = allVersions(fixture);
@@ -122,7 +122,7 @@ describe('objects on a tier', () => {
     expect(freeOn(fixture, 'plainopen', 'cold/3').map(({ length }) => length)).toEqual([1, 1, 1, 1]);
   });
 
-  it('are not there once only their free version is left', async () => {
+  it('do not exist once only their free version is left', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     await expect(store.stat('plainopen', 'cold/0', {})).rejects.toMatchObject({ code: NOT_THERE });
@@ -150,7 +150,7 @@ describe('objects on a tier', () => {
     expect(freeOn(fixture, 'versionsopen', MOVED).flat()).toEqual([]);
   });
 
-  it('let go of a bucket that holds nothing but free versions', async () => {
+  it('allow deleting a bucket that holds only free versions', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     for (const key of Object.keys(fixture.fixture.manifest.buckets['plainopen']!.objects))

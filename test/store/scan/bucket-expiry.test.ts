@@ -18,8 +18,8 @@ const rule = (inner: string): string => `<Rule><Status>Enabled</Status>${inner}<
 const expiresAfter = (days: number, filter: string, more = ''): string =>
   rule(`<Filter>${filter}</Filter><Expiration><Days>${days}</Days>${more}</Expiration>`);
 
-describe('what expires', () => {
-  it('goes with the walk after its day, and nothing else does', async () => {
+describe('lifecycle expiration', () => {
+  it('deletes only the due objects in the next scan cycle', async () => {
     await using life = await Life.begin(4);
     const clock = new MovedClock();
     const said: string[] = [];

@@ -27,7 +27,7 @@ const put = (store: Store, key: string, size: number): Promise<unknown> =>
   store.put(BUCKET, key, body(content(size)), { metaUser: new Map(), judge: judgeByMd5 });
 
 describe('the scanner', () => {
-  it('counts what buckets hold, keeps the count as real servers do, and knows it after a restart', async () => {
+  it('counts bucket usage, stores it as MinIO does, and loads it after a restart', async () => {
     await using life = await Life.begin(4);
     await life.put('small', content(100));
     await life.put('large', content(2_000_000));
@@ -73,7 +73,7 @@ describe('the scanner', () => {
     expect(store.healing.background().itemsHealed).toBe(2);
   });
 
-  it('looks at every object in so many cycles, and at every hash within a month', async () => {
+  it('checks every object within a fixed number of cycles, and every hash within a month', async () => {
     await using life = await Life.begin(4);
     await life.put('lost', content(300_000, 1));
     await life.put('rotten', content(300_000, 2));
@@ -96,7 +96,7 @@ describe('the scanner', () => {
     await store.healing.close();
   });
 
-  it('walks after midnight, when rules let objects go, though nothing changed', async () => {
+  it('scans after midnight if rules expire objects, although nothing changed', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(3000));
     await life.idle();

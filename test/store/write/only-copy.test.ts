@@ -34,7 +34,7 @@ const CHANGES: [string, (store: Store) => Promise<unknown>][] = [
 ];
 
 it.each(CHANGES)(
-  '%s leaves no older copy in another pool, which MinIO would write over it when it empties that',
+  '%s leaves no older copy in another pool, which MinIO would restore when it decommissions that pool',
   async (_what, change) => {
     await using first = new FreshDeployment(1);
     await using second = new FreshDeployment(1);

@@ -63,7 +63,7 @@ const cases: readonly (readonly [string, readonly Reached[], 'old' | 'new'])[] =
 ];
 
 describe('after a crash', () => {
-  it('each change is either there on all drives or on none, acknowledged ones are there, and nothing is left over', async () => {
+  it('each change is on all drives or on none, acknowledged ones are kept, and nothing is left over', async () => {
     await using life = await Life.begin(4);
     for (const [i, [, reached]] of cases.entries()) {
       for (const kind of ['put', 'remove'] as const)
@@ -117,7 +117,7 @@ describe('after a crash', () => {
     expect((await life.get('later')).equals(later)).toBe(true);
   });
 
-  it('an overwrite is completed that some drives show and settled, though they are few: what they had before is nowhere else', async () => {
+  it('completes an overwrite that a minority of drives has settled, because their previous data is gone', async () => {
     await using life = await Life.begin(6);
     await life.put('key', OLD);
     await life.idle();
@@ -131,7 +131,7 @@ describe('after a crash', () => {
     expect((await life.get('key')).equals(NEW)).toBe(true);
   });
 
-  it('an overwrite stays open while a drive is away that may have it, and what it replaced is too rare to go back to', async () => {
+  it('leaves an overwrite undecided while an offline drive may have it and too few copies remain to roll back', async () => {
     await using life = await Life.begin(4);
     await life.put('key', content(2000, 9));
     life.naughty[1]!.pretend('offline');
@@ -147,7 +147,7 @@ describe('after a crash', () => {
     expect((await life.get('key')).equals(NEW)).toBe(true);
   });
 
-  it('a change is dropped though a drive is away, where most drives have what was there before', async () => {
+  it('drops a change despite an offline drive if most drives have the previous state', async () => {
     await using life = await Life.begin(4);
     await interrupt(life, await life.put('key', OLD), ['staged', 'nothing', 'staged', 'committed'], false);
     await life.restart();
@@ -156,7 +156,7 @@ describe('after a crash', () => {
     expect((await life.get('key')).equals(OLD)).toBe(true);
   });
 
-  it('a change that one drive refuses, because another came after it there, is noted for that drive and left alone', async () => {
+  it('records a change in the heal journal of a drive that refuses it because a later change exists', async () => {
     await using life = await Life.begin(4);
     const before = await life.put('key', OLD);
     await interrupt(life, before, ['committed', 'committed', 'committed', 'staged'], true, true);
@@ -171,7 +171,7 @@ describe('after a crash', () => {
     expect((await life.drives[0]!.listMissed(10)).map(({ slot }) => slot)).toContain(3);
   });
 
-  it('a change that a drive cannot complete, because the metadata there has rotted since it was staged, is noted for that drive', async () => {
+  it('records a change in the heal journal of a drive whose metadata was corrupted after staging', async () => {
     await using life = await Life.begin(4);
     await interrupt(life, await life.put('key', OLD), ['committed', 'committed', 'committed', 'staged'], true);
     const path = join(life.paths[3]!, BUCKET, 'key', 'xl.meta');

@@ -40,8 +40,8 @@ afterEach(async () => {
   rmSync(base, { recursive: true, force: true });
 });
 
-describe('where two servers change one object', () => {
-  it('only the one that took the place of the others becomes visible', async () => {
+describe('when two servers change one object', () => {
+  it('only the change that superseded the others becomes visible', async () => {
     await drive.stage('slow', 'bucket', 'key', putOf({ modTimeNs: 1n }, 'slow'));
     await change(drive, 'bucket', 'key', putOf({ modTimeNs: 2n }, 'quick'));
     await drive.stage('next', 'bucket', 'key', putOf({ modTimeNs: 3n }, 'next'));
@@ -103,7 +103,7 @@ describe('after a crash', () => {
     expect(existsSync('/etc/passwd')).toBe(true);
   });
 
-  it('tells what was staged and what was committed', async () => {
+  it('reports which changes were staged and which were committed', async () => {
     const staged = putOf({}, 'staged');
     await drive.stage('t1', 'bucket', 'a/staged', staged);
     const dataDir = randomUUID();
@@ -135,7 +135,7 @@ describe('after a crash', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('tells of what another server committed and left after this one had started again', async () => {
+  it('reports changes that another server committed and abandoned after this one restarted', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'left'));
     await drive.close();
     drive = new LocalDrive(root);
@@ -146,7 +146,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual(['key']);
   });
 
-  it('drops what was staged before the object changed again', async () => {
+  it('drops a change that was staged before the object changed again', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({ modTimeNs: 1n }, 'stale'));
     await new Promise((resolve) => setTimeout(resolve, 20));
     await change(drive, 'bucket', 'key', putOf({ modTimeNs: 2n }, 'newer'));
@@ -159,7 +159,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('drops what was staged before a removal that found nothing, or that took the object away', async () => {
+  it('drops a change that was staged before a removal, whether or not the object existed', async () => {
     await drive.stage('late', 'bucket', 'absent', putOf({ modTimeNs: 1n }, 'late'));
     await change(drive, 'bucket', 'absent', { kind: 'remove', versionId: 'null' });
     await change(drive, 'bucket', 'removed', putOf({ modTimeNs: 1n }, 'first'));
@@ -174,7 +174,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual([]);
   });
 
-  it('drops what an earlier process staged before a later change, though nobody has asked for it yet', async () => {
+  it('drops a change that an earlier process staged before a later change, even before recovery', async () => {
     const dataDir = randomUUID();
     await drive.createPart('late', dataDir, 1).close();
     await drive.stage('late', 'bucket', 'absent', putOf({ modTimeNs: 1n, dataDir }));
@@ -194,7 +194,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('removes the data of a commit that a power cut left half done, where the object is changed before anybody looks after that', async () => {
+  it('removes the data of a commit interrupted by a power loss if the object changes before recovery', async () => {
     const dataDir = randomUUID();
     await drive.createPart('torn', dataDir, 1).close();
     await drive.stage('torn', 'bucket', 'key', putOf({ modTimeNs: 1n, dataDir }));
@@ -207,7 +207,7 @@ describe('after a crash', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('removes the data of a commit during which the drive was taken out, where the object is changed before anybody looks after that', async () => {
+  it('removes the data of a commit interrupted by drive removal if the object changes before recovery', async () => {
     const dataDir = randomUUID();
     await drive.createPart('torn', dataDir, 1).close();
     await drive.stage('torn', 'bucket', 'key', putOf({ modTimeNs: 1n, dataDir }));
@@ -221,7 +221,7 @@ describe('after a crash', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('tells also of what a server that went away left in this process, once nobody has touched it for long', async () => {
+  it('reports changes that a disconnected server left in this process, once they have been idle for long', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'left'));
     expect(await drive.listStaged()).toEqual([]);
     expect(await drive.listStaged({ abandonedMs: 60_000 })).toEqual([]);
@@ -232,7 +232,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual(['key']);
   });
 
-  it('tells at once of a change whose commit failed because another disk was in the place of the drive', async () => {
+  it('immediately reports a change whose commit failed because the drive was replaced', async () => {
     const format = join(root, SYSTEM_VOLUME, 'format.json');
     const carry = (id: string): void =>
       writeFileSync(
@@ -252,7 +252,7 @@ describe('after a crash', () => {
     expect(await drive.listStaged({ abandonedMs: 60_000 })).toMatchObject([{ id: 't1', path: 'key', state: 'staged' }]);
   });
 
-  it('removes part files that nobody will stage, where the drive was away when their transaction was settled', async () => {
+  it('removes orphaned part files if the drive was offline when their transaction was settled', async () => {
     const tmp = join(root, SYSTEM_VOLUME, 'tmp');
     const written = drive.createPart('written', randomUUID(), 1);
     await written.write([bytesOf('so far')]);
@@ -271,7 +271,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('drops what was not written to its end', async () => {
+  it('drops an incompletely written change', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'cut short'));
     await drive.close();
     const [name] = readdirSync(join(root, SYSTEM_VOLUME, 'tmp'));

@@ -35,7 +35,7 @@ const idsIn = (plan: ChangePlan | undefined): string[] =>
 describe('a change of one version', () => {
   const [id, other, dataDir] = [randomUUID(), randomUUID(), randomUUID()];
 
-  it('has part files removed that nothing uses any more', () => {
+  it('removes part files that are no longer referenced', () => {
     const rest = put({ versionId: other });
     const plan = lastOf(put({ versionId: id, dataDir }), rest, { kind: 'remove', versionId: id });
     expect(plan).toMatchObject({ replaced: dataDir, removesObject: false });
@@ -43,20 +43,20 @@ describe('a change of one version', () => {
     expect(lastOf(put({ versionId: id, dataDir }), rest, put({ versionId: id }))?.replaced).toBe(dataDir);
   });
 
-  it('leaves those that another version, or its own new metadata, uses', () => {
+  it('keeps part files that another version or its own new metadata references', () => {
     const copy = put({ versionId: other, dataDir });
     expect(lastOf(put({ versionId: id, dataDir }), copy, { kind: 'remove', versionId: id })?.replaced).toBeUndefined();
     const retagged = put({ versionId: id, dataDir, metaUser: new Map([['x-amz-tagging', 'a=b']]) });
     expect(lastOf(put({ versionId: id, dataDir }), retagged)?.replaced).toBeUndefined();
   });
 
-  it('removes the object with its last version, and finds nothing where there is no such version', () => {
+  it('removes the object with its last version, and finds nothing for a missing version', () => {
     const only = put({ versionId: id }, Buffer.from('x'));
     expect(lastOf(only, { kind: 'remove', versionId: id })).toMatchObject({ removesObject: true, replaced: undefined });
     expect(lastOf(only, { kind: 'remove', versionId: other })).toBeUndefined();
   });
 
-  it('leaves a free version of what lies on a tier, and no such one where the data is used again', () => {
+  it('leaves a free version for tiered data, unless the data is still referenced', () => {
     const metaSys = new Map(
       Object.entries({ status: 'complete', tier: 'COLD' }).map(([name, value]) => [
         `x-minio-internal-transition-${name}`,

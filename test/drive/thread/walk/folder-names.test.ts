@@ -9,7 +9,7 @@ import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
 import { FolderNames } from '../../../../src/drive/thread/walk/folder-names.js';
 import type { DirectoryNames, NamePage } from '../../../../src/drive/thread/walk/key-parts.js';
 
-describe('names of a folder', () => {
+describe('the names in a directory', () => {
   let folder: string;
   let reads = 0;
   let names: FolderNames;
@@ -36,7 +36,7 @@ describe('names of a folder', () => {
     expect(read()).toEqual(['a', 'a-', 'a/', 'a0', 'b', '\uffee', '\u{1F600}']);
   });
 
-  it('are read again while the folder is new, and remembered once it has settled', () => {
+  it('are reread while the directory is recently modified, and cached afterwards', () => {
     for (let index = 0; index < 300; index++) writeFileSync(join(folder, `n${index}`), '');
     read();
     read();
@@ -50,7 +50,7 @@ describe('names of a folder', () => {
     expect(reads).toBe(4);
   });
 
-  it('are those that are there, however soon after a look they change', async () => {
+  it('are current, however soon after a read they change', async () => {
     for (let index = 0; index < 300; index++) writeFileSync(join(folder, `n${index}`), '');
     for (let index = 0; index < 10; index++) {
       await sleep(95 + index);
@@ -60,7 +60,7 @@ describe('names of a folder', () => {
     }
   });
 
-  it('are read again when the folder was changed and its time set back', () => {
+  it('are reread if the directory was changed and its modification time reset', () => {
     for (let index = 0; index < 300; index++) writeFileSync(join(folder, `n${index}`), '');
     utimesSync(folder, 1, 1);
     vi.useFakeTimers({ now: Date.now() + 5000, toFake: ['Date'] });

@@ -14,7 +14,7 @@ function metaOf(size: number): Uint8Array {
   return serializeXlMeta({ versions: [putOf({ size }).entry], inline: new Map() });
 }
 
-describe('what a walk remembers of objects', () => {
+describe('the object cache of a walk', () => {
   let root: string;
   let calls: ThreadCalls;
   const folder = (key: string): string => join(root, 'bucket', key);
@@ -56,14 +56,14 @@ describe('what a walk remembers of objects', () => {
     rmSync(root, { recursive: true, force: true });
   });
 
-  it('is not read again, and is what was read', async () => {
+  it('returns the cached metadata without reading it again', async () => {
     // Written into the file that is there, which no server does: whoever looks for damage reads it.
     writeFileSync(join(folder('k20'), 'xl.meta'), 'damaged');
     expect(await sizes()).toEqual(unchanged);
     expect((await walk('records')).get('k20')).toHaveLength(0);
   });
 
-  it('gives way to what is there, whatever changes', async () => {
+  it('is invalidated by any change', async () => {
     put('k20', 2);
     expect(await sizes()).toEqual({ ...unchanged, k20: 2 });
     put('k20/below', 3);
@@ -80,7 +80,7 @@ describe('what a walk remembers of objects', () => {
   });
 });
 
-describe('an object in brief', () => {
+describe('an object summary', () => {
   const brief = (options: Parameters<typeof putOf>[0]): ReturnType<typeof readBrief> => {
     const { entry } = putOf(options, 'x');
     const bytes = briefOf(serializeXlMeta({ versions: [entry], inline: new Map() }));
@@ -100,7 +100,7 @@ describe('an object in brief', () => {
     expect(Buffer.from(checksum!).toString()).toBe('record');
   });
 
-  it('is none where a listing shows more, or is not told of it', () => {
+  it('is undefined if a listing needs more metadata or must omit the object', () => {
     for (const name of [
       'x-minio-internal-compression',
       'X-Minio-Internal-Server-Side-Encryption-Iv',

@@ -8,7 +8,7 @@ import { Channel } from '../../../../src/net/peer/wire/channel.js';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('a line that falls silent right after an answer is given up when the time is over, not at the next ping', async () => {
+it('a connection that goes silent right after a response is closed at the timeout, not at the next ping', async () => {
   const line = new Duplex({ read: () => undefined, write: (_chunk, _encoding, done) => done() });
   const socket = Object.assign(line, { setNoDelay: () => line, setTimeout: () => line }) as unknown as Socket;
   const startedMs = Date.now();

@@ -57,7 +57,7 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
 const KEY = new Uint8Array(32).fill(7);
 
 describe('frames', () => {
-  it('arrive as they were sent, however the bytes are cut', () => {
+  it('arrive intact, however the bytes are chunked', () => {
     for (const key of [undefined, KEY]) {
       const bytes = sample(key);
       for (let size = 1; size <= bytes.length; size += size < 40 ? 1 : 37) {
@@ -70,7 +70,7 @@ describe('frames', () => {
     }
   });
 
-  it('of 100,000 damaged connections are refused or read, and nothing else happens', () => {
+  it('of 100,000 corrupted connections are refused or read without a crash', () => {
     const random = chance(20_261_127);
     const good = sample(undefined);
     let refused = 0;
@@ -100,8 +100,8 @@ describe('frames', () => {
   });
 });
 
-describe('sealed records', () => {
-  it('are refused when a bit of them changed, when one is missing, and when one comes again', () => {
+describe('encrypted records', () => {
+  it('are refused if modified, dropped or replayed', () => {
     const outbox = new Outbox();
     const writer = new RecordWriter(KEY);
     const records = ['one', 'two', 'three'].map((text, index) => {
