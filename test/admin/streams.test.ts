@@ -6,6 +6,7 @@ import { Admin } from '../../src/client/admin/admin.js';
 import { jsonObjects } from '../../src/client/admin/json-stream.js';
 import type { LogLine, TraceLine } from '../../src/client/admin/types.js';
 import { S3 } from '../../src/client/s3.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 
 let fixture: AdminFixture;
@@ -154,7 +155,7 @@ describe('a heal', () => {
           items.push(...(status.Items ?? []));
           return status.Summary;
         },
-        { timeout: 30_000 },
+        { timeout: WAIT_MS },
       )
       .toBe('finished');
     const states = (first: string): object => ({

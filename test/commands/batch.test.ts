@@ -1,3 +1,4 @@
+// @module-tag long
 /** Batch jobs between two servers in this process. */
 import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -421,7 +422,7 @@ describe('replicate', () => {
   });
 });
 
-it('is run with the batch commands', { tags: ['long'] }, async () => {
+it('is run with the batch commands', async () => {
   const mts = (...words: string[]): Promise<Ended> =>
     runMts(['batch', ...words, '--json'], { MC_HOST_srv: hostOf(endpoint) });
   await s3.createBucket('commands');

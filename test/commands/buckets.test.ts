@@ -1,3 +1,4 @@
+// @module-tag long
 /** What an operator sets for a bucket, against a server in this process. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

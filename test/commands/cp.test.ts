@@ -1,4 +1,5 @@
 // @module-tag long
+// @module-tag node24
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Harness, sha256 } from './cp-harness.js';

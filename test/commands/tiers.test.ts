@@ -1,3 +1,4 @@
+// @module-tag long
 /** Tiering between two servers in this process. The remote bucket is versioned, so that every leftover shows. */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -129,7 +130,7 @@ describe('the tier configuration', () => {
     await tiers.remove('OUTER', false);
   });
 
-  it('needs admin permissions, as a restore needs s3:RestoreObject', { tags: ['long'] }, async () => {
+  it('needs admin permissions, as a restore needs s3:RestoreObject', async () => {
     const { users, policies } = new Identities(s3);
     await users.add('reader', 'reader-secret');
     await policies.attach(['readonly'], { user: 'reader' });
@@ -427,7 +428,7 @@ it('stops transitioning when a cycle of tiers leads the data back to its bucket'
   await expect.poll(() => Promise.all(buckets.map(classes)), SOON).toEqual([[], [], []]);
 });
 
-it('is managed with the ilm commands, up to a recall that empties the tier', { tags: ['long'] }, async () => {
+it('is managed with the ilm commands, up to a recall that empties the tier', async () => {
   const keys = ['--access-key', 'cold', '--secret-key', SECRET];
   const place = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'RECALL/'];
   expect((await mts('ilm', 'tier', 'add', 's3', 'hot', 'recall', ...place, ...keys)).objects).toMatchObject([

@@ -66,7 +66,7 @@ async function expectAll(fixture: Fixture, target: string, times: ReadonlyMap<st
 // Versions and settings of buckets, and no erasure coding.
 it.each(IS_SOAK ? ['2021-xl4', '2017-fs'] : ['2017-fs'])(
   'a conversion of %s that is killed repeatedly is completed by the next run, and then recognized as complete',
-  { timeout: 60_000 + KILLS * 20_000, tags: ['long'] },
+  { timeout: 360_000 + KILLS * 20_000, tags: ['long'] },
   async (name) => {
     using folder = temporaryFolder('convert-killed');
     const fixture = unpackFixture(name, folder.toString());

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../src/events/index.js';
 import { WebAddress } from '../events/services/web-address.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
 
 const BUCKET = 'watched';
 const EVERY_CHANGE = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'] as const;
@@ -91,7 +91,7 @@ describe('events of a server with two request workers', () => {
             .map(({ EventName, Key }) => `${EventName} ${Key}`)
             .filter((text) => !text.endsWith('/a first'))
             .toSorted(),
-        { timeout: 20_000 },
+        { timeout: WAIT_MS },
       )
       .toEqual(told.toSorted());
     await expect.poll(() => heard.slice(-2)).toEqual(['s3:ObjectCreated:Put a+b', 's3:ObjectRemoved:Delete a+b']);

@@ -252,7 +252,7 @@ it('audits the requests that workers hold during startup', async () => {
         keys.filter((key) => !audited.includes(key)),
         server.output,
       ).toEqual([]),
-    { timeout: 30_000 },
+    { timeout: WAIT_MS },
   );
 });
 

@@ -14,7 +14,7 @@ import { MariadbServer } from './services/mariadb-server.js';
 let server: MariadbServer;
 beforeAll(async () => {
   server = await MariadbServer.start();
-}, 60_000);
+});
 afterAll(() => server[Symbol.asyncDispose]());
 
 describeKeptObjects(

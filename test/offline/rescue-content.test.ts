@@ -1,3 +1,4 @@
+// @module-tag long
 /** Objects that MinIO kept encrypted or compressed, taken off nameless and damaged drives. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -74,41 +75,37 @@ describe('encrypted and compressed objects', () => {
     );
   });
 
-  it(
-    'are reported and skipped if their keys are missing or wrong; unencrypted objects are saved',
-    { tags: ['long'] },
-    async () => {
-      const fixture = unpackFixture('2025-content', join(root, 'keyless'));
-      const { kms } = keysOf(fixture);
-      const without = await saveAll(fixture.drives, join(root, 'without'));
-      const wrong = await saveAll(fixture.drives, join(root, 'wrong'), {
-        keys: { kms: `fixture-key:${Buffer.alloc(32).toString('base64')}`, customer: [`/=${'00'.repeat(32)}`] },
+  it('are reported and skipped if their keys are missing or wrong; unencrypted objects are saved', async () => {
+    const fixture = unpackFixture('2025-content', join(root, 'keyless'));
+    const { kms } = keysOf(fixture);
+    const without = await saveAll(fixture.drives, join(root, 'without'));
+    const wrong = await saveAll(fixture.drives, join(root, 'wrong'), {
+      keys: { kms: `fixture-key:${Buffer.alloc(32).toString('base64')}`, customer: [`/=${'00'.repeat(32)}`] },
+    });
+    const others = await saveAll(fixture.drives, join(root, 'others'), {
+      keys: { kms, customer: [`content/other=${fixture.manifest.customerKey!}`] },
+    });
+    for (const [key, versions] of Object.entries(fixture.manifest.buckets['content']!.objects)) {
+      const { sse, size } = versions.at(-1)!;
+      const of = (results: typeof without) => results.find((one) => one.key === key)!;
+      expect(of(without), key).toMatchObject({
+        size,
+        outcome: sse === undefined ? 'copied' : 'failed',
+        why:
+          sse === undefined
+            ? ''
+            : (expect.stringContaining(
+                sse === 'SSE-C' ? 'customer-provided key' : 'MINIO_KMS_SECRET_KEY is not set',
+              ) as string),
       });
-      const others = await saveAll(fixture.drives, join(root, 'others'), {
-        keys: { kms, customer: [`content/other=${fixture.manifest.customerKey!}`] },
+      expect(of(wrong), key).toMatchObject({
+        outcome: sse === undefined ? 'copied' : 'failed',
+        why: sse === undefined ? '' : (expect.stringMatching(/is not the one that/) as string),
       });
-      for (const [key, versions] of Object.entries(fixture.manifest.buckets['content']!.objects)) {
-        const { sse, size } = versions.at(-1)!;
-        const of = (results: typeof without) => results.find((one) => one.key === key)!;
-        expect(of(without), key).toMatchObject({
-          size,
-          outcome: sse === undefined ? 'copied' : 'failed',
-          why:
-            sse === undefined
-              ? ''
-              : (expect.stringContaining(
-                  sse === 'SSE-C' ? 'customer-provided key' : 'MINIO_KMS_SECRET_KEY is not set',
-                ) as string),
-        });
-        expect(of(wrong), key).toMatchObject({
-          outcome: sse === undefined ? 'copied' : 'failed',
-          why: sse === undefined ? '' : (expect.stringMatching(/is not the one that/) as string),
-        });
-        expect(of(others), key).toMatchObject({ outcome: sse === 'SSE-C' ? 'failed' : 'copied' });
-        expect(existsSync(join(root, 'without', 'content', key))).toBe(sse === undefined);
-      }
-    },
-  );
+      expect(of(others), key).toMatchObject({ outcome: sse === 'SSE-C' ? 'failed' : 'copied' });
+      expect(existsSync(join(root, 'without', 'content', key))).toBe(sse === undefined);
+    }
+  });
 
   it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
     'of %s with too few shards are saved in the ranges that decrypt, which match the original',
@@ -152,7 +149,7 @@ describe('encrypted and compressed objects', () => {
     },
   );
 
-  it('are written to standard output by `rescue cat`, given the keys', { tags: ['long'] }, () => {
+  it('are written to standard output by `rescue cat`, given the keys', () => {
     const fixture = unpackFixture('2025-content', join(root, 'cat'));
     const { kms, customer } = keysOf(fixture);
     const cat = (key: string, env: Record<string, string>, ...flags: string[]): string =>

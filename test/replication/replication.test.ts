@@ -1,3 +1,4 @@
+// @module-tag long
 /** Bucket replication between two servers in this process. Each test has its own bucket and its own link to the target. */
 import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';

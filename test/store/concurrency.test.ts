@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { isStorageError } from '../../src/base/index.js';
 import { deleteObject } from '../../src/store/write/delete.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { poolOf } from './deployment.js';
 import { Life, BUCKET, content, contextOver, litter } from './life.js';
 
@@ -93,7 +94,7 @@ describe('concurrent requests for one key', () => {
           for (const slot of [0, 1])
             expect(await life.drives[slot]!.readXlMeta(BUCKET, key, { inline: false })).not.toEqual(before);
         },
-        { timeout: 10_000 },
+        { timeout: WAIT_MS },
       );
       expect(await readThrough([0, 1], key), key).toBe(await readThrough([2, 3], key));
       for (const slot of [2, 3]) life.naughty[slot]!.behave();

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { IS_SOAK } from '../soak.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 import { barriers, firstLoadMs, logIn, openBrowser, openConsole, PHONE } from './browser.js';
 import { keys, mouse, type Hands } from './hands.js';
 import { ROOT, Visitor } from './visitor.js';
@@ -140,7 +141,7 @@ it('a long folder is fetched on scroll, and only the visible rows are drawn', as
         await page.keyboard.press('End');
         return row(page, '1399.txt').count();
       },
-      { timeout: 30_000 },
+      { timeout: WAIT_MS },
     )
     .toBe(1);
   expect(pages).toHaveLength(3);

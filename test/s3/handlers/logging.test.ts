@@ -155,4 +155,4 @@ it('each request is logged for the bucket that it addresses', async () => {
     'SigV4',
     'QueryString',
   ]);
-}, 15_000);
+});

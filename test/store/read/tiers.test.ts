@@ -48,7 +48,7 @@ const freeOn = (fixture: FixtureDeployment, bucket: string, key: string): Versio
   );
 
 describe('objects on a tier', () => {
-  it('are healthy after each drive was emptied and healed in turn', { timeout: 120_000 }, async () => {
+  it('are healthy after each drive was emptied and healed in turn', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     const before = allVersions(fixture);

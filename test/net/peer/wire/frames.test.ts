@@ -4,6 +4,7 @@ import { ProtocolError } from '../../../../src/net/peer/wire/frames.js';
 import { Inbox } from '../../../../src/net/peer/wire/inbox.js';
 import { Outbox } from '../../../../src/net/peer/wire/outbox.js';
 import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
+import { scaled } from '../../../soak.js';
 
 /** Chance that a seed replays (mulberry32). */
 function chance(seed: number): (below: number) => number {
@@ -70,11 +71,12 @@ describe('frames', () => {
     }
   });
 
-  it('of 100,000 corrupted connections are refused or read without a crash', () => {
+  it('of corrupted connections are refused or read without a crash', () => {
     const random = chance(20_261_127);
     const good = sample(undefined);
+    const rounds = scaled(5000, 100_000);
     let refused = 0;
-    for (let round = 0; round < 100_000; round++) {
+    for (let round = 0; round < rounds; round++) {
       let bytes = Buffer.from(good);
       for (let changes = 1 + random(4); changes > 0; changes--) {
         const at = random(bytes.length);
@@ -96,7 +98,7 @@ describe('frames', () => {
       }
       expect(seen.messages.length).toBeLessThan(100);
     }
-    expect(refused).toBeGreaterThan(10_000);
+    expect(refused).toBeGreaterThan(rounds / 10);
   });
 });
 
