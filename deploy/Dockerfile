@@ -1,13 +1,15 @@
 # Build from the repository root: docker build -f deploy/Dockerfile -t mts .
-FROM node:22-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json .npmrc ./
 # Dependencies get their own layer. Scripts are skipped because the build needs the sources.
 RUN npm ci --ignore-scripts
 COPY . .
-RUN npm run build && npm prune --omit=dev --ignore-scripts
+RUN npm run release \
+ && install -D release/mts-linux-* /opt/mts/mts \
+ && cp LICENSE release/THIRD-PARTY-LICENSES /opt/mts
 
-FROM node:22-bookworm-slim
+FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="mts" \
       org.opencontainers.image.description="S3 server on MinIO's drive format, and its operations toolkit" \
       org.opencontainers.image.licenses="Apache-2.0"
@@ -16,23 +18,19 @@ LABEL org.opencontainers.image.title="mts" \
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates curl \
  && rm -rf /var/lib/apt/lists/*
-COPY --from=build /build/package.json /build/oclif.manifest.json /build/LICENSE /opt/mts/
-COPY --from=build /build/bin /opt/mts/bin
-COPY --from=build /build/dist /opt/mts/dist
-COPY --from=build /build/node_modules /opt/mts/node_modules
-COPY deploy/health.cjs /opt/mts/deploy/health.cjs
+COPY --from=build /opt/mts /opt/mts
 COPY deploy/docker-entrypoint.sh /usr/bin/docker-entrypoint.sh
 COPY deploy/minio.sh /usr/bin/minio
-# Scripts written for MinIO's image expect sh to be bash. New volumes inherit the mode of these directories, so that
-# any user can write to them.
+# The executable acts as the command whose name it is started with. Scripts written for MinIO's image expect sh to be
+# bash. New volumes inherit the mode of these directories, so that any user can write to them.
 RUN chmod 755 /usr/bin/docker-entrypoint.sh /usr/bin/minio \
- && ln -s /opt/mts/bin/run.js /usr/local/bin/mts \
- && ln -s /opt/mts/bin/run.js /usr/bin/mc \
+ && ln -s mts /opt/mts/minio \
+ && ln -s /opt/mts/mts /usr/local/bin/mts \
+ && ln -s /opt/mts/mts /usr/bin/mc \
  && ln -sf bash /usr/bin/sh \
  && install -d -m 777 /data /data1 /data2 \
  && install -d -o 1000 -g 1000 /config /config/.minio /config/.minio/certs
-ENV MC_CONFIG_DIR=/tmp/.mc \
-    NODE_ENV=production
+ENV MC_CONFIG_DIR=/tmp/.mc
 # There is no USER: volumes that MinIO's image wrote belong to root. Any other user works with volumes that it owns.
 VOLUME ["/data"]
 EXPOSE 9000

@@ -15,7 +15,9 @@ x-node: &node
   restart: unless-stopped
   # Liveness only: a node that is waiting for its peers must not be restarted.
   healthcheck:
-    test: [CMD, node, /opt/mts/deploy/health.cjs]
+    test:
+      - CMD-SHELL
+      - curl -fsk https://127.0.0.1:9000/minio/health/live || curl -fs http://127.0.0.1:9000/minio/health/live
     interval: 10s
     timeout: 5s
     start_period: 30s

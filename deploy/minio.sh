@@ -19,4 +19,4 @@ fi
 # /config serves users that have no home directory in the image.
 if [ -e /config/.minio/certs/public.crt ] && [ ! -e "${HOME:-}/.minio/certs/public.crt" ]; then export HOME=/config; fi
 
-exec /opt/mts/bin/minio.js "$@"
+exec /opt/mts/minio "$@"

@@ -1,16 +1,13 @@
 // @module-tag system
 /** What deploy/ ships, judged by the tools that will read it. nginx itself judges nginx.conf: see e2e/cluster/balanced.test.ts. */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { volumesIn } from '../../src/offline/format/minio-volumes.js';
-import { startServer } from '../../src/index.js';
 import { splitWords } from '../../src/server/settings/index.js';
-import { one } from '../net/test-certificates.js';
 
 const root = join(import.meta.dirname, '../..');
 const deploy = (name: string): string => join(root, 'deploy', name);
@@ -63,31 +60,8 @@ describe('the systemd unit', () => {
 });
 
 describe('the container files', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'mts-test-container-'));
-  afterAll(() => rmSync(folder, { recursive: true }));
-
   it('the Dockerfile has nothing that hadolint warns of', () => {
     expectNoComplaint(join(root, 'node_modules/.cache/test-python/bin/hadolint'), deploy('Dockerfile'));
-  });
-
-  it('the health check of the image asks as the server answers, over TLS too', async () => {
-    const certsDir = join(folder, 'certs');
-    mkdirSync(certsDir);
-    writeFileSync(join(certsDir, 'public.crt'), one.cert);
-    writeFileSync(join(certsDir, 'private.key'), one.key);
-    const health = async (port: number): Promise<number | null> => {
-      const check = spawn(process.execPath, [deploy('health.cjs')], {
-        env: { ...process.env, MINIO_ADDRESS: `:${port}` },
-      });
-      const [code] = (await once(check, 'exit')) as [number | null];
-      return code;
-    };
-    for (const options of [{}, { certsDir }]) {
-      const server = await startServer(options);
-      expect(await health(server.port)).toBe(0);
-      await server.close();
-      expect(await health(server.port)).toBe(1);
-    }
   });
 
   it('the compose file keeps to the schema of the Compose specification and to its rules', () => {

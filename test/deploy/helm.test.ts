@@ -30,12 +30,18 @@ it.each([
   ['every feature', ALL_FEATURES],
 ])('passes helm lint with %s', (_, values) => {
   const input = JSON.stringify({ ...REQUIRED_VALUES, ...values });
-  const { status, stdout, stderr } = spawnSync(HELM, ['lint', '--strict', CHART, '--values', '-'], { input, encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(HELM, ['lint', '--strict', CHART, '--values', '-'], {
+    input,
+    encoding: 'utf8',
+  });
   expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
 });
 
 it('has the version of the package', () => {
-  expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({ version: VERSION, appVersion: VERSION });
+  expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({
+    version: VERSION,
+    appVersion: VERSION,
+  });
 });
 
 it.each([
@@ -91,13 +97,15 @@ it('starts a cluster of four nodes with TLS, whose pods become ready only with a
   const set = statefulSetOf(render({ replicas: 4, tls: { existingSecret: 'certificate' } }));
   const hosts = new NamespaceHosts(set.spec.replicas);
   onTestFinished(() => hosts.close());
-  const records = [0, 1, 2, 3].map((n) => `${hosts.address(n + 1)} ${set.metadata.name}-${n}.${set.spec.serviceName}.data.svc\n`);
+  const records = [0, 1, 2, 3].map(
+    (n) => `${hosts.address(n + 1)} ${set.metadata.name}-${n}.${set.spec.serviceName}.data.svc\n`,
+  );
   writeFileSync(join(directory, 'hosts'), records.join(''));
   const certificates = join(directory, 'certificates');
   mkdirSync(certificates);
   writeFileSync(join(certificates, 'public.crt'), one.cert);
   writeFileSync(join(certificates, 'private.key'), one.key);
-  const image = await baseImage(directory);
+  const image = await baseImage(directory, { hasNode: true });
   const volumes = {
     '/opt/mts': join(import.meta.dirname, '../..'),
     '/etc/hosts': join(directory, 'hosts'),
@@ -108,7 +116,9 @@ it('starts a cluster of four nodes with TLS, whose pods become ready only with a
 
   await using first = start(0);
   await expect.poll(() => first.output, POLL).toContain('waiting');
-  await expect.poll(async () => (await first.exec('curl -fk https://127.0.0.1:9000/minio/health/live')).code, POLL).toBe(0);
+  await expect
+    .poll(async () => (await first.exec('curl -fk https://127.0.0.1:9000/minio/health/live')).code, POLL)
+    .toBe(0);
   expect(await passesProbes(first, set)).toBe(false);
 
   await using second = start(1);

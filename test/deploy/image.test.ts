@@ -1,16 +1,23 @@
 // @module-tag system
 /** The container image, used as deployments that were written for MinIO's image use it. See image.ts for the replay. */
-import { chownSync, mkdirSync, mkdtempSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
 
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { one } from '../net/test-certificates.js';
+import { passesProbes, render, startPod, statefulSetOf } from './helm.js';
 import { buildImage, Container, type Image } from './image.js';
 
 const POLL = { timeout: 100_000, interval: 200 };
 const CREDENTIALS = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator-secret' };
+
+const compose = parse(readFileSync(join(import.meta.dirname, '../../deploy/compose.yaml'), 'utf8')) as {
+  readonly 'x-node': { readonly healthcheck: { readonly test: readonly [string, string] } };
+};
+const [, HEALTH_CHECK] = compose['x-node'].healthcheck.test;
 
 const folder = temporaryFolder('image');
 let image: Image;
@@ -56,7 +63,8 @@ it('serves the volumes that MinIO wrote as root, with Docker secrets and the usu
     container,
     `mc ready local
     curl -fsS http://localhost:9000/minio/health/live
-    node /opt/mts/deploy/health.cjs
+    ${HEALTH_CHECK}
+    if command -v node; then exit 1; fi
     curl -fsSL http://localhost:9001/
     export MC_HOST_own=http://${accessKey}:${secretKey}@localhost:9000
     mc cat own/${bucket}/${key} | sha256sum
@@ -113,11 +121,25 @@ it('runs the container command and the provisioning job of a Helm release as an 
   expect(await container.stop()).toBe(0);
 });
 
+it("runs the pod of mts's chart, whose root file system is read-only", async () => {
+  const set = statefulSetOf(render({ environment: { MTS_REQUEST_WORKERS: '2' } }));
+  await using pod = startPod(image, set);
+  await expect.poll(() => passesProbes(pod, set), POLL).toBe(true);
+  const output = await succeeds(
+    pod,
+    `mts alias set own http://localhost:9000 "$MINIO_ROOT_USER" "$MINIO_ROOT_PASSWORD"
+    mts mb own/files`,
+  );
+  expect(output).toContain('Bucket created');
+  expect(await pod.stop()).toBe(0);
+});
+
 it('forms a cluster when the names of its nodes resolve only later', async () => {
   const drives = ['http://store-0.svc:9000/export-0', 'http://store-1.svc:9001/export-1'];
   const env = { ...CREDENTIALS, MINIO_DEFAULT_BUCKETS: 'assets:download', MINIO_CI_CD: 'on' };
   await using container = new Container(image, { command: ['minio', 'server', ...drives], env });
   await untilPrinted(container, "waiting for this node's host name to resolve");
+  expect((await container.exec(HEALTH_CHECK)).code).not.toBe(0);
   await succeeds(container, 'echo 127.0.0.1 store-0.svc >>/etc/hosts');
   const probe = async (path: string): Promise<number> =>
     (await container.exec(`curl -fsS localhost:9000/${path}`)).code;
@@ -133,6 +155,7 @@ it('without arguments serves /data, with the certificate in /root/.minio/certs',
   await using container = new Container(image, { volumes: { '/data': data, '/root/.minio/certs': certificates } });
   await untilPrinted(container, 'API: https://');
   expect(readdirSync(data)).toContain('.minio.sys');
+  await succeeds(container, HEALTH_CHECK);
 });
 
 it('still serves /data1 and the certificate in /config, as the user that MINIO_UID selects', async () => {

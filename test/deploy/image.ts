@@ -1,6 +1,6 @@
 /**
  * Builds and runs the container image without a container engine; needs root. The Dockerfile's steps run in a chroot
- * made of overlay mounts. This machine's /usr, /etc and /var, with its Node.js, stand in for the base image.
+ * made of overlay mounts. This machine's /usr, /etc and /var stand in for the base images, with or without its Node.js.
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ export interface Image {
 
 const BASE_DIRECTORIES = ['usr', 'etc', 'var'];
 const NODE_PREFIX = dirname(dirname(process.execPath));
-const PATH = `/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:${NODE_PREFIX}/bin`;
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
@@ -35,7 +35,12 @@ function newLayer(directory: string): string {
 }
 
 /** Arguments of `unshare` that run a command on the layers, of which the first is writable. */
-function inChroot({ directory, layers, workdir }: Image, mounts: Variables, command: readonly string[], isReadOnly = false): string[] {
+function inChroot(
+  { directory, layers, workdir }: Image,
+  mounts: Variables,
+  command: readonly string[],
+  isReadOnly = false,
+): string[] {
   const [top = '', ...below] = layers;
   const root = join(directory, 'mount');
   const overlay = (part: string, base: string, target: string): string => {
@@ -81,16 +86,21 @@ function copyContext(repository: string, target: string): void {
 }
 
 /** This machine's system, in an empty directory. */
-export async function baseImage(directory: string): Promise<Image> {
+export async function baseImage(directory: string, { hasNode }: { readonly hasNode: boolean }): Promise<Image> {
   const skeleton = [
     `mkdir -p mount skeleton && cd skeleton && mkdir -p ${BASE_DIRECTORIES.join(' ')} proc opt run tmp root`,
     'chmod 1777 tmp && chmod 700 root',
     'for name in bin sbin lib lib64; do ln -sfn usr/$name $name; done',
   ];
   execFileSync('sh', ['-ec', skeleton.join('\n')], { cwd: directory });
-  const image = { directory, layers: [newLayer(directory)], env: { PATH }, workdir: '/', entrypoint: [], command: [] };
+  const env = { PATH: hasNode ? `${PATH}:${NODE_PREFIX}/bin` : PATH };
+  const image = { directory, layers: [newLayer(directory)], env, workdir: '/', entrypoint: [], command: [] };
   // The base image has none of these, but this machine may.
-  await step(image, {}, 'for name in mts mc minio; do rm -f /usr/bin/$name /usr/local/bin/$name; done');
+  await step(
+    image,
+    {},
+    `for name in mts mc minio ${hasNode ? '' : 'node'}; do rm -f /usr/bin/$name /usr/local/bin/$name; done`,
+  );
   return image;
 }
 
@@ -126,8 +136,9 @@ export async function buildImage(repository: string, directory: string): Promise
     const [instruction = '', ...words] = line.split(/ +/);
     const rest = line.slice(instruction.length + 1);
     if (instruction === 'FROM' || image === undefined) {
-      if (!/^FROM node:\d+-bookworm-slim\b/.test(line)) throw new Error(`this machine cannot stand in for: ${line}`);
-      image = await baseImage(directory);
+      if (!/^FROM (node:\d+-|debian:)bookworm-slim\b/.test(line))
+        throw new Error(`this machine cannot stand in for: ${line}`);
+      image = await baseImage(directory, { hasNode: line.startsWith('FROM node:') });
       stages.set(words[2] ?? '', image);
     } else if (instruction === 'RUN') await step(image, { '/root/.npm': registries.cache }, rest, registries.env);
     else if (instruction === 'COPY') await copy(image, words, context, stages);
@@ -204,7 +215,11 @@ export class Container implements AsyncDisposable {
     ];
     const own = { ...image, layers: [newLayer(image.directory), ...image.layers] };
     const start = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh', ...this.#asUser, ...words];
-    const [program = '', ...args] = [...(network ?? ['unshare', '--net']), 'unshare', ...inChroot(own, volumes, start, isReadOnly)];
+    const [program = '', ...args] = [
+      ...(network ?? ['unshare', '--net']),
+      'unshare',
+      ...inChroot(own, volumes, start, isReadOnly),
+    ];
     this.#child = spawn(program, args, { env: this.#env, stdio: 'pipe' });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (chunk: Buffer) => (this.output += chunk.toString()));

@@ -17,6 +17,9 @@ it('the changelog has a section for this version, and every upgrade starts with 
 
 it('the GitHub workflow passes actionlint', { tags: ['system'] }, () => {
   const actionlint = join(root, 'node_modules/.cache/test-linters/bin/actionlint');
-  const { status, stdout, error } = spawnSync(actionlint, ['.github/workflows/ci.yaml'], { cwd: root, encoding: 'utf8' });
+  const { status, stdout, error } = spawnSync(actionlint, ['.github/workflows/ci.yaml'], {
+    cwd: root,
+    encoding: 'utf8',
+  });
   expect({ status, stdout, error }).toEqual({ status: 0, stdout: '', error: undefined });
 });
