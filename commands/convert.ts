@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { sanitize, UsageError } from '../src/base/index.js';
 import type { RemotePlace } from '../src/operations/index.js';
 import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
 import { convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
@@ -82,7 +82,7 @@ export default class Convert extends MtsCommand<typeof Convert> {
       this.terminal.isTty && !this.flags.json && !this.flags.quiet
         ? new (await loadProgress()).ProgressDisplay(process.stderr)
         : undefined;
-    const warn = (text: string): void => void process.stderr.write(`mts: <WARN> ${text}\n`);
+    const warn = (text: string): void => void process.stderr.write(`mts: <WARN> ${sanitize(text)}\n`);
     const log = { info: () => undefined, warn, error: warn };
     const listener: ConvertListener = {
       onVersion: (name, { doneBytes, sizeBytes, versionCount, doneCount }) =>

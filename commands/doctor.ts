@@ -1,5 +1,6 @@
 import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/base/index.js';
+import { DOCTOR_USER_AGENT } from '../src/client/index.js';
 import { CHECKS, loadExamine, loadMigration, type Finding, type FeatureUse } from '../src/doctor/index.js';
 import { AdminCommand, argument, Failure, loadDoctorView } from '../src/view/index.js';
 
@@ -41,6 +42,8 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
     { description: 'Check a running MinIO before a migration.', command: '<%= config.bin %> doctor --migration minio' },
     { description: 'Check its drives.', command: '<%= config.bin %> doctor --migration /mnt/drive{1...4}' },
   ];
+
+  protected override readonly userAgent = DOCTOR_USER_AGENT;
 
   async run(): Promise<void> {
     const { migration, ignore, timeout } = this.flags;

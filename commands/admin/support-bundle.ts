@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core';
+import { DOCTOR_USER_AGENT } from '../../src/client/index.js';
 import { loadSupportBundle } from '../../src/doctor/index.js';
 import { checkArchivePath, saveArchive } from '../../src/operations/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/view/index.js';
@@ -15,6 +16,8 @@ export default class AdminSupportBundle extends AdminCommand<typeof AdminSupport
   static override examples = [
     { description: 'Collect information for a bug report.', command: '<%= config.bin %> admin support-bundle local' },
   ];
+
+  protected override readonly userAgent = DOCTOR_USER_AGENT;
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);

@@ -41,7 +41,10 @@ export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
 
   async run(): Promise<void> {
     const report = await inspectFormats(await this.given(1), this.access(this.flags));
-    this.say(formatReportObject(report), this.flags.json ? undefined : await formatReportText(report, this.paint));
+    this.say(
+      formatReportObject(report),
+      this.flags.json ? undefined : await formatReportText(report, this.paint, this.terminal.columns),
+    );
     if (!report.isWhole) this.exit(EXIT.failed);
   }
 }

@@ -16,7 +16,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
     '.minio.sys/format.json. An existing file is backed up as format.json.mts-TIME in the same directory. If ' +
     'more than one identity is possible, the command prompts you to choose; without a terminal, it lists the ' +
     'candidates and writes nothing.\n\n' +
-    'A peer (--from) is a HOST (tried on port 9000, then over SSH), an ALIAS, http://host:9000, user@host:/path ' +
+    'A peer (--from) is a HOST (tried on port 9000, then over SSH), an ALIAS, http://host:9000, user@host[:port]:/path ' +
     "or a local directory. Over SSH, a host's drives are taken from MINIO_VOLUMES in /etc/default/minio, from " +
     'its systemd unit file or from --layout.\n' +
     'For a server without an alias, credentials are read from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. An SSH ' +
@@ -79,14 +79,14 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       drives,
       from,
       slots: slot,
-      layout: layout.flatMap((text) => text.split(/\s+/)),
+      layout: layout.flatMap((text) => text.match(/\S+/g) ?? []),
       host,
       access: this.access(this.flags),
       environment: process.env,
       choose: this.canAsk && !this.flags.yes ? (path, candidates) => this.#choose(path, candidates) : undefined,
     });
     const unwritten = plan.drives.filter(({ isDone }) => !isDone);
-    if (!this.flags.json) this.print(await rebuildText(plan, this.paint));
+    if (!this.flags.json) this.print(await rebuildText(plan, this.paint, this.terminal.columns));
     if (this.flags['dry-run'] || unwritten.length === 0) {
       this.say(
         rebuildObject(plan, [], false),

@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { inspectLocations, verifyLayout } from '../../src/offline/index.js';
+import { completeArguments, inspectLocations, verifyLayout } from '../../src/offline/index.js';
 import { EXIT, FormatCommand, formatFlags, verifyText } from '../../src/view/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
@@ -7,7 +7,8 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
   static override description =
     'Accepts the same arguments as `mts server`, inspects the drives and prints the messages that the server ' +
     'would print. The command is read-only.\n' +
-    'Drives on other nodes are treated as offline unless --from specifies a peer that can read them. ' +
+    'Drives on other nodes are not checked unless --from specifies a peer that can read them. If the arguments are ' +
+    'the local directories of a cluster in MINIO_VOLUMES, that cluster is verified. ' +
     'MINIO_ERASURE_SET_DRIVE_COUNT and MINIO_CI_CD apply as they do for the server.\n' +
     'Exit status: 0 the server would start, 1 it would not.';
   static override args = {
@@ -43,7 +44,8 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
 
   async run(): Promise<void> {
     const layout = this.flags.layout ?? [];
-    const args = layout.length > 0 ? layout.flatMap((text) => text.split(/\s+/)) : await this.given(1);
+    const given = layout.length > 0 ? layout.flatMap((text) => text.match(/\S+/g) ?? []) : await this.given(1);
+    const args = await completeArguments(given, process.env);
     const seen = await inspectLocations(this.flags.from ?? [], this.access(this.flags, args));
     const address = this.flags.address ?? process.env['MINIO_ADDRESS'] ?? ':9000';
     const report = await verifyLayout({
@@ -54,7 +56,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
     });
     this.say(
       { status: report.wouldStart ? 'success' : 'error', ...report },
-      this.flags.json ? undefined : await verifyText(report, this.paint),
+      this.flags.json ? undefined : await verifyText(report, this.paint, this.terminal.columns),
     );
     if (!report.wouldStart) this.exit(EXIT.failed);
   }

@@ -26,6 +26,8 @@ export { encodeStrict, postPolicyFields } from './sign.js';
 export { Transport, type ConnectionOptions, type TlsOptions } from './transport.js';
 export { childrenOf, escapeXml, parseResponse, textOf, type XmlElement } from './xml.js';
 export { metricsPath, type MetricKind, type MetricsEndpoint } from './metrics-path.js';
+/** Sent by the checks of `mts doctor`, some of which expect an error. */
+export const DOCTOR_USER_AGENT = 'mts-doctor';
 /** Server information, healing, traces, logs and metrics. */
 export const loadAdmin = () => import('./admin/index.js');
 export type * from './admin/index.js';

@@ -16,7 +16,7 @@ export { inspectLocations, type SourceAccess } from './format/sources.js';
 export { applyRebuild, layoutPools, prepareRebuild } from './rebuild/rebuild.js';
 export { candidateText, slotText } from './rebuild/slots.js';
 export type { DriveSlot, RebuildPlan, SlotCandidate } from './rebuild/types.js';
-export { verifyLayout, type VerifyReport } from './format/verify-layout.js';
+export { completeArguments, verifyLayout, type VerifyReport } from './format/verify-layout.js';
 /** Loads the store, which only the `rescue` and `verify` commands need. */
 export const loadRescue = () => import('./rescue/index.js');
 export type * from './rescue/index.js';

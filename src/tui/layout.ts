@@ -1,5 +1,5 @@
 /** The panel layout: two columns between a two-line header and a two-line footer. */
-import { driveGroups } from './lists.js';
+import { driveGroups, type DriveGroup } from './lists.js';
 import { PANELS, type Panel, type State } from './state.js';
 
 export const COLUMNS_MIN = 60;
@@ -8,6 +8,19 @@ const HEADER_LINES = 2;
 const FOOTER_LINES = 2;
 /** Blank columns between the two. */
 export const GAP = 2;
+
+/** The columns of a drive's line in front of its path, if it also shows a usage bar, its capacity and its latency. */
+export const DRIVE_FACTS_COLUMNS = 53;
+/** Long paths widen the left panels only while the right ones keep this width. */
+const RIGHT_COLUMNS_MIN = 60;
+
+/** The width of the longest drive path, without the scheme. */
+export function pathColumns(state: State): number {
+  const endpoints = allDrives(state).flatMap(({ drives }) => drives.map(({ drive }) => drive.endpoint));
+  return Math.max(0, ...endpoints.map((endpoint) => endpoint.replace(/^https?:\/\//, '').length));
+}
+
+const allDrives = (state: State): DriveGroup[] => driveGroups({ ...state, filters: { ...state.filters, drives: '' } });
 
 export interface Place {
   readonly panel: Panel;
@@ -41,12 +54,10 @@ export function layoutOf(state: State): Layout {
   const height = bodyHeight(state);
   if (state.isZoomed) return [[{ panel: state.panel, width: state.columns, height }]];
   const { cluster, buckets, jobs } = state.value;
-  const driveLines = driveGroups({ ...state, filters: { ...state.filters, drives: '' } }).reduce(
-    (sum, { drives }) => sum + 1 + drives.length,
-    0,
-  );
+  const driveLines = allDrives(state).reduce((sum, { drives }) => sum + 1 + drives.length, 0);
   const healingDrives = (cluster?.sets ?? []).reduce((sum, { healing }) => sum + healing, 0);
-  const left = Math.floor((state.columns - GAP) / 2);
+  const wanted = Math.min(DRIVE_FACTS_COLUMNS + pathColumns(state), state.columns - GAP - RIGHT_COLUMNS_MIN);
+  const left = Math.max(Math.floor((state.columns - GAP) / 2), wanted);
   const right = state.columns - GAP - left;
   return [
     share(height, left, [

@@ -52,6 +52,17 @@ export function fit(spans: Line, width: number): Line {
   return fit(kept, width);
 }
 
+/** The text in pieces of at most `width` columns, which must be at least 2. */
+export function wrapText(text: string, width: number): string[] {
+  const pieces: string[] = [];
+  for (let rest = text; rest !== '';) {
+    const piece = cutText(rest, width);
+    pieces.push(piece);
+    rest = rest.slice(piece.length);
+  }
+  return pieces;
+}
+
 /** As much of a text as fits. */
 function cutText(text: string, width: number): string {
   let [cut, left] = ['', width];

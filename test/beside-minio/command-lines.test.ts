@@ -41,7 +41,7 @@ function comparable(text: string, port: number): string[] {
     .map((row) => (row.startsWith('Share: ') ? [...new Set(row.split(/[ ?]/))].sort().join(' ') : row))
     .filter(
       (row) =>
-        !/^ *$|^.*Used, .* Objects|^Usage:|^ +(Total size|Objects count|Versions count|\d+ object\(s\))|^Object sizes/.test(
+        !/^ *$|^.*Used, .* Objects|, objects not scanned yet$|^Usage:|^ +(Total size|Objects count|Versions count|\d+ object\(s\))|^Object sizes/.test(
           row,
         ),
     )

@@ -60,7 +60,7 @@ describe('format rebuild with two free slots', () => {
     const { code, stderr } = await runMts(words, {});
     expect([code, stderr]).toEqual([
       1,
-      expect.stringMatching(/any of 2 drives.*1\/1\/2 \(.*1\/1\/3 \(.*--slot 1\/1\/2/s),
+      expect.stringMatching(/any of 2 drives.*1\/1\/2 \(.*1\/1\/3 \(.*--slot POOL\/SET\/DRIVE/s),
     ]);
     expect(existsSync(formatFile(drives[2]!))).toBe(false);
   });

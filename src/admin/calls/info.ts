@@ -19,7 +19,11 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
   ]);
   const counted = context.healing.usage();
   const usage = totalUsage(counted);
-  const uncounted = counted.lastUpdateMs === undefined && { error: 'object usage has not been calculated yet' };
+  // A cycle that ended before any of the buckets existed has not counted their objects.
+  const isCounted =
+    counted.lastUpdateMs !== undefined &&
+    (buckets === undefined || buckets.length === 0 || buckets.some(({ name }) => counted.buckets.has(name)));
+  const uncounted = !isCounted && { error: 'object usage has not been calculated yet' };
   const drives = reports.flatMap((report) => report.drives);
   return {
     json: {

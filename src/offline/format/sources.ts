@@ -34,7 +34,7 @@ const PROBE_MS = 3000;
 const SERVER_PORT = 9000;
 
 /**
- * Inspects locations: a directory, ALIAS, `http://host:9000` (or one of its drives), `[user@]host:/folder`,
+ * Inspects locations: a directory, ALIAS, `http://host:9000` (or one of its drives), `[user@]host[:port]:/folder`,
  * `ssh://...`, or a bare HOST, which is tried on port 9000 and then over SSH. Ranges are expanded. Throws a UsageError
  * only for a malformed location.
  */
@@ -89,7 +89,7 @@ async function see(place: string, access: Access): Promise<SeenPlace> {
   if (/^[./~]/.test(place) || existsSync(place)) return { sightings: [await lookAt(place)] };
   const alias = session.aliases.find(place);
   if (alias !== undefined) return seeServer(alias, place, undefined, adminOf(access));
-  const remote = /^((?:[^@/]+@)?(?:\[[^\]]+\]|[^/:]+)):(\/.*)$/.exec(place);
+  const remote = /^((?:[^@/]+@)?(?:\[[^\]]+\]|[^/:]+)(?::\d{1,5})?):(\/.*)$/.exec(place);
   if (remote !== null) return seeOverSsh(remote[1] ?? '', remote[2], place, access);
   if (place.includes('/')) return { sightings: [await lookAt(place)] };
   return seeHost(place, access);

@@ -1,11 +1,14 @@
 /** Checks whether a server would start with these arguments, and reports its error if not. Changes nothing. */
+import { resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
 import {
+  DrivesMissingError,
   requestFormat,
   formatResponseOf,
   isEmptyDrive,
   parseDriveArguments,
   planPool,
+  sameFormat,
   type FormatResponse,
   type PoolLayout,
   type PoolPlan,
@@ -13,7 +16,9 @@ import {
 import { LocalDrive } from '../../drive/index.js';
 import { parseListenAddress, systemHosts } from '../../net/index.js';
 import { findFsDrive, type FsDrive } from '../../store/index.js';
-import { placeKey, type FormatObservation } from './sighting.js';
+import { inspectFormats } from './report.js';
+import { expandPlaces, placeKey, type FormatObservation } from './sighting.js';
+import { ownVolumes } from './sources.js';
 
 export interface VerifyOptions {
   readonly args: readonly string[];
@@ -36,6 +41,8 @@ export interface VerifiedPool {
 
 export interface VerifyReport {
   readonly wouldStart: boolean;
+  /** The arguments are valid drives, but only some of their pool, such as those of one node. */
+  readonly isPartial: boolean;
   readonly pools: readonly VerifiedPool[];
   /** Why it would not; empty where it would. */
   readonly reason: string;
@@ -53,14 +60,42 @@ export async function verifyLayout(options: VerifyOptions): Promise<VerifyReport
       hosts: systemHosts,
     });
     const fsDrive = await findFsDrive(layout);
-    if (fsDrive !== undefined) return { wouldStart: true, pools: [fsPool(fsDrive)], reason: '', hint: '' };
+    if (fsDrive !== undefined)
+      return { wouldStart: true, isPartial: false, pools: [fsPool(fsDrive)], reason: '', hint: '' };
     for (const pool of layout.pools) pools.push(await verifyPool(pool, options));
     refuseMixture(pools);
-    return { wouldStart: true, pools, reason: '', hint: '' };
+    return { wouldStart: true, isPartial: false, pools, reason: '', hint: '' };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    return { wouldStart: false, pools, reason: error.message, hint: error.hint ?? '' };
+    return {
+      wouldStart: false,
+      isPartial: await isPartOfPool(options.args),
+      pools,
+      reason: error.message,
+      hint: error.hint ?? '',
+    };
   }
+}
+
+/** The arguments of this machine's server if `args` are its directories in a cluster, otherwise `args`. */
+export async function completeArguments(
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly string[]> {
+  if (!(await isPartOfPool(args))) return args;
+  const volumes = await ownVolumes(environment);
+  const paths = expandPlaces(volumes).flatMap((name) =>
+    URL.canParse(name) ? [resolve(decodeURIComponent(new URL(name).pathname))] : [],
+  );
+  return expandPlaces(args).every((path) => paths.includes(resolve(path))) ? volumes : args;
+}
+
+async function isPartOfPool(args: readonly string[]): Promise<boolean> {
+  // A malformed range is reported in the words of the server.
+  const report = await inspectFormats(args).catch(() => undefined);
+  return (
+    report !== undefined && report.missing.length > 0 && report.drives.every(({ condition }) => condition === 'ok')
+  );
 }
 
 function fsPool({ path, format: { deploymentId } }: FsDrive): VerifiedPool {
@@ -75,26 +110,44 @@ function fsPool({ path, format: { deploymentId } }: FsDrive): VerifiedPool {
 }
 
 async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions): Promise<VerifiedPool> {
+  const unchecked = new Set<string>();
   const answers = await Promise.all(
     pool.drives.map(async ({ name, path, node }): Promise<FormatResponse> => {
       if (node === undefined || node.isThisNode) return localAnswer(path);
       const sighting = seen.find((one) => placeKey(one.path) === placeKey(name));
-      return sighting === undefined
-        ? { kind: 'offline', reason: `the drive is on ${node.name}, which was not queried` }
-        : answerOf(sighting);
+      if (sighting !== undefined) return answerOf(sighting);
+      unchecked.add(name);
+      return { kind: 'offline', reason: `the drive is on ${node.name}, which was not queried` };
     }),
   );
   const named = { ...pool, drives: pool.drives.map(({ name }) => name) };
   const allowRootDrive = ['on', 'true', '1'].includes((environment['MINIO_CI_CD'] ?? '').toLowerCase());
-  const plan = planPool(named, answers, { allowRootDrive });
-  return {
+  const shape = {
     commandLine: pool.commandLine,
     drivesPerSet: pool.setSize,
     setCount: pool.drives.length / pool.setSize,
-    isNew: plan.kind === 'format-new',
-    deploymentId: plan.kind === 'start' ? plan.format.deploymentId : '',
-    drives: drivesOf(plan, named.drives),
   };
+  try {
+    const plan = planPool(named, answers, { allowRootDrive });
+    const deploymentId = plan.kind === 'start' ? plan.format.deploymentId : '';
+    return { ...shape, isNew: plan.kind === 'format-new', deploymentId, drives: drivesOf(plan, named.drives) };
+  } catch (error) {
+    // The quorum is not missing if every drive that was checked is valid.
+    const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer] : []));
+    const [first] = formats;
+    const areValid =
+      first !== undefined &&
+      formats.length + unchecked.size === answers.length &&
+      formats.every(({ format }) => sameFormat(format, first.format)) &&
+      new Set(formats.map(({ driveId }) => driveId)).size === formats.length;
+    if (!(error instanceof DrivesMissingError) || !areValid) throw error;
+    const drives = named.drives.map((path) => ({
+      path,
+      condition: unchecked.has(path) ? 'unchecked' : 'ok',
+      remark: '',
+    }));
+    return { ...shape, isNew: false, deploymentId: first.format.deploymentId, drives };
+  }
 }
 
 function drivesOf(plan: PoolPlan, names: readonly string[]): VerifiedPool['drives'] {

@@ -22,6 +22,8 @@ interface Known {
 export interface Option {
   readonly slot: FreeSlot;
   readonly because: string;
+  /** Only the operator says so. */
+  readonly isUnverified?: boolean;
 }
 
 /** The candidate slots of a lost drive. Throws if the drive must not be modified. */
@@ -86,7 +88,7 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
         `cannot determine the slot of ${path}: ${quiet.path} could not be read (${quiet.remark}), and ` +
           `${free.length === 1 ? 'the only apparently free slot may belong to that peer' : 'the apparently free slots may belong to unreadable peers'}`,
         `make ${quiet.path} readable and retry, omit it from --from if it is permanently lost, or specify the ` +
-          `slot with --slot ${slotText(free[0] ?? fail())}`,
+          "server's drive arguments with --layout",
       );
     }
     return free
@@ -118,5 +120,5 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
         `has identity ${first.slot.driveId}`,
       'check which drive is lost; two drives must not have the same identity',
     );
-  return [first];
+  return [{ ...first, isUnverified: named !== undefined && certain.length === 1 }];
 }

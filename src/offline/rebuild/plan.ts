@@ -8,7 +8,7 @@ import { assign } from './assign.js';
 import { fail } from './fail.js';
 import { optionsOf } from './options.js';
 import { claimsOf, hasErasedIds, layoutPlaces, peerTables, poolsOf } from './peers.js';
-import { slotsOf } from './slots.js';
+import { slotsOf, slotText } from './slots.js';
 import type { OpenSlot, RebuildPlan, RebuildRequest, RebuiltDrive } from './types.js';
 
 /** Returns an OpenSlot if the operator must choose a drive's slot. Throws a UsageError for any other uncertainty. */
@@ -27,7 +27,8 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
     failure === undefined ? [] : [{ path, remark: failure.remark }],
   );
   const options = lost.map((drive) => optionsOf(drive, { tables, pools, free, claims, places, silent }));
-  const chosen = assign(lost, options, new Map([...places].map(([place, { driveId }]) => [driveId, place])), silent);
+  const names = new Map([...places].map(([place, { driveId }]) => [driveId, place]));
+  const chosen = assign(lost, options, names, silent);
   if ('candidates' in chosen) return chosen;
   const [reference] = tables;
   const drives = lost.map(({ sighting }, index): RebuiltDrive => {
@@ -41,10 +42,21 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
     const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '';
     return { path: sighting.path, ...slot, bytes, replaces: sighting.bytes, because, hasTracker, isDone };
   });
+  // If the lost drives fill all free slots, none of those belongs to a drive that was not seen.
+  const warnings = chosen.flatMap(({ slot, isUnverified }, index) => {
+    if (isUnverified !== true || free.length <= lost.length) return [];
+    const name = names.get(slot.driveId);
+    return [
+      `Slot ${slotText(slot)} for ${drives[index]?.path} is not verified: ${free.length} drives of the deployment ` +
+        `were not seen, and ${name === undefined ? 'it may belong to a healthy one' : `the layout assigns it to ${name}`}. ` +
+        'Two drives must not have the same identity. To verify it, add --layout, or the other nodes with --from.',
+    ];
+  });
   return {
     deploymentId: reference?.deploymentId ?? '',
     generation: reference === undefined ? '' : hasErasedIds(reference) ? 'xl 1' : reference.generation,
     drives,
+    warnings,
     silent,
   };
 }

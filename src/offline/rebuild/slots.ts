@@ -1,7 +1,6 @@
 /** Lists, parses and formats the drive slots of a deployment. */
 import { UsageError } from '../../base/index.js';
 import type { FormatJson } from '../../format/index.js';
-import { fail } from './fail.js';
 import type { DriveSlot, FreeSlot, OpenSlot, SlotCandidate } from './types.js';
 
 export function slotsOf(table: FormatJson, pool: number): FreeSlot[] {
@@ -31,12 +30,11 @@ export function candidateText(candidate: SlotCandidate): string {
 
 /** The error for an ambiguous slot if prompting is not possible. */
 export function openSlotError({ path, candidates, silent }: OpenSlot): UsageError {
-  const [first] = candidates;
   const unheard = silent.map((peer) => `; ${peer.path} could not be read (${peer.remark})`).join('');
   return new UsageError(
     `${path} could be any of ${candidates.length} drives that were not found among the peers: ` +
       `${candidates.map(candidateText).join(', ')}${unheard}`,
-    `choose one with --slot ${slotText(first ?? fail())} (pool/set/drive), specify the server's drive ` +
-      'arguments with --layout, or add peers with --from',
+    "specify the server's drive arguments with --layout, or add the other nodes with --from. Use --slot " +
+      'POOL/SET/DRIVE only if you know the position, because the other slots can belong to healthy drives',
   );
 }

@@ -47,6 +47,8 @@ export interface RebuildPlan {
   readonly deploymentId: string;
   readonly generation: string;
   readonly drives: readonly RebuiltDrive[];
+  /** Risks that the operator should check before the plan is applied. */
+  readonly warnings: readonly string[];
   /** Peers that could not be read, with the reason. */
   readonly silent: readonly { readonly path: string; readonly remark: string }[];
 }

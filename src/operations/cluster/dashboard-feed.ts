@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  DOCTOR_USER_AGENT,
   loadAdmin,
   type Admin,
   type DataUsageInfo,
@@ -209,6 +210,7 @@ export class DashboardFeed {
     while (!signal.aborted) {
       try {
         for await (const line of this.#admin.trace({ types: ['s3'], ...options, signal })) {
+          if (list === 'errors' && isDoctorProbe(line)) continue;
           this.#value = { ...this.#value, [list]: [seenRequest(line), ...this.#value[list]].slice(0, SEEN_MAX) };
         }
       } catch {
@@ -217,6 +219,16 @@ export class DashboardFeed {
       await sleep(RECONNECT_MS, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
+}
+
+/** The errors that `mts doctor` gets from a healthy server. Any client can send its user agent, so no others are hidden. */
+const EXPECTED_ERRORS = ['s3.ListBuckets 403', 's3.GetBucketPolicy 404'];
+
+function isDoctorProbe({ funcname, http }: TraceLine): boolean {
+  return (
+    http?.request.headers?.['User-Agent']?.[0] === DOCTOR_USER_AGENT &&
+    EXPECTED_ERRORS.includes(`${funcname} ${http.response.statuscode}`)
+  );
 }
 
 /** A traced S3 request as it is shown. */

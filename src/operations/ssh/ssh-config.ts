@@ -1,4 +1,5 @@
 /** The part of `~/.ssh/config` that says how a host is reached: HostName, User, Port, IdentityFile, ProxyJump, UserKnownHostsFile. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
@@ -12,21 +13,61 @@ export interface HostSettings {
   readonly knownHostsFiles: readonly string[];
 }
 
-/** Returns the settings for a host. As in OpenSSH, the first value of a setting wins. `Match` blocks are ignored. */
-export function settingsFor(host: string, text: string, home = homedir()): HostSettings {
-  const single = new Map<string, string>();
-  const identityFiles: string[] = [];
+/** The settings that apply to the host, with those of included files. An unreadable file has none. */
+function* linesFor(
+  host: string,
+  lines: readonly string[],
+  home: string,
+  parents: readonly string[],
+): Generator<[string, string]> {
   let applies = true;
-  for (const line of text.split('\n')) {
+  for (const line of lines) {
     const match = /^\s*([A-Za-z]+)(?:\s*=\s*|\s+)(.*?)\s*$/.exec(line);
-    if (match === null || line.trimStart().startsWith('#')) continue;
+    if (match === null) continue;
     const [, name = '', quoted = ''] = match;
     const key = name.toLowerCase();
     const value = quoted.replace(/^"(.*)"$/, '$1');
     if (key === 'host') applies = matches(host, value.split(/\s+/));
     else if (key === 'match') applies = false;
     else if (!applies) continue;
-    else if (key === 'identityfile') identityFiles.push(expandHome(value, home));
+    else if (key !== 'include') yield [key, value];
+    else {
+      const patterns = [...quoted.matchAll(/"([^"]+)"|\S+/g)].map(([word, inner]) => expandHome(inner ?? word, home));
+      for (const file of patterns.flatMap(filesMatching).filter((path) => !parents.includes(path))) {
+        const included = orNothing(() => readFileSync(file, 'utf8').split('\n'));
+        yield* linesFor(host, included, home, [...parents, file]);
+      }
+    }
+  }
+}
+
+/** Expands `*` and `?` in an absolute path, in lexical order. As in a shell, they do not match a leading dot. */
+function filesMatching(pattern: string): string[] {
+  let paths = ['/'];
+  for (const part of pattern.split('/')) {
+    const isNamed = (name: string): boolean => name.startsWith('.') === part.startsWith('.') && matches(name, [part]);
+    paths = paths.flatMap((path) => {
+      const names = /[*?]/.test(part) ? orNothing(() => readdirSync(path)).filter(isNamed) : [part];
+      return names.sort().map((name) => join(path, name));
+    });
+  }
+  return paths;
+}
+
+function orNothing(read: () => string[]): string[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}
+
+/** Returns the settings for a host. As in OpenSSH, the first value of a setting wins. `Match` blocks are ignored. */
+export function settingsFor(host: string, text: string, home = homedir()): HostSettings {
+  const single = new Map<string, string>();
+  const identityFiles: string[] = [];
+  for (const [key, value] of linesFor(host, text.split('\n'), home, [])) {
+    if (key === 'identityfile') identityFiles.push(expandHome(value, home));
     else if (!single.has(key)) single.set(key, value);
   }
   const port = Number(single.get('port'));

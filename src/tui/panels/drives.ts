@@ -4,14 +4,14 @@ import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
 import { DRIVE_MARKS, HEALTH_TONES, HEALTH_LABELS } from '../drive-letters.js';
-import { firstShown, type Place } from '../layout.js';
+import { DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type Place } from '../layout.js';
 import { endOf, fit, span, type Line, type Span } from '../line.js';
 import { chosenId, driveGroups, type DriveGroup } from '../lists.js';
 import type { State } from '../state.js';
 import { emptyList, listTitle, type PanelContent } from './panel.js';
 import { marked } from './rows.js';
 
-/** From this width, a drive's line also shows a usage bar, its capacity and its latency. */
+/** From this width, a set's line also shows its usage and how many failures it tolerates. */
 const WIDE_COLUMNS = 70;
 const BAR_COLUMNS = 10;
 /** The host is omitted unless this many columns remain for the directory. */
@@ -24,6 +24,7 @@ export function drivesPanel(state: State, { width, height }: Place): PanelConten
   const mark = state.panel === 'drives' ? chosen : undefined;
   const at = lines.findIndex((line) => chosen !== undefined && idsOfLine(line).includes(chosen));
   const first = firstShown(lines.length, at, height - 1);
+  const hasFacts = width >= Math.max(WIDE_COLUMNS, DRIVE_FACTS_COLUMNS + pathColumns(state));
   return {
     title: listTitle(
       'Drives',
@@ -33,17 +34,17 @@ export function drivesPanel(state: State, { width, height }: Place): PanelConten
     lines:
       lines.length === 0
         ? emptyList(state.filters.drives, 'The server did not report its drives.')
-        : lines.slice(first, first + height - 1).map((line) => driveLine(line, mark, width)),
+        : lines.slice(first, first + height - 1).map((line) => driveLine(line, mark, width, hasFacts)),
   };
 }
 
 /** @param mark id of the row that is marked */
-function driveLine(line: DriveLine, mark: string | undefined, width: number): Line {
+function driveLine(line: DriveLine, mark: string | undefined, width: number, hasFacts: boolean): Line {
   switch (line.kind) {
     case 'set':
       return marked(setRow(line.group, width), line.group.id === mark, width);
     case 'drive':
-      return marked(driveRow(line.item.drive, width), line.item.id === mark, width);
+      return marked(driveRow(line.item.drive, width, hasFacts), line.item.id === mark, width);
     case 'cells':
       return fit(
         line.items.flatMap((item) => cell(item.drive, item.id === mark)),
@@ -73,11 +74,11 @@ function setRow({ set }: DriveGroup, width: number): Line {
   ];
 }
 
-function driveRow(drive: DriveView, width: number): Line {
+function driveRow(drive: DriveView, width: number, hasFacts: boolean): Line {
   const { letter, tone } = DRIVE_MARKS[drive.state];
   const state = span(stateText(drive).padEnd(12), tone);
   const head = [span(`${slotText(drive)} `), span(letter, tone), span(' '), state];
-  if (width < WIDE_COLUMNS)
+  if (!hasFacts)
     return [...head, span(` ${usedText(drive).padStart(4)} `), span(shortDrive(drive.endpoint, width - 24))];
   return [
     ...head,
@@ -88,7 +89,7 @@ function driveRow(drive: DriveView, width: number): Line {
       ),
     ),
     span((drive.latencyMs === undefined ? '' : formatCallTime(drive.latencyMs)).padEnd(8), 'dim'),
-    span(shortDrive(drive.endpoint, width - 53)),
+    span(shortDrive(drive.endpoint, width - DRIVE_FACTS_COLUMNS)),
   ];
 }
 

@@ -2,11 +2,13 @@
 import { formatCallTime } from '../../view/index.js';
 import type { SeenRequest } from '../../operations/index.js';
 import type { Place } from '../layout.js';
-import { line, span, type Line, type Tone } from '../line.js';
+import { line, lineWidth, span, wrapText, type Line, type Tone } from '../line.js';
 import { chosenId, requestItems, traceItems, type RequestItem } from '../lists.js';
 import type { State } from '../state.js';
 import { emptyList, listTitle, type PanelContent } from './panel.js';
-import { rowsAround } from './rows.js';
+import { MARK_COLUMNS, marked, rowsAround } from './rows.js';
+
+const PATH_INDENT = '  ';
 
 export function requestsPanel(state: State, { width, height }: Place): PanelContent {
   const items = requestItems(state);
@@ -39,6 +41,18 @@ function rows(
   chosen: string | undefined,
   isActive: boolean,
 ): Line[] {
+  // While there is space, a path that does not fit gets its own lines.
+  const unfolded = items.slice(0, height + 1).flatMap((item) => {
+    const row = requestRow(item);
+    const isChosen = isActive && item.id === chosen;
+    if (lineWidth(row) <= width - MARK_COLUMNS) return [marked(row, isChosen, width)];
+    const path = wrapText(span(item.request.path).text, width - MARK_COLUMNS - PATH_INDENT.length);
+    return [
+      marked(row.slice(0, -1), isChosen, width),
+      ...path.map((piece) => marked(line(PATH_INDENT + piece), false, width)),
+    ];
+  });
+  if (unfolded.length <= height) return unfolded;
   return rowsAround({
     items,
     width,

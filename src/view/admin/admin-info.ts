@@ -138,6 +138,7 @@ function usageLine(info: ServerInfo, paint: Palette): string | undefined {
     [info.deletemarkers?.count ?? 0, 'Delete Marker'],
   ] as const;
   if (size === 0 && counts.every(([count]) => count === 0)) return undefined;
+  if (info.objects?.error !== undefined) return `${plural(...counts[0])}, objects not scanned yet`;
   const shown = counts.filter(([count, noun]) => count > 0 || noun === 'Bucket' || noun === 'Object');
   return [`${paint.strong(formatSize(size))} Used`, ...shown.map(([count, noun]) => plural(count, noun))].join(', ');
 }

@@ -229,5 +229,6 @@ function wrap(parts: readonly string[], width: number, separator = '; '): string
 
 /** The status as a JSON object. */
 export function clusterObject(state: ClusterState): object {
-  return { status: 'success', ...state };
+  const { buckets = null, objects = null, usedByObjectsBytes = null } = state;
+  return { status: 'success', ...state, buckets, objects, usedByObjectsBytes };
 }

@@ -20,7 +20,7 @@ export function verdict({ sets, health, waitingFor }: ClusterState): string {
   if (health === 'no-reads')
     return (
       `Below read quorum: some objects cannot be read until ${plural(-reads, 'more drive')} ` +
-      `${-reads === 1 ? 'is' : 'are'} back online.`
+      `${-reads === 1 ? 'is' : 'are'} ${sets.some(({ healing }) => healing > 0) ? 'restored' : 'back online'}.`
     );
   if (health === 'no-writes')
     return (

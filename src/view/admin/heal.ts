@@ -1,6 +1,8 @@
 /** Heal output: mc's colours for an item's state before and after, the progress lines, and the summary. */
+import { escapeControls } from '../../base/index.js';
 import type { HealResultDrive, HealResultItem } from '../../client/index.js';
 import type { ClusterState, DriveView } from '../../operations/index.js';
+import { printable } from '../output/printable.js';
 import { formatRemaining, plural } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
@@ -129,7 +131,7 @@ export class HealTally {
     this.items++;
     this.objects += Number(isObject);
     this.bytes += item.objectSize ?? 0;
-    this.current = healItemName(item);
+    this.current = escapeControls(healItemName(item));
     if (isHealed) {
       this.itemsHealed++;
       this.objectsHealed += Number(isObject);
@@ -306,6 +308,6 @@ function driveBlock({ endpoint, pool, set, healing }: DriveView, paint: Palette)
   return [
     `  ${paint.size('◐')} ${endpoint} (pool ${pool + 1}, set ${set + 1}): ${percent === undefined ? 'healing' : `${percent.toFixed(1)}%`}`,
     `    ${rest.join('; ')}`,
-    ...(current === '' ? [] : [`    at ${current}`]),
+    ...(current === '' ? [] : [`    at ${printable(current)}`]),
   ].join('\n');
 }

@@ -272,6 +272,9 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return undefined;
   }
 
+  /** Identifies the command's requests in traces and logs. */
+  protected readonly userAgent: string | undefined = undefined;
+
   #sessionOptions() {
     const { 'config-dir': configDir, insecure, resolve = [], 'custom-header': headers = [], debug } = this.flags;
     return {
@@ -279,7 +282,10 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       insecure,
       encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
-      customHeaders: Object.fromEntries(headers.map((text) => pair(text, ':', '--custom-header', 'key:value'))),
+      customHeaders: {
+        ...(this.userAgent !== undefined && { 'user-agent': this.userAgent }),
+        ...Object.fromEntries(headers.map((text) => pair(text, ':', '--custom-header', 'key:value'))),
+      },
       ...(debug
         ? {
             trace: (text: string) =>

@@ -1,22 +1,24 @@
 /** How `format inspect` shows drives and what is missing. */
 import type { DriveSlot, FormatReport } from '../../offline/index.js';
-import { renderTable } from '../output/table.js';
+import { renderTableWithin } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
 
-const COLUMNS = ['Drive', 'State', 'Position', 'Drive ID', 'Deployment', 'Format', 'Note'];
+const COLUMNS = ['Drive', 'State', 'Position', 'Format', 'Drive ID', 'Deployment', 'Note'];
 
 /** The table of drives, with the missing ones last, followed by the summary. */
 export async function formatReportText(
-  { drives, missing, summary, isWhole }: FormatReport,
+  { drives, missing, summary, isWhole, deploymentId }: FormatReport,
   paint: Palette,
+  width: number,
 ): Promise<string> {
   const rows = drives.map((drive) => [
     drive.path,
     drive.condition === 'ok' ? paint.good('ok') : paint.bad(drive.condition),
     positionText(drive),
-    drive.driveId ?? '',
-    drive.deploymentId ?? '',
     drive.generation ?? '',
+    drive.driveId ?? '',
+    // The summary names the deployment of the majority.
+    drive.deploymentId === deploymentId ? '' : (drive.deploymentId ?? ''),
     drive.remark,
   ]);
   // Offline drives already have a row, although their IDs could not be read.
@@ -25,12 +27,12 @@ export async function formatReportText(
     '-',
     paint.bad('absent'),
     positionText(slot),
-    slot.driveId,
     '',
+    slot.driveId,
     '',
     'not among the specified directories',
   ]);
-  const table = await renderTable(COLUMNS, [...rows, ...absent]);
+  const table = await renderTableWithin(COLUMNS, [...rows, ...absent], { width, leadCount: 4 });
   return `${table}\n${isWhole ? paint.good(summary) : paint.bad(summary)}`;
 }
 

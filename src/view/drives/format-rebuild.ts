@@ -1,12 +1,13 @@
 /** The output of `format rebuild` (plan and result) and `format verify`. */
 import type { RebuildPlan, VerifyReport } from '../../offline/index.js';
-import { renderTable } from '../output/table.js';
+import { renderTableWithin } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
 
 /** The plan, as shown for confirmation. */
 export async function rebuildText(
-  { deploymentId, generation, drives, silent }: RebuildPlan,
+  { deploymentId, generation, drives, warnings, silent }: RebuildPlan,
   paint: Palette,
+  width: number,
 ): Promise<string> {
   const rows = drives.map((drive) => [
     drive.path,
@@ -21,15 +22,16 @@ export async function rebuildText(
   ]);
   const quiet = silent.map(({ path, remark }) => `${path} could not be read: ${remark}`);
   return [
-    await renderTable(['Drive', 'New position', 'Drive ID', 'Evidence', 'Action'], rows),
+    await renderTableWithin(['Drive', 'New position', 'Drive ID', 'Evidence', 'Action'], rows, { width, leadCount: 2 }),
     `Deployment ${deploymentId === '' ? 'without an ID' : deploymentId}, format ${generation}.`,
     ...quiet,
+    ...warnings.map((warning) => paint.bad(`Warning: ${warning}`)),
   ].join('\n');
 }
 
 /** Pools, sets and slots count from 0. */
 export function rebuildObject(
-  { deploymentId, generation, drives, silent }: RebuildPlan,
+  { deploymentId, generation, drives, warnings, silent }: RebuildPlan,
   backups: readonly { readonly path: string; readonly backup: string | undefined }[],
   isWritten: boolean,
 ): object {
@@ -44,15 +46,16 @@ export function rebuildObject(
     isDone,
     backup: backups.find((one) => one.path === path)?.backup,
   }));
-  return { status: 'success', isWritten, deploymentId, generation, drives: shown, silent };
+  return { status: 'success', isWritten, deploymentId, generation, drives: shown, warnings, silent };
 }
 
-export async function verifyText({ wouldStart, pools, reason, hint }: VerifyReport, paint: Palette): Promise<string> {
+export async function verifyText(report: VerifyReport, paint: Palette, width: number): Promise<string> {
+  const { pools } = report;
   const rows = pools.flatMap((pool, index) =>
     pool.drives.map(({ path, condition, remark }) => [
       `pool ${index + 1}`,
       path,
-      condition === 'ok' || condition === 'new' ? paint.good(condition) : paint.bad(condition),
+      condition === 'unchecked' ? condition : (['ok', 'new'].includes(condition) ? paint.good : paint.bad)(condition),
       remark,
     ]),
   );
@@ -60,12 +63,25 @@ export async function verifyText({ wouldStart, pools, reason, hint }: VerifyRepo
     ({ setCount, drivesPerSet, isNew, deploymentId }, index) =>
       `Pool ${index + 1}: ${setCount} set${setCount === 1 ? '' : 's'} of ${drivesPerSet} drive${drivesPerSet === 1 ? '' : 's'}, ${isNew ? 'new: the server would format them at startup' : `deployment ${deploymentId}`}.`,
   );
-  const table = rows.length === 0 ? [] : [await renderTable(['Pool', 'Drive', 'State', 'Note'], rows)];
-  return [
-    ...table,
-    ...shapes,
-    wouldStart
-      ? paint.good('A server would start with these arguments.')
-      : paint.bad(`A server would not start: ${reason}${hint === '' ? '' : `; ${hint}`}.`),
-  ].join('\n');
+  const table =
+    rows.length === 0
+      ? []
+      : [await renderTableWithin(['Pool', 'Drive', 'State', 'Note'], rows, { width, leadCount: 3 })];
+  return [...table, ...shapes, verdictOf(report, paint)].join('\n');
+}
+
+function verdictOf({ wouldStart, isPartial, pools, reason, hint }: VerifyReport, paint: Palette): string {
+  if (!wouldStart && isPartial)
+    return (
+      'These drives are valid, but they are only a part of their pool. To verify that the server starts, specify its ' +
+      'complete drive arguments, including those of other nodes.'
+    );
+  if (!wouldStart) return paint.bad(`A server would not start: ${reason}${hint === '' ? '' : `; ${hint}`}.`);
+  const unchecked = pools.flatMap(({ drives }) => drives).filter(({ condition }) => condition === 'unchecked').length;
+  return paint.good(
+    unchecked === 0
+      ? 'A server would start with these arguments.'
+      : `A server would start with these arguments if the ${unchecked} unchecked drives are intact. To check them ` +
+          'too, add --from.',
+  );
 }

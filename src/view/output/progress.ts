@@ -3,6 +3,7 @@
  */
 import cliProgress from 'cli-progress';
 import stringWidth from 'string-width';
+import { escapeControls } from '../../base/index.js';
 import { formatPreciseSize } from './size.js';
 import { transferDuration } from '../objects/transfer.js';
 
@@ -54,7 +55,7 @@ export function progressLine(state: ProgressState, bytesPerSecond: number, width
   const barRoom = Math.min(40, Math.floor(room / 2));
   const filled = Math.round(fraction * (barRoom - 2));
   const bar = barRoom < 8 ? '' : `┃${'▓'.repeat(filled)}${'░'.repeat(barRoom - 2 - filled)}┃ `;
-  return `${shorten(state.caption, room - stringWidth(bar))}: ${amounts} ${bar}${speed}`;
+  return `${shorten(escapeControls(state.caption), room - stringWidth(bar))}: ${amounts} ${bar}${speed}`;
 }
 
 /** Keeps the end of a caption, which tells more than its beginning. */
