@@ -1,6 +1,6 @@
 /** npm runs this in a checkout: after `npm ci`, before `npm pack`, and in its clone for an installation from a git URL. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
+import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
 const { env } = process;
@@ -21,13 +21,17 @@ function undoGlobalLink() {
   if (!existsSync(target) || realpathSync(target) !== realpathSync('.')) return;
   unlinkSync(target);
   mkdirSync(target);
+  // The dependencies that npm had already unpacked were deleted with the directory.
+  const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
+  for (const [path, { dev }] of Object.entries(packages))
+    if (!dev && existsSync(path)) cpSync(path, join(target, path), { recursive: true });
 }
 
 if (basename(process.cwd()).startsWith('git-clone')) {
   // npm runs this twice; the first time is part of that `npm install`.
   if (env._PACOTE_NO_PREPARE_ === undefined) {
-    undoGlobalLink();
     if (!existsSync('node_modules/esbuild')) npm('ci', '--ignore-scripts', '--include=dev', '--include=optional');
+    undoGlobalLink();
     // An installation needs neither the compiler's output nor a type check, and oclif.manifest.json is committed.
     for (const step of ['build:wasm', 'build:console', 'build:commands']) npm('run', step);
   }
