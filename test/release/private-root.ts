@@ -1,6 +1,6 @@
 /** Scripts that run programs in a mount namespace of their own, so that this machine stays unchanged. Needs root. */
 import { execFileSync } from 'node:child_process';
-import { chownSync, cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chownSync, cpSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const NOBODY = 65534;
@@ -28,7 +28,7 @@ export function inBareRoot(folder: string, executable: string, tmpOption: 'exec'
   const libraries = execFileSync('ldd', [executable], { encoding: 'utf8' }).match(/\/\S+/g) ?? [];
   // Add-ons link to librt, which Node.js does not.
   const librt = libraries.find((path) => path.endsWith('/libc.so.6'))!.replace('libc.so.6', 'librt.so.1');
-  for (const library of [...libraries, librt]) cpSync(library, join(root, library), { dereference: true });
+  for (const library of [...libraries, librt]) cpSync(realpathSync(library), join(root, library));
   for (const name of ['mts', 'minio', 'mc'])
     writeScript(join(folder, name), [
       `mount --bind -o ro ${root} ${root}`,
