@@ -90,7 +90,12 @@ export const S3_ERRORS = {
   MissingRequestBodyError: { status: 400, message: 'You sent an empty XML document as a request.' },
   NoSuchBucket: { status: 404, message: 'The specified bucket does not exist' },
   NoSuchBucketPolicy: { status: 404, message: 'The bucket policy does not exist' },
-  AccessForbidden: { status: 403, message: "This CORS request is not allowed by the bucket's CORS rules." },
+  // Begins with Amazon's message, misspelling included, which minio-go's tests compare.
+  AccessForbidden: {
+    status: 403,
+    message:
+      "CORSResponse: This CORS request is not allowed. This is usually because the evalution of Origin, request method / Access-Control-Request-Method or Access-Control-Request-Headers are not whitelisted by the bucket's CORS rules.",
+  },
   NoSuchCORSConfiguration: { status: 404, message: 'The CORS configuration does not exist' },
   NoSuchKey: { status: 404, message: 'The specified key does not exist.' },
   NoSuchLifecycleConfiguration: { status: 404, message: 'The lifecycle configuration does not exist' },

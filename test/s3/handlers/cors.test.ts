@@ -57,6 +57,7 @@ onEachStore((backend) => {
       await preflight('https://edit.example.com', 'PUT', 'x-other'),
     ]) {
       expect(refused).toMatchObject({ status: 403, code: 'AccessForbidden' });
+      expect(refused.body).toContain('<Message>CORSResponse: This CORS request is not allowed. ');
       expect(refused.headers['access-control-allow-origin']).toBeUndefined();
     }
 
