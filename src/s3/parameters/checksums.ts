@@ -54,7 +54,7 @@ export function parseChecksumName(text: string): ChecksumName {
   return found;
 }
 
-/** Uses MinIO's error, on which its clients continue without the checksum. */
+/** Uses the error code that MinIO returns for an unknown algorithm. */
 function unknownChecksum(): S3Error {
   return new S3Error(
     'InvalidArgument',
