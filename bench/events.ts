@@ -17,7 +17,7 @@ import { OpenSearch } from '../test/events/services/opensearch.js';
 import { PostgresServer } from '../test/events/services/postgres-server.js';
 import { RabbitMq } from '../test/events/services/rabbitmq.js';
 import { RedisServer } from '../test/events/services/redis-server.js';
-import { WebAddress } from '../test/events/services/web-address.js';
+import { WebhookReceiver } from '../test/events/services/webhook-receiver.js';
 
 const EARLY = 10_000;
 const TOTAL = 100_000;
@@ -28,7 +28,7 @@ type Service = EventService & { readonly messages?: unknown[] };
 
 /** The changed settings choose destinations without a subscriber, which would run in this process. */
 const SERVICES: Readonly<Record<string, readonly [start: () => Promise<Service>, changes?: Record<string, string>]>> = {
-  webhook: [() => WebAddress.start()],
+  webhook: [() => WebhookReceiver.start()],
   amqp: [() => RabbitMq.start(), { exchange: 'bench' }],
   kafka: [() => KafkaServer.start()],
   mqtt: [() => Mosquitto.start(), { topic: 'bench' }],
@@ -63,7 +63,7 @@ export async function run(kinds = Object.keys(SERVICES).join(',')): Promise<void
 async function deliver(targets: EventTargets, service: Service, from: number, to: number): Promise<void> {
   for (let first = from; first < to; first += BATCH) {
     const numbers = Array.from({ length: BATCH }, (_, index) => first + index);
-    await Promise.all(numbers.map((n) => targets.tell(targets.names, change(`objects/${n}`, n))));
+    await Promise.all(numbers.map((n) => targets.publish(targets.names, change(`objects/${n}`, n))));
     for (const deadline = Date.now() + BATCH_MS_MAX; stateOf(targets)?.sent !== first + BATCH; await sleep(10))
       if (Date.now() > deadline) throw new Error(`delivery has stalled: ${JSON.stringify(stateOf(targets))}`);
     service.messages?.splice(0);

@@ -136,7 +136,7 @@ class FailureScenarios {
 }
 
 async function whole({ hosts, nodes }: TestCluster): Promise<void> {
-  hosts.mend();
+  hosts.reconnect();
   for (const node of nodes) {
     node.thaw();
     if (!node.isRunning) await node.start();

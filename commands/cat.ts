@@ -41,7 +41,7 @@ export default class Cat extends MtsCommand<typeof Cat> {
           target === '-'
             ? process.stdin
             : (
-                await openObject(this.place(target), {
+                await openObject(this.location(target), {
                   rewindTo,
                   versionId,
                   offset,

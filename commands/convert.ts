@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/base/index.js';
-import type { RemotePlace } from '../src/operations/index.js';
+import type { RemoteLocation } from '../src/operations/index.js';
 import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
 import { convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
 
@@ -106,9 +106,9 @@ export default class Convert extends MtsCommand<typeof Convert> {
   }
 
   /** Throws a UsageError. */
-  #target(targets: readonly string[]): readonly string[] | RemotePlace {
+  #target(targets: readonly string[]): readonly string[] | RemoteLocation {
     const isAlias = (text: string): boolean => this.session.aliases.find(text.split('/')[0] ?? '') !== undefined;
-    const remote = targets.filter(isAlias).map((text) => this.place(text, 'target'))[0];
+    const remote = targets.filter(isAlias).map((text) => this.location(text, 'target'))[0];
     if (remote?.kind !== 'remote') return targets;
     if (targets.length > 1)
       throw new UsageError('a server cannot be combined with other targets', 'specify only the alias');

@@ -32,10 +32,10 @@ export default class Cp extends TransferCommand<typeof Cp> {
     const texts = await this.given(2);
     const { planCopies } = await loadTransfers();
     const { flags } = this;
-    const places = texts.map((text, index) => this.place(text, index < texts.length - 1 ? 'source' : 'target'));
-    const target = places.pop();
+    const locations = texts.map((text, index) => this.location(text, index < texts.length - 1 ? 'source' : 'target'));
+    const target = locations.pop();
     if (!target) return;
-    const plan = planCopies(places, target, {
+    const plan = planCopies(locations, target, {
       isRecursive: flags.recursive,
       versionId: flags['version-id'],
       rewindMs: this.rewindMs(flags.rewind),
@@ -46,7 +46,7 @@ export default class Cp extends TransferCommand<typeof Cp> {
     const lock = await this.#lockHeaders();
     const options = { ...(await this.runOptions(flags, false)), keepsExisting: flags['no-overwrite'] };
     await this.copyAll(plan, { ...options, metadata: { ...options.metadata, ...lock } }, await this.context(flags), {
-      failureWords: (source) => `Failed to copy \`${source}\`.`,
+      failureText: (source) => `Failed to copy \`${source}\`.`,
       isSummary: false,
       isMirror: false,
     });

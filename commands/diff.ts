@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../src/base/index.js';
-import { kindOf, loadMirror, loadTransfers, type Place } from '../src/operations/index.js';
+import { kindOf, loadMirror, loadTransfers, type Location } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, printable, targetArguments } from '../src/view/index.js';
 
 export default class Diff extends MtsCommand<typeof Diff> {
@@ -18,22 +18,22 @@ export default class Diff extends MtsCommand<typeof Diff> {
 
   async run(): Promise<void> {
     const [first = '', second = ''] = await this.given(2, 2);
-    const places = [await this.#folder(first), await this.#folder(second)] as const;
+    const locations = [await this.#folder(first), await this.#folder(second)] as const;
     const { compareFolders, DIFFERENCE } = await loadMirror();
-    const { placeInside } = await loadTransfers();
-    const urlOf = (folder: Place, name: string | undefined): string => {
+    const { childLocation } = await loadTransfers();
+    const urlOf = (folder: Location, name: string | undefined): string => {
       if (name === undefined) return '';
-      const place = placeInside(folder, name);
-      return place.kind === 'local' ? resolve(place.text) : place.s3.plainUrl(place.bucket, place.key);
+      const location = childLocation(folder, name);
+      return location.kind === 'local' ? resolve(location.text) : location.s3.plainUrl(location.bucket, location.key);
     };
     try {
       for await (const { first: a, second: b, code } of compareFolders(
-        ...places,
+        ...locations,
         this.session.aliases.dir,
         this.signal,
         (error) => this.itemFailed('Unable to compare.', error),
       )) {
-        const [firstUrl, secondUrl] = [urlOf(places[0], a?.name), urlOf(places[1], b?.name)];
+        const [firstUrl, secondUrl] = [urlOf(locations[0], a?.name), urlOf(locations[1], b?.name)];
         const sign =
           code === DIFFERENCE.onlyFirst
             ? this.paint.bad('<')
@@ -51,19 +51,21 @@ export default class Diff extends MtsCommand<typeof Diff> {
     }
   }
 
-  async #folder(target: string): Promise<Place> {
-    const place = this.place(target);
-    const kind = await kindOf(place, this.signal).catch((error: unknown) => {
+  async #folder(target: string): Promise<Location> {
+    const location = this.location(target);
+    const kind = await kindOf(location, this.signal).catch((error: unknown) => {
       throw new Failure(`Unable to stat '${target}'.`, error);
     });
     if (kind === 'nothing')
       throw new Failure(
         `Unable to stat '${target}'.`,
-        new Error(place.kind === 'local' ? `Requested path \`${resolve(target)}\` not found` : 'Object does not exist'),
+        new Error(
+          location.kind === 'local' ? `Requested path \`${resolve(target)}\` not found` : 'Object does not exist',
+        ),
       );
     if (kind === 'file') throw new UsageError(`\`${target}\` is not a folder.`);
-    return place.kind === 'remote' && place.key !== '' && !place.key.endsWith('/')
-      ? { ...place, key: `${place.key}/` }
-      : place;
+    return location.kind === 'remote' && location.key !== '' && !location.key.endsWith('/')
+      ? { ...location, key: `${location.key}/` }
+      : location;
   }
 }

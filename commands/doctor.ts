@@ -77,7 +77,7 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
     const [first = ''] = targets;
     const warn = (text: string): void => void process.stderr.write(`mts: <WARN> ${sanitize(text)}\n`);
     const inventory =
-      targets.length === 1 && this.place(first).kind === 'remote'
+      targets.length === 1 && this.location(first).kind === 'remote'
         ? serverInventory(await this.#server(first), this.signal)
         : driveInventory(targets, process.env, { info: () => undefined, warn, error: warn }, this.signal);
     return assess(

@@ -7,8 +7,8 @@ import {
   parseRewind,
   type Listed,
   type ListingOptions,
-  type Place,
-  type RemotePlace,
+  type Location,
+  type RemoteLocation,
   type Usage,
 } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, formatTightSize, MtsCommand, printable, targetArguments } from '../src/view/index.js';
@@ -44,17 +44,17 @@ export default class Du extends MtsCommand<typeof Du> {
       signal: this.signal,
     };
     for (const target of await this.given(1)) {
-      const place = this.place(target);
+      const location = this.location(target);
       try {
-        if ((await kindOf(place, this.signal)) !== 'folder') {
+        if ((await kindOf(location, this.signal)) !== 'folder') {
           throw new Failure(
             `Source \`${target}\` is not a folder.`,
             new UsageError("Only folders are supported by 'du' command."),
           );
         }
         const depthMax = recursive ? Infinity : depth;
-        if (place.kind === 'remote' && place.bucket === '') await this.#sumServer(place, options, depthMax);
-        else await this.#sum(place, options, depthMax);
+        if (location.kind === 'remote' && location.bucket === '') await this.#sumServer(location, options, depthMax);
+        else await this.#sum(location, options, depthMax);
       } catch (error) {
         if (error instanceof Failure) throw error;
         this.itemFailed(`Failed to find disk usage of \`${target}\` recursively.`, error);
@@ -63,10 +63,10 @@ export default class Du extends MtsCommand<typeof Du> {
   }
 
   /** A server's total is the sum of its buckets. Each bucket is a level, even if it is empty. */
-  async #sumServer(place: RemotePlace, options: ListingOptions, depthMax: number): Promise<void> {
+  async #sumServer(location: RemoteLocation, options: ListingOptions, depthMax: number): Promise<void> {
     let [sizeBytes, count] = [0, 0];
-    for (const { name } of await place.s3.listBuckets(this.signal)) {
-      const total = await this.#sum({ ...place, bucket: name }, options, depthMax - 1);
+    for (const { name } of await location.s3.listBuckets(this.signal)) {
+      const total = await this.#sum({ ...location, bucket: name }, options, depthMax - 1);
       sizeBytes += total.sizeBytes;
       count += total.count;
     }
@@ -74,13 +74,13 @@ export default class Du extends MtsCommand<typeof Du> {
   }
 
   /** Prints each directory or prefix down to `depthMax` (none at 0) and returns the total. */
-  async #sum(place: Place, options: ListingOptions, depthMax: number): Promise<Usage> {
+  async #sum(location: Location, options: ListingOptions, depthMax: number): Promise<Usage> {
     const { sumFolders } = await loadDiskUsage();
     const inside =
-      place.kind === 'remote' && place.key !== '' && !place.key.endsWith('/')
-        ? { ...place, key: `${place.key}/` }
-        : place;
-    const top = place.kind === 'local' ? place.text : [place.bucket, place.key].filter(Boolean).join('/');
+      location.kind === 'remote' && location.key !== '' && !location.key.endsWith('/')
+        ? { ...location, key: `${location.key}/` }
+        : location;
+    const top = location.kind === 'local' ? location.text : [location.bucket, location.key].filter(Boolean).join('/');
     let total: Usage = { path: '', sizeBytes: 0, count: 0 };
     for await (const usage of sumFolders(withoutMarkers(list(inside, options)), Math.max(depthMax, 1))) {
       total = usage;

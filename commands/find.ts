@@ -9,7 +9,7 @@ import {
   parseSize,
   type Found,
   type Listed,
-  type Place,
+  type Location,
 } from '../src/operations/index.js';
 import {
   EXIT,
@@ -76,7 +76,7 @@ export default class Find extends MtsCommand<typeof Find> {
 
   async run(): Promise<void> {
     const [target = '.'] = await this.given(0, 1);
-    const place = this.place(target);
+    const location = this.location(target);
     const { makeFilter, makePairTests, withDetails } = await loadFind();
     const { flags } = this;
     if (flags.exec?.trim() === '') throw new UsageError('--exec requires a command.');
@@ -98,36 +98,37 @@ export default class Find extends MtsCommand<typeof Find> {
       makePairTests(flags.tags ?? [], '--tags'),
     ];
     const isDetailed = metadata.length + tags.length > 0;
-    if (isDetailed && place.kind === 'local')
+    if (isDetailed && location.kind === 'local')
       throw new UsageError('--metadata and --tags apply only to objects on a server.', 'Omit them for a local path.');
     try {
-      const isFile = await this.#isFile(place);
-      const top = place.kind === 'local' ? resolve(place.text) : place.text.replace(/\/+$/, '');
+      const isFile = await this.#isFile(location);
+      const top = location.kind === 'local' ? resolve(location.text) : location.text.replace(/\/+$/, '');
       const fits = makeFilter(filter, {
         prefix: `${isFile ? posix.dirname(top) : top}/`,
-        anchor: place.kind === 'local' ? '/' : posix.join(place.alias, place.bucket, '/'),
-        hasLeadingSlash: isFile || place.kind === 'local' || place.text.endsWith('/'),
+        anchor: location.kind === 'local' ? '/' : posix.join(location.alias, location.bucket, '/'),
+        hasLeadingSlash: isFile || location.kind === 'local' || location.text.endsWith('/'),
       });
-      const found = this.#walk(place, top, isFile, fits);
-      for await (const item of isDetailed && place.kind === 'remote'
-        ? withDetails(found, place, { metadata, tags })
+      const found = this.#walk(location, top, isFile, fits);
+      for await (const item of isDetailed && location.kind === 'remote'
+        ? withDetails(found, location, { metadata, tags })
         : found)
-        await this.#show(item, place);
+        await this.#show(item, location);
     } catch (error) {
       throw error instanceof Failure ? error : new Failure('Unable to find.', error);
     }
   }
 
-  async #isFile(place: Place): Promise<boolean> {
-    const kind = await kindOf(place, this.signal).catch((error: unknown) => {
-      throw new Failure(`Unable to stat \`${place.text}\`.`, error);
+  async #isFile(location: Location): Promise<boolean> {
+    const kind = await kindOf(location, this.signal).catch((error: unknown) => {
+      throw new Failure(`Unable to stat \`${location.text}\`.`, error);
     });
-    if (kind === 'nothing') throw new Failure(`Unable to stat \`${place.text}\`.`, new Error('Object does not exist'));
+    if (kind === 'nothing')
+      throw new Failure(`Unable to stat \`${location.text}\`.`, new Error('Object does not exist'));
     return kind === 'file';
   }
 
   async *#walk(
-    place: Place,
+    location: Location,
     top: string,
     isFile: boolean,
     fits: (key: string, entry: Listed) => boolean,
@@ -135,9 +136,9 @@ export default class Find extends MtsCommand<typeof Find> {
     const { maxdepth, versions, exec } = this.flags;
     const hasObjectFilter = OBJECT_FILTERS.some((name) => this.flags[name] !== undefined);
     const inside =
-      place.kind === 'remote' && place.key !== '' && !isFile && !place.key.endsWith('/')
-        ? { ...place, key: `${place.key}/` }
-        : place;
+      location.kind === 'remote' && location.key !== '' && !isFile && !location.key.endsWith('/')
+        ? { ...location, key: `${location.key}/` }
+        : location;
     let last = '';
     for await (const entry of list(inside, {
       isRecursive: true,
@@ -159,7 +160,7 @@ export default class Find extends MtsCommand<typeof Find> {
     }
   }
 
-  async #show(item: Found, place: Place): Promise<void> {
+  async #show(item: Found, location: Location): Promise<void> {
     const { key, entry, metadata, tags } = item;
     const { exec, print, versions } = this.flags;
     if (exec !== undefined || print !== undefined) {
@@ -172,9 +173,9 @@ export default class Find extends MtsCommand<typeof Find> {
         time: formatTime(entry.modifiedAt ?? new Date(0)),
         version: entry.versionId ?? '',
         get url() {
-          return place.kind === 'local'
+          return location.kind === 'local'
             ? entry.key
-            : place.s3.presign('GET', entry.bucket, entry.key, URL_EXPIRY_SECONDS, { versionId: entry.versionId });
+            : location.s3.presign('GET', entry.bucket, entry.key, URL_EXPIRY_SECONDS, { versionId: entry.versionId });
         },
       };
       if (exec !== undefined) {

@@ -16,7 +16,7 @@ export default class Get extends TransferCommand<typeof Get> {
   async run(): Promise<void> {
     const [from = '', file = ''] = await this.given(2, 2);
     const { planCopies } = await loadTransfers();
-    const [source, target] = [this.place(from, 'source'), this.place(file, 'target')];
+    const [source, target] = [this.location(from, 'source'), this.location(file, 'target')];
     if (source.kind !== 'remote') throw new Failure('Unable to download.', new UsageError('Source is not s3.'));
     if (target.kind !== 'local')
       throw new Failure('Unable to download.', new UsageError(`The target \`${file}\` is not a local path.`));
@@ -26,7 +26,7 @@ export default class Get extends TransferCommand<typeof Get> {
       signal: this.signal,
     });
     await this.copyAll(plan, await this.runOptions({}, false), await this.context(this.flags), {
-      failureWords: (name) => `Failed to download \`${name}\`.`,
+      failureText: (name) => `Failed to download \`${name}\`.`,
       isSummary: false,
       isMirror: false,
     });

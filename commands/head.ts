@@ -35,7 +35,7 @@ export default class Head extends MtsCommand<typeof Head> {
         const body =
           target === '-'
             ? process.stdin
-            : (await openObject(this.place(target), { rewindTo, versionId, signal: this.signal })).body;
+            : (await openObject(this.location(target), { rewindTo, versionId, signal: this.signal })).body;
         await showLines(/\.gz$/.test(target) ? body.pipe(createGunzip()) : body, lines);
         body.destroy();
       } catch (error) {

@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
 import { Flags } from '@oclif/core';
-import { kindOf, list, parseRewind, type ListingOptions, type Place } from '../src/operations/index.js';
+import { kindOf, list, parseRewind, type ListingOptions, type Location } from '../src/operations/index.js';
 import {
   EXIT_HELP,
   formatSize,
   listingLine,
   listingObject,
   MtsCommand,
-  placeUrl,
+  locationUrl,
   targetArguments,
 } from '../src/view/index.js';
 
@@ -51,7 +51,7 @@ export default class Ls extends MtsCommand<typeof Ls> {
     };
     for (const target of targets.length === 0 ? ['.'] : targets) {
       try {
-        await this.#listPlace(await this.#asFolder(this.place(target)), options);
+        await this.#listPlace(await this.#asFolder(this.location(target)), options);
       } catch (error) {
         this.itemFailed('Unable to list folder.', error);
       }
@@ -59,21 +59,21 @@ export default class Ls extends MtsCommand<typeof Ls> {
   }
 
   /** Lists the contents of a directory or prefix even if the target has no trailing slash. */
-  async #asFolder(place: Place): Promise<Place> {
-    if (place.text.endsWith('/')) return place;
-    if (place.kind === 'remote' && place.key === '')
-      return place.bucket === '' ? place : { ...place, text: `${place.text}/` };
-    if ((await kindOf(place, this.signal)) !== 'folder') return place;
-    return place.kind === 'local'
-      ? { ...place, text: `${place.text}/` }
-      : { ...place, text: `${place.text}/`, key: `${place.key}/` };
+  async #asFolder(location: Location): Promise<Location> {
+    if (location.text.endsWith('/')) return location;
+    if (location.kind === 'remote' && location.key === '')
+      return location.bucket === '' ? location : { ...location, text: `${location.text}/` };
+    if ((await kindOf(location, this.signal)) !== 'folder') return location;
+    return location.kind === 'local'
+      ? { ...location, text: `${location.text}/` }
+      : { ...location, text: `${location.text}/`, key: `${location.key}/` };
   }
 
-  async #listPlace(place: Place, options: ListingOptions): Promise<void> {
+  async #listPlace(location: Location, options: ListingOptions): Promise<void> {
     const wanted = this.flags['storage-class'];
-    const url = placeUrl(place, resolve);
+    const url = locationUrl(location, resolve);
     let [totalObjects, totalSize] = [0, 0];
-    for await (const entry of list(place, options)) {
+    for await (const entry of list(location, options)) {
       if (wanted !== undefined && entry.storageClass !== '' && entry.storageClass !== wanted) continue;
       totalObjects += 1;
       totalSize += entry.sizeBytes;

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/client/index.js';
-import type { RemotePlace } from '../src/operations/index.js';
+import type { RemoteLocation } from '../src/operations/index.js';
 import { EXIT_HELP, MtsCommand, targetArguments } from '../src/view/index.js';
 import { UsageError } from '../src/base/index.js';
 
@@ -24,11 +24,11 @@ export default class Mb extends MtsCommand<typeof Mb> {
   ];
 
   async run(): Promise<void> {
-    const places = (await this.given(1)).map((target) => this.place(target, 'target'));
-    for (const place of places) {
-      const target = place.text;
+    const locations = (await this.given(1)).map((target) => this.location(target, 'target'));
+    for (const location of locations) {
+      const target = location.text;
       try {
-        if (place.kind === 'remote') await this.#makeBucket(place);
+        if (location.kind === 'remote') await this.#makeBucket(location);
         else await mkdir(target, { recursive: true });
         this.say(
           { status: 'success', bucket: target, region: this.flags.region },
@@ -40,7 +40,7 @@ export default class Mb extends MtsCommand<typeof Mb> {
     }
   }
 
-  async #makeBucket({ s3, bucket, key }: RemotePlace): Promise<void> {
+  async #makeBucket({ s3, bucket, key }: RemoteLocation): Promise<void> {
     if (bucket === '') throw new UsageError('Bucket name cannot be empty.');
     if (bucket.length < 3) throw new UsageError('Bucket name cannot be shorter than 3 characters');
     if (bucket.length > 63) throw new UsageError('Bucket name cannot be longer than 63 characters');

@@ -8,7 +8,7 @@ import {
   type CopyItem,
   type MirrorListener,
   type MirrorRunOptions,
-  type Place,
+  type Location,
   type TransferContext,
   type TransferListener,
   type TransferTotals,
@@ -87,8 +87,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const [from = '', to = ''] = await this.given(2, 2);
     const { remove, dangerous } = this.flags;
     if (remove) refuseEmptyFlags(this.flags, ['include', 'exclude', 'exclude-bucket', 'exclude-storageclass']);
-    const source = asFolder(this.place(from, 'source'));
-    const target = asFolder(this.place(to, remove ? 'clear' : 'target', dangerous));
+    const source = asFolder(this.location(from, 'source'));
+    const target = asFolder(this.location(to, remove ? 'clear' : 'target', dangerous));
     await this.#checkSource(source, from);
     const options = await this.#options();
     const context = await this.context(this.flags);
@@ -118,7 +118,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     };
   }
 
-  async #checkSource(source: Place, text: string): Promise<void> {
+  async #checkSource(source: Location, text: string): Promise<void> {
     const missing = (why: Error): Failure => new Failure(`Unable to stat source \`${text}\`.`, why);
     if (source.kind === 'local') {
       const stats = await stat(resolve(text)).catch((error: unknown) => {
@@ -137,13 +137,13 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }
   }
 
-  async #makeBuckets(source: Place, target: Place, options: MirrorRunOptions, isRepeated = false): Promise<void> {
+  async #makeBuckets(source: Location, target: Location, options: MirrorRunOptions, isRepeated = false): Promise<void> {
     if (target.kind === 'local' || target.bucket !== '' || options.isDryRun) return;
     const { mirrorBuckets } = await loadMirror();
-    const { placeInside, placeName } = await loadTransfers();
+    const { childLocation, locationName } = await loadTransfers();
     for await (const { name, isNew, error } of mirrorBuckets(source, target, options, this.flags.region)) {
-      const names = [placeInside(source, name), placeInside(target, name)].map((place) =>
-        placeName(place).replace(/\/$/, ''),
+      const names = [childLocation(source, name), childLocation(target, name)].map((location) =>
+        locationName(location).replace(/\/$/, ''),
       ) as [string, string];
       if (error !== undefined) this.itemFailed(`Unable to create bucket at \`${names[1]}\`.`, error);
       else if (!this.flags.summary && (isNew || !isRepeated))
@@ -164,14 +164,14 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   }
 
   async #mirror(
-    source: Place,
-    target: Place,
+    source: Location,
+    target: Location,
     options: MirrorRunOptions,
     context: Omit<TransferContext, 'onBytes'>,
   ): Promise<void> {
     const { runMirror } = await loadMirror();
     const display = await this.openDisplay({
-      failureWords: (name) => `Failed to copy \`${name}\`.`,
+      failureText: (name) => `Failed to copy \`${name}\`.`,
       isSummary: this.flags.summary || this.flags['dry-run'],
       isMirror: true,
     });
@@ -197,28 +197,29 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
 
   /** A dry run reports what a real run would do with each object. */
   async #pretending(listener: MirrorListener): Promise<MirrorListener> {
-    const { placeName, sourceName } = await loadTransfers();
-    const tell = (source: string, target: string, size: number, line: string): void => {
+    const { locationName, sourceName } = await loadTransfers();
+    const report = (source: string, target: string, size: number, line: string): void => {
       if (!this.flags.summary) this.say({ status: 'success', source, target, size, dryRun: true }, `DRYRUN: ${line}`);
       if (this.flags.watch) this.flushOutput();
     };
     return {
       ...listener,
       onStart: ({ source, target, sizeBytes }) => {
-        const [from, to] = [sourceName(source), placeName(target)];
-        tell(from, to, sizeBytes, transferLine(from, to));
+        const [from, to] = [sourceName(source), locationName(target)];
+        report(from, to, sizeBytes, transferLine(from, to));
       },
-      onRemove: (place) => tell('', placeName(place), 0, `Removing \`${printable(placeName(place))}\``),
+      onRemove: (location) =>
+        report('', locationName(location), 0, `Removing \`${printable(locationName(location))}\``),
     };
   }
 
   /** Reports the mirror events other than copies. */
   async #otherWords(isWatching: boolean): Promise<Omit<MirrorListener, keyof TransferListener>> {
-    const { placeName, sourceName } = await loadTransfers();
+    const { locationName, sourceName } = await loadTransfers();
     return {
-      onRemove: (place, totals) => {
+      onRemove: (location, totals) => {
         if (this.flags.summary) return;
-        const name = placeName(place);
+        const name = locationName(location);
         this.say(
           {
             status: 'success',
@@ -233,16 +234,17 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         );
         this.flushOutput();
       },
-      onRemoveFailed: (place, error) => this.itemFailed(`Failed to remove from \`${placeName(place)}\`.`, error),
+      onRemoveFailed: (location, error) =>
+        this.itemFailed(`Failed to remove from \`${locationName(location)}\`.`, error),
       // Without --overwrite, the user intends to keep existing objects.
-      onConflict: (place, reason) =>
+      onConflict: (location, reason) =>
         this.mention(
           `Failed to perform mirroring, with error condition (${reason}).`,
           new Error(
-            `Overwrite not allowed for \`${placeName(place)}\`. Use \`--overwrite\` to override this behavior.`,
+            `Overwrite not allowed for \`${locationName(location)}\`. Use \`--overwrite\` to override this behavior.`,
           ),
         ),
-      onObstacle: (place, reason) => this.notCopied(`Unable to mirror \`${sourceName(place)}\`.`, reason),
+      onObstacle: (location, reason) => this.notCopied(`Unable to mirror \`${sourceName(location)}\`.`, reason),
     };
   }
 
@@ -251,16 +253,16 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   }
 
   async #watch(
-    source: Place,
-    target: Place,
+    source: Location,
+    target: Location,
     options: MirrorRunOptions,
     context: Omit<TransferContext, 'onBytes'>,
   ): Promise<void> {
     const { watchMirror } = await loadMirror();
-    const { placeName, sourceName } = await loadTransfers();
+    const { locationName, sourceName } = await loadTransfers();
     const listener: MirrorListener = {
       onStart: (item: CopyItem, totals) => {
-        const [name, to] = [sourceName(item.source), placeName(item.target)];
+        const [name, to] = [sourceName(item.source), locationName(item.target)];
         this.say(
           {
             status: 'success',
@@ -297,10 +299,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
 const stamp = (): string => `[${new Date().toISOString()}]`;
 
 /** A mirror always applies to the contents of a directory or prefix. */
-function asFolder(place: Place): Place {
-  return place.text.endsWith('/')
-    ? place
-    : place.kind === 'local'
-      ? { ...place, text: `${place.text}/` }
-      : { ...place, text: `${place.text}/`, key: place.key === '' ? '' : `${place.key}/` };
+function asFolder(location: Location): Location {
+  return location.text.endsWith('/')
+    ? location
+    : location.kind === 'local'
+      ? { ...location, text: `${location.text}/` }
+      : { ...location, text: `${location.text}/`, key: location.key === '' ? '' : `${location.key}/` };
 }

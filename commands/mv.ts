@@ -20,19 +20,19 @@ export default class Mv extends TransferCommand<typeof Mv> {
 
   async run(): Promise<void> {
     const texts = await this.given(2);
-    const { placeName, planCopies, sourceName } = await loadTransfers();
+    const { locationName, planCopies, sourceName } = await loadTransfers();
     const { flags } = this;
     const sourceUse = flags.recursive ? 'clear' : 'remove';
-    const places = texts.map((text, index) =>
-      this.place(text, index < texts.length - 1 ? sourceUse : 'target', flags.dangerous),
+    const locations = texts.map((text, index) =>
+      this.location(text, index < texts.length - 1 ? sourceUse : 'target', flags.dangerous),
     );
-    const target = places.pop();
+    const target = locations.pop();
     if (!target) return;
-    for (const source of places) {
-      const [from, to] = [sourceName(source), target.kind === 'local' ? sourceName(target) : placeName(target)];
+    for (const source of locations) {
+      const [from, to] = [sourceName(source), target.kind === 'local' ? sourceName(target) : locationName(target)];
       if (flags.recursive || from === to) this.refuseNesting(from, to);
     }
-    const plan = planCopies(places, target, {
+    const plan = planCopies(locations, target, {
       isRecursive: flags.recursive,
       isMove: true,
       ...this.ages(flags),
@@ -41,7 +41,7 @@ export default class Mv extends TransferCommand<typeof Mv> {
     });
     const options = { ...(await this.runOptions(flags, true)), keepsExisting: flags['no-overwrite'] };
     await this.copyAll(plan, options, await this.context(flags), {
-      failureWords: (source) => `Failed to move \`${source}\`.`,
+      failureText: (source) => `Failed to move \`${source}\`.`,
       isSummary: false,
       isMirror: false,
     });

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import { errorMessage, UsageError } from '../src/base/index.js';
 import type { S3 } from '../src/client/index.js';
-import type { RemotePlace } from '../src/operations/index.js';
+import type { RemoteLocation } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, renderTable, targetArguments, unknownAlias } from '../src/view/index.js';
 
 interface Tally {
@@ -35,8 +35,8 @@ export default class Ping extends MtsCommand<typeof Ping> {
   ];
 
   async run(): Promise<void> {
-    const places = (await this.given(1)).map((target) => this.#server(target));
-    const tallies = places.map(({ s3 }): Tally => ({
+    const locations = (await this.given(1)).map((target) => this.#server(target));
+    const tallies = locations.map(({ s3 }): Tally => ({
       s3,
       url: new URL(s3.alias.url),
       minNs: Infinity,
@@ -60,14 +60,14 @@ export default class Ping extends MtsCommand<typeof Ping> {
     }
   }
 
-  #server(target: string): RemotePlace {
-    const place = this.place(target);
-    if (place.kind === 'local')
+  #server(target: string): RemoteLocation {
+    const location = this.location(target);
+    if (location.kind === 'local')
       throw new Failure(
         `Unable to ping \`${target}\`.`,
         unknownAlias(target.split('/')[0] ?? '').cause ?? new UsageError('The target is not an alias.'),
       );
-    return place;
+    return location;
   }
 
   async #round(round: number, tallies: readonly Tally[]): Promise<boolean> {

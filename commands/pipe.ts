@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { contentTypeOf, UsageError } from '../src/base/index.js';
-import { loadTransfers, type Place } from '../src/operations/index.js';
+import { loadTransfers, type Location } from '../src/operations/index.js';
 import { copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
 
 /** The default initial part size. Parts grow with the input. */
@@ -30,14 +30,14 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
 
   async run(): Promise<void> {
     const [text = ''] = await this.given(1, 1);
-    const target = this.place(text, 'target');
+    const target = this.location(text, 'target');
     const size = await this.untilDone(this.#store(target)).catch((error: unknown) => {
       throw new Failure('Unable to write to one or more targets.', error);
     });
     this.say({ status: 'success', target: text, size }, `${size} bytes -> \`${text}\``);
   }
 
-  async #store(target: Place): Promise<number> {
+  async #store(target: Location): Promise<number> {
     const { parseAttributes, parseSize, parseTags, pipeToFile, pipeToObject } = await loadTransfers();
     const { flags } = this;
     const context = { ...(await this.context(flags)), onBytes: () => {} };

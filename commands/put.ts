@@ -30,7 +30,7 @@ export default class Put extends TransferCommand<typeof Put> {
     const [file = '', to = ''] = await this.given(2, 2);
     const { parseSize, planCopies } = await loadTransfers();
     const { flags } = this;
-    const [source, target] = [this.place(file, 'source'), this.place(to, 'target')];
+    const [source, target] = [this.location(file, 'source'), this.location(to, 'target')];
     if (source.kind !== 'local')
       throw new Failure('Unable to upload.', new UsageError(`The source \`${file}\` is not a local file.`));
     if (target.kind !== 'remote') throw new Failure('Unable to upload.', new UsageError('Target is not s3.'));
@@ -40,7 +40,7 @@ export default class Put extends TransferCommand<typeof Put> {
     const plan = planCopies([source], target, { isRecursive: false, signal: this.signal });
     const context = await this.context(flags, { partSizeBytes, partParallel: flags.parallel });
     await this.copyAll(plan, await this.runOptions(flags, false), context, {
-      failureWords: (name) => `Failed to upload \`${name}\`.`,
+      failureText: (name) => `Failed to upload \`${name}\`.`,
       isSummary: false,
       isMirror: false,
     });

@@ -1,7 +1,7 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/client/index.js';
-import { emptyBucket, kindOf, list, type Place, type RemotePlace } from '../src/operations/index.js';
+import { emptyBucket, kindOf, list, type Location, type RemoteLocation } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Rb extends MtsCommand<typeof Rb> {
@@ -22,24 +22,24 @@ export default class Rb extends MtsCommand<typeof Rb> {
   async run(): Promise<void> {
     const { force, dangerous } = this.flags;
     const targets = await this.given(1);
-    const places = targets.map((target) => this.place(target, 'clear', force && dangerous));
-    for (const place of places) {
-      if (place.kind === 'remote' && place.bucket === '') {
-        for (const { name } of await place.s3.listBuckets(this.signal))
-          await this.#remove(this.place(`${place.alias}/${name}`, 'clear'));
+    const locations = targets.map((target) => this.location(target, 'clear', force && dangerous));
+    for (const location of locations) {
+      if (location.kind === 'remote' && location.bucket === '') {
+        for (const { name } of await location.s3.listBuckets(this.signal))
+          await this.#remove(this.location(`${location.alias}/${name}`, 'clear'));
       } else {
-        await this.#remove(place);
+        await this.#remove(location);
       }
     }
   }
 
-  async #remove(place: Place): Promise<void> {
-    const name = place.text.replace(/\/$/, '');
+  async #remove(location: Location): Promise<void> {
+    const name = location.text.replace(/\/$/, '');
     try {
-      if (!(await this.#check(place))) return;
-      if (place.kind === 'remote') await this.#removeBucket(place);
-      else if (this.flags.force) await rm(place.text, { recursive: true });
-      else await rmdir(place.text);
+      if (!(await this.#check(location))) return;
+      if (location.kind === 'remote') await this.#removeBucket(location);
+      else if (this.flags.force) await rm(location.text, { recursive: true });
+      else await rmdir(location.text);
       this.say({ status: 'success', bucket: name }, `Removed \`${name}\` successfully.`);
     } catch (error) {
       if (error instanceof Failure) this.itemFailed(error.message, error.cause);
@@ -48,31 +48,32 @@ export default class Rb extends MtsCommand<typeof Rb> {
   }
 
   /** False if there is nothing to remove, which --force treats as success. */
-  async #check(place: Place): Promise<boolean> {
-    const refused = `Unable to validate target \`${place.text}\`.`;
-    if (place.kind === 'remote' && place.key !== '') throw new Failure(refused, new Error('Object does not exist'));
-    const kind = await kindOf(place, this.signal).catch((error: unknown) => {
+  async #check(location: Location): Promise<boolean> {
+    const refused = `Unable to validate target \`${location.text}\`.`;
+    if (location.kind === 'remote' && location.key !== '')
+      throw new Failure(refused, new Error('Object does not exist'));
+    const kind = await kindOf(location, this.signal).catch((error: unknown) => {
       if (this.flags.force && isS3Error(error, 'NoSuchBucket')) return undefined;
       throw new Failure(refused, error);
     });
     if (kind === undefined) return false;
-    if (kind !== 'folder') throw new Failure(refused, new Error(`Requested path \`${place.text}\` is not a folder`));
-    if (!this.flags.force && !(await this.#isEmpty(place))) {
+    if (kind !== 'folder') throw new Failure(refused, new Error(`Requested path \`${location.text}\` is not a folder`));
+    if (!this.flags.force && !(await this.#isEmpty(location))) {
       throw new Failure(
-        `\`${place.text}\` is not empty. Retry this command with ‘--force’ flag if you want to remove \`${place.text}\` and all its contents`,
+        `\`${location.text}\` is not empty. Retry this command with ‘--force’ flag if you want to remove \`${location.text}\` and all its contents`,
       );
     }
     return true;
   }
 
-  async #isEmpty(place: Place): Promise<boolean> {
-    if (place.kind === 'local') return (await readdir(place.text)).length === 0;
-    for await (const _entry of list(place, { isRecursive: true, withVersions: true, signal: this.signal }))
+  async #isEmpty(location: Location): Promise<boolean> {
+    if (location.kind === 'local') return (await readdir(location.text)).length === 0;
+    for await (const _entry of list(location, { isRecursive: true, withVersions: true, signal: this.signal }))
       return false;
     return true;
   }
 
-  async #removeBucket({ s3, bucket }: RemotePlace): Promise<void> {
+  async #removeBucket({ s3, bucket }: RemoteLocation): Promise<void> {
     if (this.flags.force) await emptyBucket(s3, bucket, this.signal);
     await s3.deleteBucket(bucket);
   }

@@ -31,13 +31,13 @@ export default class Ready extends MtsCommand<typeof Ready> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const place = this.place(target);
-    if (place.kind === 'local')
+    const location = this.location(target);
+    if (location.kind === 'local')
       throw new Failure(`Unable to check the readiness of \`${target}\`.`, unknownAlias(target).cause);
     for (;;) {
-      const health = await this.#ask(place.s3);
-      const sentence = `The cluster '${place.alias}' is ${health.healthy ? 'ready' : 'not ready'}`;
-      this.say({ status: 'success', alias: place.alias, ...health, error: null }, sentence);
+      const health = await this.#ask(location.s3);
+      const sentence = `The cluster '${location.alias}' is ${health.healthy ? 'ready' : 'not ready'}`;
+      this.say({ status: 'success', alias: location.alias, ...health, error: null }, sentence);
       this.flushOutput();
       if (health.healthy) return;
       await sleep(WAIT_MS, undefined, { signal: this.signal });

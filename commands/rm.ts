@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { Flags } from '@oclif/core';
-import { loadTransfers, type Place, type RemovalOptions, type RemovalResult } from '../src/operations/index.js';
+import { loadTransfers, type Location, type RemovalOptions, type RemovalResult } from '../src/operations/index.js';
 import {
   ageFlags,
   EXIT_HELP,
@@ -67,8 +67,8 @@ export default class Rm extends TransferCommand<typeof Rm> {
       filter: await this.nameFilter(flags),
       signal: this.signal,
     };
-    const places = texts.map((text) => this.#checked(text));
-    for (const place of places) await this.#remove(place, options);
+    const locations = texts.map((text) => this.#checked(text));
+    for (const location of locations) await this.#remove(location, options);
     if (!flags.stdin) return;
     let isFirst = true;
     for await (const text of createInterface({ input: process.stdin, crlfDelay: Infinity })) {
@@ -91,22 +91,22 @@ export default class Rm extends TransferCommand<typeof Rm> {
     }
   }
 
-  #checked(text: string): Place {
+  #checked(text: string): Location {
     const { recursive, dangerous, force } = this.flags;
-    return this.place(text, recursive ? 'clear' : 'remove', recursive && dangerous && force);
+    return this.location(text, recursive ? 'clear' : 'remove', recursive && dangerous && force);
   }
 
-  async #remove(place: Place, options: RemovalOptions): Promise<void> {
-    const { removePlace } = await loadTransfers();
+  async #remove(location: Location, options: RemovalOptions): Promise<void> {
+    const { removeLocation } = await loadTransfers();
     const isMany = options.isRecursive || options.isVersions;
     try {
-      for await (const result of removePlace(place, options)) {
+      for await (const result of removeLocation(location, options)) {
         this.#report(result);
         await this.outputReady();
       }
     } catch (error) {
       this.signal.throwIfAborted();
-      this.itemFailed(`Failed to remove \`${place.text}\`${isMany ? ' recursively' : ''}.`, error);
+      this.itemFailed(`Failed to remove \`${location.text}\`${isMany ? ' recursively' : ''}.`, error);
     }
   }
 

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { list, loadSelect, type RemotePlace } from '../src/operations/index.js';
+import { list, loadSelect, type RemoteLocation } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Sql extends MtsCommand<typeof Sql> {
@@ -55,13 +55,13 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     for (const target of targets) {
       let name = target;
       try {
-        for await (const place of this.#objects(target)) {
-          if (flags.recursive) name = [target.split('/')[0], place.bucket, place.key].join('/');
-          if (header === '' && !hasOwnHeader(place.key, options)) {
+        for await (const location of this.#objects(target)) {
+          if (flags.recursive) name = [target.split('/')[0], location.bucket, location.key].join('/');
+          if (header === '' && !hasOwnHeader(location.key, options)) {
             this.#warn('No header is printed: an empty --csv-output-header needs "select *" on a CSV file.');
             header = undefined;
           }
-          for await (const piece of selectRows(place, { ...options, header }))
+          for await (const piece of selectRows(location, { ...options, header }))
             if (!process.stdout.write(piece)) await new Promise((resolve) => process.stdout.once('drain', resolve));
           header = undefined;
           name = target;
@@ -73,21 +73,21 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     }
   }
 
-  async *#objects(target: string): AsyncGenerator<RemotePlace> {
-    const place = this.place(target);
-    if (place.kind === 'local')
+  async *#objects(target: string): AsyncGenerator<RemoteLocation> {
+    const location = this.location(target);
+    if (location.kind === 'local')
       throw new UsageError(`\`${target}\` is a local path.`, 'Queries run on a server: give ALIAS/BUCKET/KEY.');
     if (!this.flags.recursive) {
-      if (place.key === '')
+      if (location.key === '')
         throw new UsageError(`\`${target}\` is not an object.`, 'Give ALIAS/BUCKET/KEY, or add --recursive.');
-      yield place;
+      yield location;
       return;
     }
     const { mayHoldRecords } = await loadSelect();
     const skipped = { count: 0, example: '' };
-    for await (const { type, bucket, key } of list(place, { isRecursive: true, signal: this.signal })) {
+    for await (const { type, bucket, key } of list(location, { isRecursive: true, signal: this.signal })) {
       if (type !== 'file') continue;
-      if (mayHoldRecords(key)) yield { ...place, bucket, key };
+      if (mayHoldRecords(key)) yield { ...location, bucket, key };
       else if (skipped.count++ === 0) skipped.example = key;
     }
     const more = skipped.count > 1 ? ` and ${skipped.count - 1} more` : '';

@@ -8,9 +8,9 @@ import {
   loadStat,
   parseRewind,
   type Listed,
-  type LocalPlace,
+  type LocalLocation,
   type ObjectStat,
-  type RemotePlace,
+  type RemoteLocation,
 } from '../src/operations/index.js';
 import {
   bucketBlock,
@@ -53,10 +53,10 @@ export default class Stat extends MtsCommand<typeof Stat> {
 
   async run(): Promise<void> {
     for (const target of await this.given(1)) {
-      const place = this.place(target);
+      const location = this.location(target);
       try {
-        if (place.kind === 'local') await this.#statLocal(place);
-        else await this.#statRemote(place);
+        if (location.kind === 'local') await this.#statLocal(location);
+        else await this.#statRemote(location);
       } catch (error) {
         throw error instanceof Failure ? error : new Failure(`Unable to stat \`${target}\`.`, error);
       }
@@ -67,65 +67,65 @@ export default class Stat extends MtsCommand<typeof Stat> {
     this.say(statObjectJson(stat), this.flags.json ? undefined : statBlock(stat));
   }
 
-  async #statLocal(place: LocalPlace): Promise<void> {
+  async #statLocal(location: LocalLocation): Promise<void> {
     const { statLocal } = await loadStat();
-    const kind = await kindOf(place);
+    const kind = await kindOf(location);
     if (kind === 'nothing') throw new Error('Object does not exist');
-    if (kind === 'file' || (!place.text.endsWith('/') && !this.flags.recursive))
-      this.#show(await statLocal(place.text));
+    if (kind === 'file' || (!location.text.endsWith('/') && !this.flags.recursive))
+      this.#show(await statLocal(location.text));
     else {
-      for await (const entry of list(place, { isRecursive: this.flags.recursive, signal: this.signal })) {
+      for await (const entry of list(location, { isRecursive: this.flags.recursive, signal: this.signal })) {
         this.#show(await statLocal(entry.key, entry.name.replace(/\/$/, '')));
         await this.outputReady();
       }
     }
   }
 
-  async #statRemote(place: RemotePlace): Promise<void> {
+  async #statRemote(location: RemoteLocation): Promise<void> {
     const { recursive, versions, 'version-id': versionId, rewind, 'no-list': noList } = this.flags;
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     if (recursive || versions) {
-      await this.#statMany(place, rewindTo);
-    } else if (place.bucket === '') {
-      for (const { name } of await place.s3.listBuckets(this.signal)) {
+      await this.#statMany(location, rewindTo);
+    } else if (location.bucket === '') {
+      for (const { name } of await location.s3.listBuckets(this.signal)) {
         this.#show({ name: `${name}/`, type: 'folder', modifiedAt: undefined, sizeBytes: 0, etag: '', metadata: {} });
       }
-    } else if (place.key === '') {
-      await this.#statBucket(place);
-    } else if (place.key.endsWith('/')) {
-      await this.#statMany(place, rewindTo);
+    } else if (location.key === '') {
+      await this.#statBucket(location);
+    } else if (location.key.endsWith('/')) {
+      await this.#statMany(location, rewindTo);
     } else if (
       versionId !== undefined ||
       rewindTo !== undefined ||
       noList ||
-      (await kindOf(place, this.signal)) === 'file'
+      (await kindOf(location, this.signal)) === 'file'
     ) {
-      await this.#statObject(place, { versionId, rewindTo });
+      await this.#statObject(location, { versionId, rewindTo });
     } else {
-      await this.#statPrefix(place);
+      await this.#statPrefix(location);
     }
   }
 
-  async #statBucket({ s3, bucket }: RemotePlace): Promise<void> {
+  async #statBucket({ s3, bucket }: RemoteLocation): Promise<void> {
     await s3.headBucket(bucket, this.signal);
     const { bucketDetails } = await loadBucketDetails();
-    const facts = await bucketDetails(s3, bucket);
-    this.say(bucketObject(bucket, facts), this.flags.json ? undefined : bucketBlock(bucket, facts));
+    const info = await bucketDetails(s3, bucket);
+    this.say(bucketObject(bucket, info), this.flags.json ? undefined : bucketBlock(bucket, info));
   }
 
   async #statObject(
-    place: RemotePlace,
+    location: RemoteLocation,
     choice: { versionId: string | undefined; rewindTo: Date | undefined },
   ): Promise<void> {
     const { statObject } = await loadStat();
-    const versionId = await chooseVersion(place, { ...choice, signal: this.signal });
-    this.#show(await statObject(place, basename(place.key), { versionId, signal: this.signal }));
+    const versionId = await chooseVersion(location, { ...choice, signal: this.signal });
+    this.#show(await statObject(location, basename(location.key), { versionId, signal: this.signal }));
   }
 
   /** For a name that is not an object: shows the prefixes and objects that start with it. */
-  async #statPrefix(place: RemotePlace): Promise<void> {
+  async #statPrefix(location: RemoteLocation): Promise<void> {
     let count = 0;
-    for await (const entry of list(place, { signal: this.signal })) {
+    for await (const entry of list(location, { signal: this.signal })) {
       if (entry.type === 'folder') {
         this.#show({ name: entry.name, type: 'folder', modifiedAt: new Date(), sizeBytes: 0, etag: '', metadata: {} });
         count += 1;
@@ -134,17 +134,18 @@ export default class Stat extends MtsCommand<typeof Stat> {
     if (count === 0) throw new Error('Object does not exist');
   }
 
-  async #statMany(place: RemotePlace, rewindTo: Date | undefined): Promise<void> {
+  async #statMany(location: RemoteLocation, rewindTo: Date | undefined): Promise<void> {
     const { recursive, versions } = this.flags;
     const { statObject } = await loadStat();
-    const isFolder = place.key !== '' && !place.key.endsWith('/') && (await kindOf(place, this.signal)) !== 'file';
-    const inside = isFolder ? { ...place, key: `${place.key}/` } : place;
+    const isFolder =
+      location.key !== '' && !location.key.endsWith('/') && (await kindOf(location, this.signal)) !== 'file';
+    const inside = isFolder ? { ...location, key: `${location.key}/` } : location;
     const top =
-      recursive && place.bucket !== ''
-        ? `${(place.key.replace(/\/$/, '') || place.bucket).split('/').at(-1) ?? ''}/`
+      recursive && location.bucket !== ''
+        ? `${(location.key.replace(/\/$/, '') || location.bucket).split('/').at(-1) ?? ''}/`
         : '';
     const describe = async (entry: Listed): Promise<ObjectStat> => {
-      const name = place.key === '' || isFolder || place.key.endsWith('/') ? top + entry.name : entry.name;
+      const name = location.key === '' || isFolder || location.key.endsWith('/') ? top + entry.name : entry.name;
       const { type, modifiedAt = new Date(), sizeBytes, etag, versionId } = entry;
       if (entry.isDeleteMarker === true || type === 'folder')
         return {
@@ -157,7 +158,10 @@ export default class Stat extends MtsCommand<typeof Stat> {
           isDeleteMarker: entry.isDeleteMarker === true,
           metadata: {},
         };
-      return statObject({ ...place, bucket: entry.bucket, key: entry.key }, name, { versionId, signal: this.signal });
+      return statObject({ ...location, bucket: entry.bucket, key: entry.key }, name, {
+        versionId,
+        signal: this.signal,
+      });
     };
     let batch: Listed[] = [];
     const flush = async (): Promise<void> => {

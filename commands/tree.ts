@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import { Flags } from '@oclif/core';
-import { kindOf, list, parseRewind, type Listed, type Place } from '../src/operations/index.js';
+import { kindOf, list, parseRewind, type Listed, type Location } from '../src/operations/index.js';
 import {
   EXIT_HELP,
   Failure,
   listingObject,
   MtsCommand,
-  placeUrl,
+  locationUrl,
   printable,
   targetArguments,
 } from '../src/view/index.js';
@@ -28,11 +28,11 @@ export default class Tree extends MtsCommand<typeof Tree> {
   async run(): Promise<void> {
     for (const target of await this.given(1)) {
       try {
-        const place = await this.#asFolder(this.place(target));
-        if (this.flags.json) await this.#sayAll(place);
+        const location = await this.#asFolder(this.location(target));
+        if (this.flags.json) await this.#sayAll(location);
         else {
           this.print(target);
-          await this.#draw(place, '', this.flags.depth ?? Infinity);
+          await this.#draw(location, '', this.flags.depth ?? Infinity);
         }
       } catch (error) {
         throw error instanceof Failure ? error : new Failure(`Unable to tree \`${target}\`.`, error);
@@ -44,24 +44,24 @@ export default class Tree extends MtsCommand<typeof Tree> {
     return this.flags.rewind === undefined ? undefined : parseRewind(this.flags.rewind, Date.now());
   }
 
-  async #asFolder(place: Place): Promise<Place> {
-    if ((await kindOf(place, this.signal)) !== 'folder')
-      throw new Failure(`Unable to tree \`${place.text}\`.`, new Error('The target is not a folder'));
-    return place.kind === 'remote' && place.key !== '' && !place.key.endsWith('/')
-      ? { ...place, key: `${place.key}/` }
-      : place;
+  async #asFolder(location: Location): Promise<Location> {
+    if ((await kindOf(location, this.signal)) !== 'folder')
+      throw new Failure(`Unable to tree \`${location.text}\`.`, new Error('The target is not a folder'));
+    return location.kind === 'remote' && location.key !== '' && !location.key.endsWith('/')
+      ? { ...location, key: `${location.key}/` }
+      : location;
   }
 
-  async #sayAll(place: Place): Promise<void> {
-    for await (const entry of list(place, { isRecursive: true, rewindTo: this.#rewindTo, signal: this.signal })) {
-      this.say(listingObject(entry, placeUrl(place, resolve)), undefined);
+  async #sayAll(location: Location): Promise<void> {
+    for await (const entry of list(location, { isRecursive: true, rewindTo: this.#rewindTo, signal: this.signal })) {
+      this.say(listingObject(entry, locationUrl(location, resolve)), undefined);
       await this.outputReady();
     }
   }
 
-  async #draw(place: Place, indent: string, depth: number): Promise<void> {
+  async #draw(location: Location, indent: string, depth: number): Promise<void> {
     const entries: Listed[] = [];
-    for await (const entry of list(place, { rewindTo: this.#rewindTo, signal: this.signal })) {
+    for await (const entry of list(location, { rewindTo: this.#rewindTo, signal: this.signal })) {
       if (entry.type === 'folder' || this.flags.files) entries.push(entry);
     }
     for (const [index, entry] of entries.entries()) {
@@ -70,12 +70,12 @@ export default class Tree extends MtsCommand<typeof Tree> {
       this.print(`${indent}${isLast ? '└─ ' : '├─ '}${entry.type === 'folder' ? this.paint.folder(name) : name}`);
       await this.outputReady();
       if (entry.type === 'folder' && depth > 0)
-        await this.#draw(below(place, entry), indent + (isLast ? '   ' : '│  '), depth - 1);
+        await this.#draw(below(location, entry), indent + (isLast ? '   ' : '│  '), depth - 1);
     }
   }
 }
 
-function below(place: Place, entry: Listed): Place {
-  if (place.kind === 'local') return { ...place, text: entry.key };
-  return place.bucket === '' ? { ...place, bucket: entry.bucket } : { ...place, key: entry.key };
+function below(location: Location, entry: Listed): Location {
+  if (location.kind === 'local') return { ...location, text: entry.key };
+  return location.bucket === '' ? { ...location, bucket: entry.bucket } : { ...location, key: entry.key };
 }

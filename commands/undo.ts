@@ -29,21 +29,23 @@ export default class Undo extends MtsCommand<typeof Undo> {
     const [target = ''] = await this.given(1, 1);
     const { last: count, recursive, force, 'dry-run': isDryRun } = this.flags;
     const action = this.#action();
-    const place = asBucket(this.place(target, recursive ? 'clear' : 'remove'));
+    const location = asBucket(this.location(target, recursive ? 'clear' : 'remove'));
     if (recursive && !force)
       throw new UsageError('A recursive undo can change many objects.', 'Add --force to confirm.');
-    if (!recursive && (place.key === '' || place.key.endsWith('/')))
+    if (!recursive && (location.key === '' || location.key.endsWith('/')))
       throw new UsageError(
         `\`${target}\` is not an object.`,
         'To undo changes to all objects under it, use -r --force.',
       );
-    if ((await place.s3.versioningOf(place.bucket).catch(failWith(`Unable to access \`${target}\`.`))) !== 'Enabled')
+    if (
+      (await location.s3.versioningOf(location.bucket).catch(failWith(`Unable to access \`${target}\`.`))) !== 'Enabled'
+    )
       throw new UsageError('Undo requires a bucket with versioning enabled.');
     const { undo } = await loadUndo();
-    const folderLength = place.key.lastIndexOf('/') + 1;
+    const folderLength = location.key.lastIndexOf('/') + 1;
     let isEmpty = true;
     const options = { count, isRecursive: recursive, action, isDryRun, signal: this.signal };
-    for await (const { version, error } of undo(place, options)) {
+    for await (const { version, error } of undo(location, options)) {
       isEmpty = false;
       const { key: whole, versionId = '', isDeleteMarker = false } = version;
       const key = whole.slice(folderLength);
@@ -51,7 +53,7 @@ export default class Undo extends MtsCommand<typeof Undo> {
         this.itemFailed(`Unable to undo \`${key}\`.`, new Error(error.message));
         continue;
       }
-      const url = place.s3.plainUrl(place.bucket, whole);
+      const url = location.s3.plainUrl(location.bucket, whole);
       this.say(
         { status: 'success', url, key, versionId, ...(isDeleteMarker && { isDeleteMarker }) },
         `✓ Last ${isDeleteMarker ? `delete of \`${printable(key)}\`` : `upload of \`${printable(key)}\` (vid=${versionId})`} is reverted.`,

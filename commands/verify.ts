@@ -37,7 +37,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
     const words = await this.given(1);
     const [first = ''] = words;
     const isFolder = first.includes('{') || (await stat(first).catch(() => undefined)) !== undefined;
-    if (!isFolder && words.length === 1 && this.place(first).kind === 'remote') return this.#server(first);
+    if (!isFolder && words.length === 1 && this.location(first).kind === 'remote') return this.#server(first);
     await this.#drives(words);
   }
 
@@ -125,12 +125,12 @@ export default class Verify extends RescueCommand<typeof Verify> {
   }
 
   async #server(text: string): Promise<void> {
-    const place = this.place(text);
-    if (place.kind === 'local')
+    const location = this.location(text);
+    if (location.kind === 'local')
       throw new Failure(`Unable to verify \`${text}\`.`, new Error('the target is neither a directory nor an alias'));
     const [{ Admin }, { runHeal }, view] = [await loadAdmin(), await loadCluster(), await loadHealView()];
-    const admin = new Admin(place.s3);
-    const path = [place.bucket, place.key].filter((part) => part !== '').join('/');
+    const admin = new Admin(location.s3);
+    const path = [location.bucket, location.key].filter((part) => part !== '').join('/');
     const settings = { recursive: true, dryRun: true, remove: false, scanMode: 2 } as const;
     const run = await runHeal(admin, path, settings, { force: false, signal: this.signal }).catch((error: unknown) => {
       throw new Failure(`Unable to verify \`${text}\`.`, error);

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { loadEvents, type RemoteEvent, type RemotePlace } from '../src/operations/index.js';
+import { loadEvents, type RemoteEvent, type RemoteLocation } from '../src/operations/index.js';
 import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, formatSize, MtsCommand } from '../src/view/index.js';
 
 /** Delay before reconnecting a broken stream. */
@@ -40,21 +40,21 @@ export default class Watch extends MtsCommand<typeof Watch> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const place = this.place(target);
-    if (place.kind === 'local') return this.#watchFolder(place.text);
+    const location = this.location(target);
+    if (location.kind === 'local') return this.#watchFolder(location.text);
     const { events: words, prefix, suffix } = this.flags;
-    if (place.key !== '' && prefix !== '')
+    if (location.key !== '' && prefix !== '')
       throw new UsageError('A prefix is specified both in the target and with --prefix.');
     const { EventStream, listenEvents } = await loadEvents();
-    const wish = { bucket: place.bucket, prefix: prefix || place.key, suffix, events: listenEvents(words) };
+    const wish = { bucket: location.bucket, prefix: prefix || location.key, suffix, events: listenEvents(words) };
     let hasBegun = false;
     for (;;) {
       try {
-        const stream = await EventStream.open(place.s3, wish, { signal: this.signal });
+        const stream = await EventStream.open(location.s3, wish, { signal: this.signal });
         if (stream === undefined)
           throw new UsageError('This server does not support listening for events; only MinIO and mts do.');
         hasBegun = true;
-        await stream.run((event) => this.#show({ ...event, path: pathOf(place, event) }));
+        await stream.run((event) => this.#show({ ...event, path: pathOf(location, event) }));
       } catch (error) {
         if (!hasBegun) throw new Failure('Unable to watch on the specified bucket.', error);
       }
@@ -93,5 +93,5 @@ export default class Watch extends MtsCommand<typeof Watch> {
   }
 }
 
-const pathOf = ({ s3 }: RemotePlace, { bucket, key }: RemoteEvent): string =>
+const pathOf = ({ s3 }: RemoteLocation, { bucket, key }: RemoteEvent): string =>
   key === '' ? s3.plainUrl(bucket, '').replace(/\/$/, '') : s3.plainUrl(bucket, key);

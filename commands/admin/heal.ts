@@ -97,7 +97,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   async #heal({ admin, path }: AdminTarget): Promise<void> {
     const { flags } = this;
     const [{ runHeal }, view] = [await loadCluster(), await loadHealView()];
-    const place = {
+    const location = {
       ...(flags.pool !== undefined && { pool: flags.pool - 1 }),
       ...(flags.set !== undefined && { set: flags.set - 1 }),
     };
@@ -106,7 +106,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       dryRun: flags['dry-run'],
       remove: flags.remove,
       scanMode: flags.scan === 'deep' ? 2 : 1,
-      ...place,
+      ...location,
     } as const;
     const startedMs = performance.now();
     const run = await runHeal(admin, path, settings, { force: flags.force, signal: this.signal }).catch(
@@ -190,7 +190,7 @@ class LiveHeal {
     if (!this.isShown || nowMs - this.#drawnAtMs < REDRAW_MS) return;
     this.#drawnAtMs = nowMs;
     const elapsedMs = nowMs - this.startedMs;
-    const facts = {
+    const info = {
       elapsedMs,
       bytesPerSecond: (this.tally.bytes * 1000) / Math.max(1, elapsedMs),
       objectsTotal: this.objectsTotal,
@@ -198,7 +198,7 @@ class LiveHeal {
       frame: this.#frame++,
     };
     const lines = [
-      this.view.healProgressLine(this.tally, facts),
+      this.view.healProgressLine(this.tally, info),
       this.view.healDrivesLine(this.tally, this.paint),
     ].filter((line) => line !== '');
     this.clear();

@@ -5,7 +5,7 @@ import { loadProbe } from '../../src/operations/index.js';
 import {
   ACCESS_KEY_PROMPT,
   aliasObject,
-  ask,
+  prompt,
   EXIT_HELP,
   Failure,
   MtsCommand,
@@ -71,7 +71,7 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
     checkAliasName(alias);
     const endpoint = parseEndpoint(url);
     const [accessKey = '', secretKey = ''] =
-      isProvided || keys.length === 2 ? keys : await ask([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
+      isProvided || keys.length === 2 ? keys : await prompt([ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT]);
     const wanted: Alias = {
       name: alias,
       url: endpoint,

@@ -18,8 +18,8 @@ export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const place = asBucket(this.place(target));
-    const { s3, bucket, key } = place;
+    const location = asBucket(this.location(target));
+    const { s3, bucket, key } = location;
     const policy = await getBucketPolicy(s3, bucket).catch(failWith(`Unable to list policies of \`${target}\`.`));
     const readable = accessRules(policy, bucket, key).filter(
       ({ access }) => access === 'download' || access === 'public',
@@ -27,7 +27,7 @@ export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {
     for (const { resource } of readable) {
       const prefix = resource.slice(bucket.length + 1).replace(/\*$/, '');
       const options = { isRecursive: this.flags.recursive, signal: this.signal };
-      for await (const { key: found } of list({ ...place, key: prefix }, options)) {
+      for await (const { key: found } of list({ ...location, key: prefix }, options)) {
         const url = encodeURI(s3.plainUrl(bucket, found));
         this.say({ status: 'success', url }, url);
         await this.outputReady();

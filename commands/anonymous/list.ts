@@ -16,7 +16,7 @@ export default class AnonymousList extends MtsCommand<typeof AnonymousList> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket, key } = asBucket(this.place(target));
+    const { s3, bucket, key } = asBucket(this.location(target));
     const policy = await getBucketPolicy(s3, bucket).catch(failWith(`Unable to list policies of \`${target}\`.`));
     for (const { resource, access } of accessRules(policy, bucket, key))
       this.say({ resource, allow: ACCESS_RULES[access] }, `${resource} => ${ACCESS_RULES[access]}`);

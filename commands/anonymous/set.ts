@@ -36,7 +36,7 @@ export default class AnonymousSet extends MtsCommand<typeof AnonymousSet> {
     const access = SETTABLE_ACCESS.find((one) => one === (wanted === 'none' ? 'private' : wanted));
     if (access === undefined)
       throw new UsageError(`\`${wanted}\` is not a valid permission.`, `Valid values: ${SETTABLE_ACCESS.join(', ')}.`);
-    const { s3, bucket, key } = asBucket(this.place(target, 'target'));
+    const { s3, bucket, key } = asBucket(this.location(target, 'target'));
     const permission = await this.#set(s3, bucket, key, access).catch(
       failWith(`Unable to set anonymous \`${access}\` for \`${target}\`.`),
     );

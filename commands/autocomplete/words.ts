@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { completePlace, loadFind } from '../../src/operations/index.js';
+import { completeLocation, loadFind } from '../../src/operations/index.js';
 import { expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
 
 /** The longest acceptable delay after TAB. */
@@ -28,7 +28,7 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     if (wanted.kind === 'words') return Promise.resolve(wanted.words);
     const { begun, kind } = wanted;
     const scope = kind === 'alias' ? 'aliases' : wanted.isLocal ? 'files' : 'all';
-    return completePlace(this.session, begun, scope, AbortSignal.any([this.signal, AbortSignal.timeout(LOOKUP_MS)]));
+    return completeLocation(this.session, begun, scope, AbortSignal.any([this.signal, AbortSignal.timeout(LOOKUP_MS)]));
   }
 
   /** The last word may be incomplete: inside an open quote, or still empty. */

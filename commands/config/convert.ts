@@ -20,9 +20,9 @@ export default class ConfigConvert extends MtsCommand<typeof ConfigConvert> {
   ];
 
   async run(): Promise<void> {
-    const [place = ''] = await this.given(1, 1);
+    const [location = ''] = await this.given(1, 1);
     const { readOldConfig } = await loadOldConfig();
-    const { version, environment, lines, dropped, faults } = readOldConfig(place);
+    const { version, environment, lines, dropped, faults } = readOldConfig(location);
     const comments = [
       ...Object.entries(environment).map(([name, value]) => `# ${name}=${value}`),
       ...dropped.map((sentence) => `# ${sentence}`),

@@ -16,7 +16,7 @@ export default class CorsGet extends MtsCommand<typeof CorsGet> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target));
+    const { s3, bucket } = asBucket(this.location(target));
     const { corsObject, getBucketCors } = await loadCors();
     const document = await getBucketCors(s3, bucket).catch(
       failWith(`Unable to get bucket CORS configuration for ${target}.`),

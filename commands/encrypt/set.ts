@@ -38,7 +38,7 @@ export default class EncryptSet extends MtsCommand<typeof EncryptSet> {
           : "sse-s3 does not accept a key ID; it uses the server's default key.",
         'Use `encrypt set sse-kms KEYID TARGET` or `encrypt set sse-s3 TARGET`.',
       );
-    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     await s3
       .setEncryption(bucket, { algorithm: ALGORITHMS[type], keyId })
       .catch(failWith('Unable to enable auto encryption.'));

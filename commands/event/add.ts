@@ -24,7 +24,7 @@ export default class EventAdd extends MtsCommand<typeof EventAdd> {
   async run(): Promise<void> {
     const [target = '', arn = ''] = await this.given(2, 2);
     const { event, prefix, suffix, 'ignore-existing': mayExist } = this.flags;
-    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { addEventRule, ruleEvents } = await loadEvents();
     await addEventRule(s3, bucket, { arn, events: ruleEvents(event), prefix, suffix }, { mayExist }).catch(
       failWith('Unable to enable notification on the specified bucket.'),

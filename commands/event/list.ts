@@ -15,7 +15,7 @@ export default class EventList extends MtsCommand<typeof EventList> {
 
   async run(): Promise<void> {
     const [target = '', wanted = ''] = await this.given(1, 2);
-    const { s3, bucket } = asWholeBucket(this.place(target));
+    const { s3, bucket } = asWholeBucket(this.location(target));
     const { eventRules } = await loadEvents();
     const rules = await eventRules(s3, bucket).catch(failWith('Unable to list notifications on the specified bucket.'));
     for (const { id, events, prefix, suffix, arn } of rules) {

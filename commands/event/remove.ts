@@ -34,7 +34,7 @@ export default class EventRemove extends MtsCommand<typeof EventRemove> {
       throw new UsageError('--event, --prefix and --suffix require an ARN.', 'Without one, all rules are removed.');
     if (arn === undefined && !force)
       throw new UsageError('--force flag needs to be passed to remove all bucket notifications.');
-    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { removeEventRule, removeEventRules, ruleEvents } = await loadEvents();
     const removed =
       arn === undefined

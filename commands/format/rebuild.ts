@@ -83,7 +83,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       host,
       access: this.access(this.flags),
       environment: process.env,
-      choose: this.canAsk && !this.flags.yes ? (path, candidates) => this.#choose(path, candidates) : undefined,
+      choose: this.canPrompt && !this.flags.yes ? (path, candidates) => this.#choose(path, candidates) : undefined,
     });
     const unwritten = plan.drives.filter(({ isDone }) => !isDone);
     if (!this.flags.json) this.print(await rebuildText(plan, this.paint, this.terminal.columns));

@@ -51,7 +51,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
     const report = await verifyLayout({
       args,
       address,
-      seen: seen.flatMap(({ sightings }) => sightings),
+      seen: seen.flatMap(({ observations }) => observations),
       environment: process.env,
     });
     this.say(

@@ -42,12 +42,13 @@ export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
     const { days, recursive: isRecursive, versions: withVersions, 'version-id': versionId } = this.flags;
     if (versionId !== undefined && (isRecursive || withVersions))
       throw new UsageError('--version-id selects a single version.', 'Omit --recursive and --versions.');
-    const place = asBucket(this.place(target, 'target'));
-    if (place.key === '' && !isRecursive) throw new UsageError('No object was specified.', 'Add a key or --recursive.');
+    const location = asBucket(this.location(target, 'target'));
+    if (location.key === '' && !isRecursive)
+      throw new UsageError('No object was specified.', 'Add a key or --recursive.');
     const [{ restoreObjects }, { taggables }] = await Promise.all([loadLifecycle(), loadTags()]);
     const { signal } = this;
     const choice = { isRecursive, withVersions, versionId, excludesFolders: false, rewindTo: undefined, signal };
-    const { sent, restored } = await restoreObjects(taggables(place, choice), {
+    const { sent, restored } = await restoreObjects(taggables(location, choice), {
       days,
       skipsLocal: isRecursive || withVersions,
       signal,

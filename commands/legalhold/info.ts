@@ -21,12 +21,12 @@ export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
     const [target = ''] = await this.given(1, 1);
     const { getLegalHold } = await loadObjectLock();
     await this.forEachVersion(
-      this.place(target),
+      this.location(target),
       this.flags,
       'Failed to get legal hold information on',
-      async (place, version) => {
-        const hold = await getLegalHold({ ...place, ...version });
-        this.say(holdObject(place, version, hold ?? ''), holdRow(place, version, hold));
+      async (location, version) => {
+        const hold = await getLegalHold({ ...location, ...version });
+        this.say(holdObject(location, version, hold ?? ''), holdRow(location, version, hold));
       },
     );
   }

@@ -9,7 +9,7 @@ import {
   type Totals,
 } from '../../src/client/index.js';
 import { loadUnlistedKeys } from '../../src/doctor/index.js';
-import type { RemotePlace } from '../../src/operations/index.js';
+import type { RemoteLocation } from '../../src/operations/index.js';
 import { AdminCommand, argument, EXIT, Failure } from '../../src/view/index.js';
 
 const WORDS = {
@@ -58,8 +58,8 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
       );
     if (target !== undefined && [source, target].every((text) => this.server(text).bucket === ''))
       return this.#compareSites(this.server(source), this.server(target));
-    const place = this.#bucket(source);
-    const lines = target === undefined ? this.#onServer(place) : this.#between(place, this.#bucket(target));
+    const location = this.#bucket(source);
+    const lines = target === undefined ? this.#onServer(location) : this.#between(location, this.#bucket(target));
     let isSame = true;
     try {
       for await (const line of lines) {
@@ -81,7 +81,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     if (!isSame) this.exit(EXIT.failed);
   }
 
-  async #compareSites(old: RemotePlace, next: RemotePlace): Promise<void> {
+  async #compareSites(old: RemoteLocation, next: RemoteLocation): Promise<void> {
     const { compareSites } = await (await loadVerify()).loadSiteComparison();
     const names = [old.s3.alias.name, next.s3.alias.name] as const;
     const { unlistedKeys: findUnlisted } = await loadUnlistedKeys();
@@ -95,20 +95,20 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     if (!isSafe) this.exit(EXIT.failed);
   }
 
-  #bucket(text: string): RemotePlace {
-    const place = this.server(text);
-    if (place.bucket === '')
+  #bucket(text: string): RemoteLocation {
+    const location = this.server(text);
+    if (location.bucket === '')
       throw new UsageError(`\`${text}\` names no bucket.`, 'Use ALIAS/BUCKET, or two aliases to compare two sites.');
-    return place;
+    return location;
   }
 
-  async *#onServer({ s3, bucket, key: prefix }: RemotePlace): AsyncGenerator<TargetLine, void> {
+  async *#onServer({ s3, bucket, key: prefix }: RemoteLocation): AsyncGenerator<TargetLine, void> {
     const { bytes: withBytes, repair, 'remote-bucket': arn } = this.flags;
     const { verifyOnServer } = await loadVerify();
     yield* verifyOnServer(s3, bucket, { prefix, withBytes, repair, arn, signal: this.signal });
   }
 
-  async *#between(source: RemotePlace, target: RemotePlace): AsyncGenerator<TargetLine, void> {
+  async *#between(source: RemoteLocation, target: RemoteLocation): AsyncGenerator<TargetLine, void> {
     const { bytes: withBytes } = this.flags;
     if (target.key !== '' && target.key !== source.key)
       throw new UsageError('A replica has the keys of its source: give the prefix only with the source.');

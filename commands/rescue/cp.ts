@@ -95,17 +95,17 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
 
   async #sink(text: string, withBucket: boolean, drives: readonly string[]): Promise<CopySink> {
     const { folderSink, refuseDriveAsTarget, serverSink } = await loadRescue();
-    const place = this.place(text, 'target');
-    if (place.kind === 'local') {
-      await refuseDriveAsTarget(place.text, drives);
-      return folderSink({ folder: place.text, withBucket, drives });
+    const location = this.location(text, 'target');
+    if (location.kind === 'local') {
+      await refuseDriveAsTarget(location.text, drives);
+      return folderSink({ folder: location.text, withBucket, drives });
     }
-    if (withBucket && place.bucket !== '')
+    if (withBucket && location.bucket !== '')
       throw new UsageError(
         'multiple buckets cannot be copied into one bucket',
-        `specify only ${place.alias} as the destination, or a single bucket as the source`,
+        `specify only ${location.alias} as the destination, or a single bucket as the source`,
       );
-    return serverSink(place, { keepsVersions: this.flags.versions });
+    return serverSink(location, { keepsVersions: this.flags.versions });
   }
 
   #show(result: CopyResult): void {

@@ -72,7 +72,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
 
   #show(
     key: RescuedKey,
-    latest: RescuedKey['places'][number]['versions'][number] | undefined,
+    latest: RescuedKey['copies'][number]['versions'][number] | undefined,
     {
       withBucket,
       sizeOf,
@@ -83,7 +83,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
       readonly tierOf: (version: ObjectVersion) => string | undefined;
     },
   ): void {
-    const all = key.places.flatMap(({ versions }) => versions);
+    const all = key.copies.flatMap(({ versions }) => versions);
     if (all.length === 0)
       return this.say(
         { status: 'success', type: 'object', bucket: key.bucket, key: key.key, verdict: 'lost' },

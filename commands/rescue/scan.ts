@@ -71,7 +71,13 @@ export default class RescueScan extends RescueCommand<typeof RescueScan> {
       if (flags.html !== undefined) {
         await writeFile(
           flags.html,
-          view.rescuePage({ ...shown, columns: report.picture.columns, problems, problemCount, madeAt: new Date() }),
+          view.rescuePage({
+            ...shown,
+            columns: report.damageMap.columns,
+            problems,
+            problemCount,
+            createdAt: new Date(),
+          }),
         );
       }
       if (report.objects.lost + report.system.lost + report.unreadableKeys + strays.length > 0)

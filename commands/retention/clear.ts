@@ -42,19 +42,19 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
     if (this.flags.default) return this.#clearDefault(target);
     const { putRetention } = await loadObjectLock();
     await this.forEachVersion(
-      this.place(target, 'target'),
+      this.location(target, 'target'),
       this.flags,
       'Unable to clear retention on',
-      async (place, version) => {
-        await putRetention({ ...place, ...version }, undefined, true);
-        this.say(retentionChange('clear', place, version, ''), retentionChangeText('clear', place, version));
+      async (location, version) => {
+        await putRetention({ ...location, ...version }, undefined, true);
+        this.say(retentionChange('clear', location, version, ''), retentionChangeText('clear', location, version));
       },
     );
   }
 
   async #clearDefault(target: string): Promise<void> {
     refuseVersionFlags(this.flags);
-    const { s3, bucket, text } = asWholeBucket(this.place(target, 'target'));
+    const { s3, bucket, text } = asWholeBucket(this.location(target, 'target'));
     const { getObjectLock, putObjectLock } = await loadObjectLock();
     const fail = failWith('Unable to apply bucket lock configuration.');
     // Amazon S3 would enable object lock on the bucket, which is irreversible.

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
-import { loadObjectLock, type RemotePlace } from '../../src/operations/index.js';
+import { loadObjectLock, type RemoteLocation } from '../../src/operations/index.js';
 import {
   asBucket,
   bucketRetentionObject,
@@ -39,11 +39,11 @@ export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { recursive, versions, rewind } = this.flags;
-    const place = asBucket(this.place(target));
-    if (this.flags.default || (place.key === '' && !recursive)) return this.#showDefault(place);
+    const location = asBucket(this.location(target));
+    if (this.flags.default || (location.key === '' && !recursive)) return this.#showDefault(location);
     const { getRetention } = await loadObjectLock();
     const isList = recursive || versions || rewind !== undefined;
-    await this.forEachVersion(place, this.flags, 'Unable to get object retention on', async (found, version) => {
+    await this.forEachVersion(location, this.flags, 'Unable to get object retention on', async (found, version) => {
       const retention = await getRetention({ ...found, ...version });
       const show = isList ? retentionRow : retentionBlock;
       this.say(
@@ -53,7 +53,7 @@ export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
     });
   }
 
-  async #showDefault({ s3, bucket, text }: RemotePlace): Promise<void> {
+  async #showDefault({ s3, bucket, text }: RemoteLocation): Promise<void> {
     refuseVersionFlags(this.flags);
     const { getObjectLock } = await loadObjectLock();
     const lock = await getObjectLock(s3, bucket).catch(failWith('Unable to get bucket lock configuration.'));

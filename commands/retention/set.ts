@@ -50,19 +50,19 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
     if (this.flags.default) return this.#setDefault(target, wanted);
     const retention = { mode: wanted.mode, untilMs: retentionEnd(wanted, Date.now()) };
     await this.forEachVersion(
-      this.place(target, 'target'),
+      this.location(target, 'target'),
       this.flags,
       'Unable to set retention on',
-      async (place, version) => {
-        await putRetention({ ...place, ...version }, retention, this.flags.bypass);
-        this.say(retentionChange('set', place, version, wanted.mode), retentionChangeText('set', place, version));
+      async (location, version) => {
+        await putRetention({ ...location, ...version }, retention, this.flags.bypass);
+        this.say(retentionChange('set', location, version, wanted.mode), retentionChangeText('set', location, version));
       },
     );
   }
 
   async #setDefault(target: string, wanted: DefaultRetention): Promise<void> {
     refuseVersionFlags(this.flags);
-    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { putObjectLock } = await loadObjectLock();
     await putObjectLock(s3, bucket, wanted).catch(failWith('Unable to apply bucket lock configuration.'));
     this.say(bucketRetentionObject('set', wanted), bucketRetentionText(wanted));

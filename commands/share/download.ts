@@ -6,7 +6,7 @@ import {
   loadShare,
   ShareLinks,
   type Listed,
-  type RemotePlace,
+  type RemoteLocation,
   type ShareLink,
 } from '../../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
@@ -40,13 +40,13 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     this.onInterrupt(() => Promise.resolve().then(save));
     try {
       for (const target of targets) {
-        const place = this.place(target, 'source');
-        if (place.kind === 'local')
+        const location = this.location(target, 'source');
+        if (location.kind === 'local')
           throw new Failure(`Unable to share \`${target}\`.`, new Error('Local files cannot be shared'));
-        await place.s3.refreshCredentials();
-        if (place.bucket !== '') await place.s3.locationOf(place.bucket).catch(() => undefined);
-        for await (const { bucket, key } of this.#objects(place)) {
-          const link = shareDownload(place.s3, { bucket, key, versionId: this.flags['version-id'] }, expiryMs);
+        await location.s3.refreshCredentials();
+        if (location.bucket !== '') await location.s3.locationOf(location.bucket).catch(() => undefined);
+        for await (const { bucket, key } of this.#objects(location)) {
+          const link = shareDownload(location.s3, { bucket, key, versionId: this.flags['version-id'] }, expiryMs);
           created.push(link);
           this.say(shareObject(link, link.expiryMs), shareBlock(link, link.expiryMs));
         }
@@ -56,25 +56,27 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     }
   }
 
-  async *#objects(place: RemotePlace): AsyncGenerator<Pick<Listed, 'bucket' | 'key'>> {
+  async *#objects(location: RemoteLocation): AsyncGenerator<Pick<Listed, 'bucket' | 'key'>> {
     const { recursive, 'version-id': versionId } = this.flags;
     if (versionId !== undefined) {
-      if (recursive || place.key === '')
+      if (recursive || location.key === '')
         throw new UsageError('--version-id applies to a single object.', 'Specify an object, without --recursive.');
-      yield place;
+      yield location;
       return;
     }
-    const kind = await kindOf(place, this.signal).catch((error: unknown) => {
-      throw new Failure(`Unable to stat \`${place.text}\`.`, error);
+    const kind = await kindOf(location, this.signal).catch((error: unknown) => {
+      throw new Failure(`Unable to stat \`${location.text}\`.`, error);
     });
-    if (kind === 'nothing') throw new Failure(`Unable to stat \`${place.text}\`.`, new Error('Object does not exist'));
+    if (kind === 'nothing')
+      throw new Failure(`Unable to stat \`${location.text}\`.`, new Error('Object does not exist'));
     if (kind === 'file') {
-      yield place;
+      yield location;
       return;
     }
-    if (!recursive && !place.text.endsWith('/'))
-      throw new Failure(`\`${place.text}\` is a folder. Use --recursive to share its contents.`);
-    const inside = place.key === '' || place.key.endsWith('/') ? place : { ...place, key: `${place.key}/` };
+    if (!recursive && !location.text.endsWith('/'))
+      throw new Failure(`\`${location.text}\` is a folder. Use --recursive to share its contents.`);
+    const inside =
+      location.key === '' || location.key.endsWith('/') ? location : { ...location, key: `${location.key}/` };
     for await (const entry of list(inside, { isRecursive: recursive, signal: this.signal })) {
       if (entry.type === 'file') yield entry;
     }

@@ -26,15 +26,19 @@ export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
     const expiryMs = parseExpiry(expire);
     const links = new ShareLinks(this.session.aliases.dir, 'upload');
     for (const target of targets) {
-      const place = this.place(target, 'target');
-      if (place.kind === 'local' || place.bucket === '')
+      const location = this.location(target, 'target');
+      if (location.kind === 'local' || location.bucket === '')
         throw new Failure(`Unable to share \`${target}\`.`, new Error('Specify a bucket as ALIAS/BUCKET'));
-      if (!isPrefix && (place.key === '' || place.key.endsWith('/')))
+      if (!isPrefix && (location.key === '' || location.key.endsWith('/')))
         throw new UsageError('Use --recursive flag to generate curl command for prefixes.');
-      await place.s3.locationOf(place.bucket).catch((error: unknown) => {
+      await location.s3.locationOf(location.bucket).catch((error: unknown) => {
         throw new Failure(`Unable to share \`${target}\`.`, error);
       });
-      const link = shareUpload(place.s3, { bucket: place.bucket, key: place.key, isPrefix, contentType }, expiryMs);
+      const link = shareUpload(
+        location.s3,
+        { bucket: location.bucket, key: location.key, isPrefix, contentType },
+        expiryMs,
+      );
       links.add([link], Date.now());
       this.say(shareObject(link, link.expiryMs), shareBlock(link, link.expiryMs));
     }

@@ -38,23 +38,23 @@ export interface LocalNodeInfo {
 const DRIVE_ANSWER_MS = 1000;
 
 /** Never rejects. */
-export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
-  const { endpoint, version, startedMs, clock, healing } = facts;
-  const own = facts.statuses().filter(({ drive }) => drive?.isLocal !== false);
+export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeReport> {
+  const { endpoint, version, startedMs, clock, healing } = conditionValues;
+  const own = conditionValues.statuses().filter(({ drive }) => drive?.isLocal !== false);
   const [drives, process, workers, journal] = await Promise.all([
     Promise.all(own.map(driveReport)),
     processReport(),
-    facts.workers(),
+    conditionValues.workers(),
     withDriveTimeout(healing.journal()),
     withDriveTimeout(healing.unreadable.refresh()),
   ]);
   const hasJournal = journal !== undefined && journal !== 'late';
   const ids = new Set(drives.map(({ id }) => id));
-  const troubles = new Map(healing.troubles().map((trouble) => [trouble.driveId, trouble]));
+  const problems = new Map(healing.problems().map((trouble) => [trouble.driveId, trouble]));
   const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
   const deviceIds = drives.flatMap(({ space }) => space?.deviceId ?? []);
-  const resources = await facts.resources.report(process, deviceIds);
-  const more = facts.more();
+  const resources = await conditionValues.resources.report(process, deviceIds);
+  const more = conditionValues.more();
   return {
     ...more,
     endpoint,
@@ -65,13 +65,16 @@ export async function localReport(facts: LocalNodeInfo): Promise<NodeReport> {
     nowMs: clock.now(),
     clockOffsetMs: 0,
     roundTripMs: 0,
-    drives: drives.map((drive) => withTrouble(drive, troubles.get(drive.id))),
-    environment: shownEnvironment(facts.environment),
-    ...(facts.kms && { kms: sumKms([facts.kms.counts, ...workers.map(({ kms }) => kms)]) }),
+    drives: drives.map((drive) => withTrouble(drive, problems.get(drive.id))),
+    environment: shownEnvironment(conditionValues.environment),
+    ...(conditionValues.kms && { kms: sumKms([conditionValues.kms.counts, ...workers.map(({ kms }) => kms)]) }),
     tierReads: new TierReadCounter().add([more, ...workers].flatMap(({ tierReads }) => tierReads ?? [])).counts,
-    eventTargets: Object.fromEntries(facts.eventTargets.states()),
-    recordTargets: Object.fromEntries(facts.recordTargets.states()),
-    traffic: sumTraffic([facts.traffic.report(facts.waiting()), ...workers.map(({ traffic }) => traffic)]),
+    eventTargets: Object.fromEntries(conditionValues.eventTargets.states()),
+    recordTargets: Object.fromEntries(conditionValues.recordTargets.states()),
+    traffic: sumTraffic([
+      conditionValues.traffic.report(conditionValues.waiting()),
+      ...workers.map(({ traffic }) => traffic),
+    ]),
     process: processes,
     resources,
     heals: healing.driveHeals().filter(({ driveId }) => ids.has(driveId)),

@@ -117,14 +117,14 @@ function callOf({ method, url = '' }: IncomingMessage): Call | undefined {
   return query.get('volume') === SYSTEM_VOLUME && query.get('file') === FORMAT_FILE ? 'format' : undefined;
 }
 
-function wireWaitingDrive({ endpoint, poolIndex, place, condition, remark, driveId }: WaitingDrive): object {
+function wireWaitingDrive({ endpoint, poolIndex, slotPosition, condition, remark, driveId }: WaitingDrive): object {
   return wireDrive(
     {
       endpoint: endpoint.name,
       path: endpoint.path,
       poolIndex,
-      setIndex: place?.setIndex ?? -1,
-      slot: place?.slot ?? -1,
+      setIndex: slotPosition?.setIndex ?? -1,
+      slot: slotPosition?.slot ?? -1,
       state: DRIVE_STATES[condition],
       condition,
       remark,

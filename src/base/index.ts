@@ -22,7 +22,7 @@ export * from './pause.js';
 export * from './retry.js';
 export * from './revalidated.js';
 export * from './sanitize.js';
-export * from './shared-places.js';
+export * from './shared-ranges.js';
 export * from './signing-key.js';
 export * from './sizes.js';
 export * from './slots.js';

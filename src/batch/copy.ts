@@ -60,7 +60,7 @@ export class Copier {
         ...(await prepare?.()),
         version: { ...object.version, versionId: versionId ?? NULL_VERSION_ID },
         // A server refuses a version whose ID and ETag it has.
-        ...(existing?.facts['etag'] === object.etag && { etag: '' }),
+        ...(existing?.fields['etag'] === object.etag && { etag: '' }),
       },
     );
     const stored = await this.#target.find(this.#key, versionId ?? sent.versionId);
@@ -106,7 +106,7 @@ export class Copier {
     if (this.options.keepsNullId) {
       const located = await at(NULL_VERSION_ID);
       const { found } = located;
-      const isCopy = typeof found === 'object' && found.facts['etag'] === etag && found.hasTime(version.modTimeNs);
+      const isCopy = typeof found === 'object' && found.fields['etag'] === etag && found.hasTime(version.modTimeNs);
       if (found === 'absent' || (isCopy && (await this.#isUpToDate(found, object, NULL_VERSION_ID)))) return located;
     }
     return at(derivedId(this.#key, version, etag));
@@ -118,10 +118,10 @@ export class Copier {
     { version, etag, size, encryption }: OutgoingObject,
     versionId: string | undefined,
   ): Promise<boolean> {
-    const { differingFacts, factsOf } = await loadVerify();
-    const facts = factsOf({ etag, metadata: version.metaUser, tags: tagsOf(version), encryption });
-    const fields = differingFacts(facts, copy.facts);
-    const isEncrypted = copy.facts['encryption'] !== '';
+    const { differingFields, compareFieldsOf } = await loadVerify();
+    const compareFields = compareFieldsOf({ etag, metadata: version.metaUser, tags: tagsOf(version), encryption });
+    const fields = differingFields(compareFields, copy.fields);
+    const isEncrypted = copy.fields['encryption'] !== '';
     if (copy.size !== size || fields.some((name) => !PROPERTIES.includes(name))) return false;
     if (encryption !== undefined && !isEncrypted) return false;
     // An ID identifies the content, whose ETag can change with its encryption.
@@ -140,7 +140,7 @@ export class Copier {
     };
     const tags = new URLSearchParams(tagsOf(version));
     tags.sort();
-    if (tags.toString() !== copy.facts['tags']) await put('tagging', taggingDocument([...tags]));
+    if (tags.toString() !== copy.fields['tags']) await put('tagging', taggingDocument([...tags]));
     const { retention, legalHold } = lockOf(version.metaUser);
     if (legalHold === 'ON' && copy.lock.legalHold !== 'ON') await put('legal-hold', legalHoldDocument(legalHold));
     if (retention === undefined || retention.untilMs <= this.#nowMs) return;

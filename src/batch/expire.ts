@@ -48,7 +48,7 @@ async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): 
     // As on MinIO, and like lifecycle expiration, the deletion is not replicated.
     const result = await tools.store.delete(bucket, key, { versionId, precondition, isLocal: true });
     const { user: principal, client } = starter.delegation;
-    await tools.events.tell(
+    await tools.events.publish(
       {
         name: removalEvent(result, versionId),
         bucket,

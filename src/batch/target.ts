@@ -1,7 +1,7 @@
 /** The target bucket of a replicate job, on another server or on this one, and the versions that it has. */
 import { isRejectionStatus, isStorageError, matchesWildcard } from '../base/index.js';
 import { keyVersioning, lockOf, tagsOf, type VersionLock } from '../bucket/index.js';
-import { isS3Error, loadVerify, type Facts, type S3 } from '../client/index.js';
+import { isS3Error, loadVerify, type CompareFields, type S3 } from '../client/index.js';
 import { clientEtag, clientSize, encryptionKind } from '../content/index.js';
 import { nsToMs } from '../format/index.js';
 import type { RemoteBucket } from './remote.js';
@@ -9,7 +9,7 @@ import type { BatchTools } from './types.js';
 
 export interface Copy {
   readonly size: number;
-  readonly facts: Facts;
+  readonly fields: CompareFields;
   readonly lock: VersionLock;
   /** Compares as precisely as the target reports times. */
   readonly hasTime: (modTimeNs: bigint) => boolean;
@@ -34,7 +34,7 @@ const BY_STATUS: Readonly<Record<number, Found>> = { 404: 'absent', 405: 'marker
 /** Throws BatchError. */
 export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): Promise<Target> {
   const { s3, bucket } = remote;
-  const { factsOfHead, INSPECTION_HEADERS, tagsOfHead } = await loadVerify();
+  const { compareFieldsOfHead, INSPECTION_HEADERS, tagsOfHead } = await loadVerify();
   const { isVersioned, excludedPrefixes, server } = await remote.check();
   return {
     s3,
@@ -54,7 +54,7 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
         });
         return {
           size: head.sizeBytes,
-          facts: factsOfHead(head, tags),
+          fields: compareFieldsOfHead(head, tags),
           lock: lockOf(new Map(Object.entries(head.headers).map(([name, value]) => [name, String(value)]))),
           hasTime: (ns) => Math.floor(nsToMs(ns) / 1000) === Math.floor(head.modifiedAt.getTime() / 1000),
         };
@@ -76,11 +76,11 @@ export function localTarget({ store, kms }: BatchTools, bucket: string, s3: S3):
     async find(key, versionId) {
       try {
         const info = await store.stat(bucket, key, versionId === undefined ? {} : { versionId });
-        const { factsOf } = await loadVerify();
+        const { compareFieldsOf } = await loadVerify();
         const etag = await clientEtag(info, { bucket, key }, { kms });
         return {
           size: clientSize(info),
-          facts: factsOf({
+          fields: compareFieldsOf({
             etag,
             metadata: info.metaUser,
             tags: tagsOf(info),

@@ -23,7 +23,7 @@ export interface BatchTools {
 }
 
 export interface BatchRunTools extends BatchTools {
-  readonly events: Pick<EventDispatcher, 'tell'>;
+  readonly events: Pick<EventDispatcher, 'publish'>;
   /** This server's S3 API, which receives the objects of a pull. Its requests do not count as foreground traffic. */
   readonly localS3: () => RequestHandler;
 }

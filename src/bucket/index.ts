@@ -100,7 +100,7 @@ export {
   isExistingFor,
   isPendingFor,
   notForwarded,
-  owedSinceMs,
+  pendingSinceMs,
   tagsOf,
 } from './replication-work.js';
 export {

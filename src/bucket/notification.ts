@@ -157,6 +157,6 @@ function sensible<T>(read: () => readonly T[]): readonly T[] {
 /** The targets of the matching rules, without duplicates. */
 export function targetsOf(rules: readonly NotificationRule[], event: EventName, key: string): readonly string[] {
   if (rules.length === 0) return [];
-  const told = rules.filter((rule) => isEventIn(event, rule.events) && isKeyIn(key, rule));
-  return [...new Set(told.map(({ target }) => target))];
+  const matching = rules.filter((rule) => isEventIn(event, rule.events) && isKeyIn(key, rule));
+  return [...new Set(matching.map(({ target }) => target))];
 }

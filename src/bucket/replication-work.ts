@@ -150,7 +150,12 @@ export function isPendingFor(version: Version, arn: string): boolean {
 }
 
 /** Since when replication of this version to the target has been pending; undefined if nothing is pending. */
-export function owedSinceMs(settings: BucketSettings, key: string, version: Version, arn: string): number | undefined {
+export function pendingSinceMs(
+  settings: BucketSettings,
+  key: string,
+  version: Version,
+  arn: string,
+): number | undefined {
   if (isPendingFor(version, arn)) {
     const times = isPurged(version.metaSys)
       ? [sentTimeNs(version) ?? version.modTimeNs]

@@ -89,8 +89,8 @@ export class Encryption {
     return rule === undefined ? '' : createHash('sha256').update(JSON.stringify(rule.write)).digest('hex');
   }
 
-  #ruleOf(place: string): Rule | undefined {
-    return this.#rules.find(({ prefix }) => place.startsWith(prefix));
+  #ruleOf(location: string): Rule | undefined {
+    return this.#rules.find(({ prefix }) => location.startsWith(prefix));
   }
 }
 

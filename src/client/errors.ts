@@ -172,8 +172,8 @@ function wordsForStatus(answer: ErrorResponse): readonly [string, string] {
   if (redirect !== undefined) return redirect;
   if (answer.status === 400 && /HTTP request (was sent )?to (an )?HTTPS/i.test(answer.body))
     return ['BadRequest', 'The server requires TLS: use https:// instead of http:// in the alias URL.'];
-  const told = header(answer, 'x-minio-error-code');
-  if (told !== '') return [told, header(answer, 'x-minio-error-desc').replace(/^"|"$/g, '') || told];
+  const errorCode = header(answer, 'x-minio-error-code');
+  if (errorCode !== '') return [errorCode, header(answer, 'x-minio-error-desc').replace(/^"|"$/g, '') || errorCode];
   if (answer.status === 404) {
     return answer.key === ''
       ? ['NoSuchBucket', 'The specified bucket does not exist']

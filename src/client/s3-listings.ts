@@ -232,14 +232,14 @@ export class S3Listings extends S3Connection {
 
   /** Detects marker cycles by saving a marker each time the page count doubles. */
   #advance(asked: Marker | undefined, query: Query): Marker {
-    const place = JSON.stringify(query);
-    if (place === asked?.landmark)
+    const location = JSON.stringify(query);
+    if (location === asked?.landmark)
       throw new UsageError(
         `${this.alias.url} repeated the continuation marker ${JSON.stringify(Object.values(query)[0])}, so the ` +
           'listing would never end.',
       );
     const steps = (asked?.steps ?? 0) + 1;
-    return { query, steps, landmark: Number.isInteger(Math.log2(steps)) ? place : (asked?.landmark ?? place) };
+    return { query, steps, landmark: Number.isInteger(Math.log2(steps)) ? location : (asked?.landmark ?? location) };
   }
 }
 

@@ -197,14 +197,14 @@ export class S3 extends S3Listings {
       return this.#deleteEach(bucket, items, options);
     }
     const decode = keyDecoder(root);
-    const told = root.children
+    const reported = root.children
       .filter(({ name }) => name === 'Deleted' || name === 'Error')
       .map((row) => deleteOutcome(row, decode));
-    if (told.some(({ error }) => error === undefined)) return told;
+    if (reported.some(({ error }) => error === undefined)) return reported;
     // Some servers report only the failures.
-    const refused = new Set(told.map(({ key, versionId = '' }) => `${versionId}/${key}`));
+    const refused = new Set(reported.map(({ key, versionId = '' }) => `${versionId}/${key}`));
     const done = items.filter(({ key, versionId = '' }) => !refused.has(`${versionId}/${key}`));
-    return [...done.map(({ key, versionId }) => removed(key, versionId)), ...told];
+    return [...done.map(({ key, versionId }) => removed(key, versionId)), ...reported];
   }
 
   /** For servers without DeleteObjects, and for keys that it cannot carry. */

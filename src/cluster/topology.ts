@@ -99,7 +99,7 @@ export class SlottedSet implements ErasureSet {
     return this.#healing.has(drive);
   }
 
-  place(slot: number, drive: Drive | undefined): void {
+  assign(slot: number, drive: Drive | undefined): void {
     this.drives[slot] = drive;
   }
 

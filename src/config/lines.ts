@@ -3,7 +3,7 @@
  * Lines that begin with `#` are comments.
  */
 import { closest, UsageError } from '../base/index.js';
-import { nameOf, placeNamed, quoted, shown, type Place } from './place.js';
+import { nameOf, parseConfigTarget, quoted, shown, type ConfigTarget } from './config-target.js';
 import { MAIN_TARGET, storedValue, withoutValues, withValues, type StoredSettings } from './stored.js';
 import { COMMENT, settingNamed } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
@@ -16,37 +16,43 @@ const VALUES_MAX = 100;
 export interface Edit {
   readonly stored: StoredSettings;
   /** The edited targets. */
-  readonly places: readonly Place[];
+  readonly targets: readonly ConfigTarget[];
   /** Settings that were set but that this server does not apply, such as `api requests_max`. */
   readonly idle: readonly string[];
 }
 
 /** Throws a UsageError for the first invalid line. */
 export function setLines(stored: StoredSettings, text: string): Edit {
-  return editLines(stored, text, (before, place, rest) => {
-    const values = valuesIn(place, rest);
-    if (switchOf(place.subsystem) !== undefined && !values.has('enable')) values.set('enable', 'on');
-    const after = withValues(before, place.subsystem.name, place.target, values);
-    checkWhole(after, place);
+  return editLines(stored, text, (before, configTarget, rest) => {
+    const values = valuesIn(configTarget, rest);
+    if (switchOf(configTarget.subsystem) !== undefined && !values.has('enable')) values.set('enable', 'on');
+    const after = withValues(before, configTarget.subsystem.name, configTarget.target, values);
+    checkWhole(after, configTarget);
     const idle = [...values.keys()].filter(
-      (key) => key !== COMMENT.key && settingNamed(place.subsystem, key)?.isIdle === true,
+      (key) => key !== COMMENT.key && settingNamed(configTarget.subsystem, key)?.isIdle === true,
     );
-    return { stored: after, idle: idle.map((key) => `${nameOf(place)} ${key}`) };
+    return { stored: after, idle: idle.map((key) => `${nameOf(configTarget)} ${key}`) };
   });
 }
 
 /** Resets a setting (`api requests_max`) or removes a target (`notify_webhook:primary`). Throws a UsageError. */
 export function resetLines(stored: StoredSettings, text: string): Edit {
-  return editLines(stored, text, (before, place, rest) => {
+  return editLines(stored, text, (before, configTarget, rest) => {
     const keys = rest.split(/\s+/).filter((key) => key !== '');
-    for (const key of keys) if (settingNamed(place.subsystem, key) === undefined) throw unknownKey(place, key);
-    if (place.target !== MAIN_TARGET && before[place.subsystem.name]?.[place.target] === undefined)
+    for (const key of keys)
+      if (settingNamed(configTarget.subsystem, key) === undefined) throw unknownKey(configTarget, key);
+    if (configTarget.target !== MAIN_TARGET && before[configTarget.subsystem.name]?.[configTarget.target] === undefined)
       throw new UsageError(
-        `${nameOf(place)} is not configured: there is no target with this name`,
+        `${nameOf(configTarget)} is not configured: there is no target with this name`,
         'list the configured targets with `mts admin config get`',
       );
     return {
-      stored: withoutValues(before, place.subsystem.name, place.target, keys.length === 0 ? undefined : keys),
+      stored: withoutValues(
+        before,
+        configTarget.subsystem.name,
+        configTarget.target,
+        keys.length === 0 ? undefined : keys,
+      ),
       idle: [],
     };
   });
@@ -55,40 +61,43 @@ export function resetLines(stored: StoredSettings, text: string): Edit {
 function editLines(
   stored: StoredSettings,
   text: string,
-  edit: (before: StoredSettings, place: Place, rest: string) => Omit<Edit, 'places'>,
+  edit: (before: StoredSettings, configTarget: ConfigTarget, rest: string) => Omit<Edit, 'targets'>,
 ): Edit {
   let after = stored;
-  const places: Place[] = [];
+  const targets: ConfigTarget[] = [];
   const idle: string[] = [];
   for (const line of text.split(/\r?\n/)) {
     if (line.trim() === '' || line.startsWith('#')) continue;
-    if (places.length === LINES_MAX)
+    if (targets.length === LINES_MAX)
       throw new UsageError(`the input has more than ${LINES_MAX} lines of settings`, 'send them in several parts');
     const [, name = '', rest = ''] = /^\s*(\S+)\s*(.*)$/s.exec(line) ?? [];
-    const place = placeNamed(name);
-    const done = edit(after, place, rest.trim());
+    const configTarget = parseConfigTarget(name);
+    const done = edit(after, configTarget, rest.trim());
     after = done.stored;
-    places.push(place);
+    targets.push(configTarget);
     idle.push(...done.idle);
   }
-  if (places.length === 0) throw new UsageError('the input contains no settings', 'use the form SUBSYSTEM KEY=VALUE');
-  return { stored: after, places, idle };
+  if (targets.length === 0) throw new UsageError('the input contains no settings', 'use the form SUBSYSTEM KEY=VALUE');
+  return { stored: after, targets, idle };
 }
 
 /** A value extends to the next key, so spaces need quotes only if the value contains a key. */
-function valuesIn(place: Place, text: string): Map<string, string> {
-  const { subsystem } = place;
+function valuesIn(configTarget: ConfigTarget, text: string): Map<string, string> {
+  const { subsystem } = configTarget;
   const keys = [...subsystem.settings, COMMENT].map(({ key }) => key).join('|');
   const begin = new RegExp(String.raw`(?:^|\s)(${keys})=`, 'g');
   let found = begin.exec(text);
   const before = text.slice(0, found?.index).trim();
-  if (before !== '') throw unknownKey(place, before.split(/[=\s]/)[0] ?? '');
+  if (before !== '') throw unknownKey(configTarget, before.split(/[=\s]/)[0] ?? '');
   if (found === null)
-    throw new UsageError(`no settings specified for ${nameOf(place)}`, 'add KEY=VALUE after the subsystem name');
+    throw new UsageError(`no settings specified for ${nameOf(configTarget)}`, 'add KEY=VALUE after the subsystem name');
   const values = new Map<string, string>();
   for (let count = 1; found !== null; count++) {
     if (count > VALUES_MAX)
-      throw new UsageError(`${nameOf(place)} has more than ${VALUES_MAX} values in one line`, 'set each key once');
+      throw new UsageError(
+        `${nameOf(configTarget)} has more than ${VALUES_MAX} values in one line`,
+        'set each key once',
+      );
     const [, key = ''] = found;
     const start = begin.lastIndex;
     const unquotedStart = endOfQuotes(text, start);
@@ -97,8 +106,8 @@ function valuesIn(place: Place, text: string): Map<string, string> {
     const value = text.slice(start, found?.index).trim();
     const setting = settingNamed(subsystem, key);
     if (setting === undefined) continue;
-    refuseMistypedKey(place, setting, text.slice(unquotedStart, found?.index));
-    values.set(key, checked(place, setting, value.replace(/^(["'])(.*)\1$/s, '$2')));
+    refuseMistypedKey(configTarget, setting, text.slice(unquotedStart, found?.index));
+    values.set(key, checked(configTarget, setting, value.replace(/^(["'])(.*)\1$/s, '$2')));
   }
   return values;
 }
@@ -107,12 +116,12 @@ function valuesIn(place: Place, text: string): Map<string, string> {
  * A mistyped key would become part of the preceding value, along with its own value, which may be a secret. Free text
  * such as a DN or a connection string may contain `NAME=`, so there only near misses of compound keys are refused.
  */
-function refuseMistypedKey(place: Place, { type }: Setting, unquoted: string): void {
+function refuseMistypedKey(configTarget: ConfigTarget, { type }: Setting, unquoted: string): void {
   if (type === 'sentence') return;
   const isFreeText = type === 'string' || type === 'path';
-  const keys = place.subsystem.settings.map(({ key }) => key);
+  const keys = configTarget.subsystem.settings.map(({ key }) => key);
   for (const [, word = ''] of unquoted.matchAll(/\s(\w+)=/g))
-    if (!isFreeText || (word.includes('_') && closest(word, keys) !== undefined)) throw unknownKey(place, word);
+    if (!isFreeText || (word.includes('_') && closest(word, keys) !== undefined)) throw unknownKey(configTarget, word);
 }
 
 /** Returns `start` if no quote opens there or the quote is not closed. */
@@ -124,17 +133,17 @@ function endOfQuotes(text: string, start: number): number {
   return end.test(text) ? end.lastIndex : start;
 }
 
-function checked(place: Place, setting: Setting, text: string): string {
+function checked(configTarget: ConfigTarget, setting: Setting, text: string): string {
   const value = normalizedValue(setting.type, text);
   if (value !== undefined) return value;
   throw new UsageError(
-    `${nameOf(place)} ${setting.key} is ${shown(setting, text)}`,
+    `${nameOf(configTarget)} ${setting.key} is ${shown(setting, text)}`,
     `it must be ${expectedValues(setting.type)}`,
   );
 }
 
-function checkWhole(stored: StoredSettings, place: Place): void {
-  const { subsystem, target } = place;
+function checkWhole(stored: StoredSettings, configTarget: ConfigTarget): void {
+  const { subsystem, target } = configTarget;
   const valueOf = ({ key, default: value }: Setting): string =>
     storedValue(stored, subsystem.name, target, key) || value;
   const enable = switchOf(subsystem);
@@ -142,18 +151,18 @@ function checkWhole(stored: StoredSettings, place: Place): void {
   const missing = subsystem.settings.filter((setting) => setting.isRequired === true && valueOf(setting) === '');
   if (missing.length > 0)
     throw new UsageError(
-      `${nameOf(place)} requires ${missing.map(({ key }) => key).join(' and ')}`,
+      `${nameOf(configTarget)} requires ${missing.map(({ key }) => key).join(' and ')}`,
       enable === undefined ? 'add the missing settings' : 'add the missing settings, or set enable=off',
     );
 }
 
 const switchOf = (subsystem: Subsystem): Setting | undefined => settingNamed(subsystem, 'enable');
 
-function unknownKey(place: Place, key: string): UsageError {
-  const keys = place.subsystem.settings.map((setting) => setting.key);
+function unknownKey(configTarget: ConfigTarget, key: string): UsageError {
+  const keys = configTarget.subsystem.settings.map((setting) => setting.key);
   const meant = closest(key, keys);
   return new UsageError(
-    `${place.subsystem.name} has no setting ${quoted(key)}`,
+    `${configTarget.subsystem.name} has no setting ${quoted(key)}`,
     meant === undefined ? `valid settings are ${keys.join(', ')}` : `did you mean ${meant}?`,
   );
 }

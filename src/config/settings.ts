@@ -2,7 +2,7 @@
  * Precedence: the environment, then the stored value, then the default. An invalid stored value is treated as unset.
  */
 import { parseGoDurationMs } from '../base/index.js';
-import { nameOf, shown } from './place.js';
+import { nameOf, shown } from './config-target.js';
 import { MAIN_TARGET, storedValue, type StoredSettings } from './stored.js';
 import { COMMENT, settingNamed, SUBSYSTEMS, subsystemNamed, type SettingName } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
@@ -17,23 +17,23 @@ export class Settings {
   ) {}
 
   text(name: SettingName, target = MAIN_TARGET): string {
-    return this.given(name, target) ?? placeOf(name).setting.default;
+    return this.given(name, target) ?? locationOf(name).setting.default;
   }
 
   /** Undefined if the setting is unset or invalid. */
   given(name: SettingName, target = MAIN_TARGET): string | undefined {
-    return normalizedValue(placeOf(name).setting.type, this.rawValue(name, target)) || undefined;
+    return normalizedValue(locationOf(name).setting.type, this.rawValue(name, target)) || undefined;
   }
 
   /** Like `given`, but also undefined for the default value, because servers store defaults too. */
   chosen(name: SettingName): string | undefined {
     const value = this.given(name);
-    return value === placeOf(name).setting.default ? undefined : value;
+    return value === locationOf(name).setting.default ? undefined : value;
   }
 
   /** The raw value, valid or not; empty if unset. */
   rawValue(name: SettingName, target = MAIN_TARGET): string {
-    const { subsystem, setting } = placeOf(name);
+    const { subsystem, setting } = locationOf(name);
     return this.#said(subsystem, setting, target);
   }
 
@@ -104,7 +104,7 @@ export class Settings {
   }
 }
 
-function placeOf(name: SettingName): { readonly subsystem: Subsystem; readonly setting: Setting } {
+function locationOf(name: SettingName): { readonly subsystem: Subsystem; readonly setting: Setting } {
   const [subsystemName = '', key = ''] = name.split('.');
   const subsystem = subsystemNamed(subsystemName);
   const setting = subsystem && settingNamed(subsystem, key);

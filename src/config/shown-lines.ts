@@ -1,14 +1,16 @@
 /** Settings as `mc admin config` and `mts admin config` show them: lines that can be set again. */
-import { nameOf, type Place } from './place.js';
+import { nameOf, type ConfigTarget } from './config-target.js';
 import type { Settings } from './settings.js';
 import { isInUse, MAIN_TARGET, storedValue } from './stored.js';
 import { COMMENT, subsystemNamed, SUBSYSTEMS } from './table/index.js';
 
 /** One target's stored settings without secrets, preceded by the environment variables that override them. */
-export const shownTarget = (settings: Settings, place: Place): string => linesOf(settings, place, false);
+export const shownTarget = (settings: Settings, configTarget: ConfigTarget): string =>
+  linesOf(settings, configTarget, false);
 
 /** Like `shownTarget`, for export to another server: with secrets, and commented out if the target is not in use. */
-export const exportedTarget = (settings: Settings, place: Place): string => linesOf(settings, place, true);
+export const exportedTarget = (settings: Settings, configTarget: ConfigTarget): string =>
+  linesOf(settings, configTarget, true);
 
 /** Exports all stored settings. */
 export function exportedLines(settings: Settings): string {
@@ -19,8 +21,8 @@ export function exportedLines(settings: Settings): string {
   }).join('');
 }
 
-function linesOf(settings: Settings, place: Place, isExport: boolean): string {
-  const { subsystem, target } = place;
+function linesOf(settings: Settings, configTarget: ConfigTarget, isExport: boolean): string {
+  const { subsystem, target } = configTarget;
   const ofTarget = [...subsystem.settings, COMMENT].map((setting) => ({
     setting,
     value: storedValue(settings.stored, subsystem.name, target, setting.key) ?? setting.default,
@@ -39,7 +41,7 @@ function linesOf(settings: Settings, place: Place, isExport: boolean): string {
     })
     .map(({ setting, value }) => `${setting.key}=${/\s/.test(value) ? `"${value}"` : value} `);
   const mark = isExport && !isInUse(settings.stored, subsystem, target) ? '# ' : '';
-  return `${variables.join('')}${mark}${nameOf(place)} ${pairs.join('')}\n`;
+  return `${variables.join('')}${mark}${nameOf(configTarget)} ${pairs.join('')}\n`;
 }
 
 const isStored = ({ stored }: Settings, name: string): boolean =>

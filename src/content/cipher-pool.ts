@@ -6,27 +6,27 @@ import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
 import {
   IdleRelease,
-  PlaceSender,
+  RangeSender,
   startThread,
   StorageError,
   type RetainedMemory,
-  type SharedPlace,
+  type SharedRange,
 } from '../base/index.js';
-import type { Opened, PackagePlace } from './dare.js';
+import type { Opened, PackagePosition } from './dare.js';
 
 /** A message to a cipher thread. The thread responds in order to all but memory messages. */
 export type CipherRequest = OpenRequest | SealRequest | RetainedMemory;
 
-interface OpenRequest extends PackagePlace {
+interface OpenRequest extends PackagePosition {
   readonly kind: 'open';
   /** Decrypted in place; the plaintext starts at offset 0. */
-  readonly packages: Uint8Array | SharedPlace;
+  readonly packages: Uint8Array | SharedRange;
 }
 
-interface SealRequest extends PackagePlace {
+interface SealRequest extends PackagePosition {
   readonly kind: 'seal';
-  readonly payload: Uint8Array | SharedPlace;
-  readonly target: Uint8Array | SharedPlace;
+  readonly payload: Uint8Array | SharedRange;
+  readonly target: Uint8Array | SharedRange;
 }
 
 export interface CipherResponse {
@@ -45,20 +45,24 @@ const YOUNG_HEAP_MB = 3;
 const threads = new Set<CipherThread>();
 
 /** Like openInPlace, on shared memory that the thread owns until this resolves. */
-export async function openInThread(packages: Uint8Array, place: PackagePlace): Promise<Opened> {
+export async function openInThread(packages: Uint8Array, position: PackagePosition): Promise<Opened> {
   const thread = pickThread();
-  const { length, damage } = await thread.ask({ kind: 'open', packages: thread.places.placeOf(packages), ...place });
+  const { length, damage } = await thread.request({
+    kind: 'open',
+    packages: thread.ranges.rangeOf(packages),
+    ...position,
+  });
   return damage === undefined ? { length } : { length, damage: new StorageError('content-corrupt', damage) };
 }
 
 /** Like sealInto, with both buffers in shared memory that the thread owns until this resolves. */
-export async function sealInThread(target: Uint8Array, payload: Uint8Array, place: PackagePlace): Promise<void> {
+export async function sealInThread(target: Uint8Array, payload: Uint8Array, position: PackagePosition): Promise<void> {
   const thread = pickThread();
-  await thread.ask({
+  await thread.request({
     kind: 'seal',
-    payload: thread.places.placeOf(payload),
-    target: thread.places.placeOf(target),
-    ...place,
+    payload: thread.ranges.rangeOf(payload),
+    target: thread.ranges.rangeOf(target),
+    ...position,
   });
 }
 
@@ -78,7 +82,7 @@ interface Waiter {
 
 class CipherThread {
   readonly #worker: Worker;
-  readonly places: PlaceSender;
+  readonly ranges: RangeSender;
   /** Requests are answered in their order. */
   readonly #waiters: Waiter[] = [];
   readonly #idle = new IdleRelease(
@@ -91,7 +95,7 @@ class CipherThread {
 
   constructor() {
     this.#worker = startThread(new URL('./cipher-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'cipher' });
-    this.places = new PlaceSender(this.#worker);
+    this.ranges = new RangeSender(this.#worker);
     this.#worker.unref();
     this.#worker.on('message', (answer: CipherResponse) => {
       this.#waiters.shift()?.resolve(answer);
@@ -105,7 +109,7 @@ class CipherThread {
     return this.#waiters.length;
   }
 
-  ask(request: CipherRequest): Promise<CipherResponse> {
+  request(request: CipherRequest): Promise<CipherResponse> {
     this.#idle.touch();
     return new Promise((resolve, reject) => {
       if (this.#waiters.push({ resolve, reject }) === 1) this.#worker.ref();

@@ -1,27 +1,27 @@
 /** The worker behind `cipher-pool.ts`. */
 import { parentPort } from 'node:worker_threads';
-import { assert, PlaceReceiver } from '../base/index.js';
+import { assert, RangeReceiver } from '../base/index.js';
 import type { CipherRequest, CipherResponse } from './cipher-pool.js';
 import { openInPlace } from './dare.js';
 import { sealInto } from './write/packages.js';
 
 assert(parentPort, 'cipher-thread runs as a worker thread');
 const port = parentPort;
-const places = new PlaceReceiver();
+const ranges = new RangeReceiver();
 
 port.on('message', (request: CipherRequest) => {
   switch (request.kind) {
     case 'memory':
-      places.keep(request);
+      ranges.keep(request);
       break;
     case 'open': {
-      const { length, damage } = openInPlace(places.bytesOf(request.packages), request);
+      const { length, damage } = openInPlace(ranges.bytesOf(request.packages), request);
       answer({ length, damage: damage?.message });
       break;
     }
     case 'seal': {
-      const target = places.bytesOf(request.target);
-      sealInto(target, places.bytesOf(request.payload), request);
+      const target = ranges.bytesOf(request.target);
+      sealInto(target, ranges.bytesOf(request.payload), request);
       answer({ length: target.length });
       break;
     }

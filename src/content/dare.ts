@@ -60,7 +60,7 @@ export function openSealed(sealed: Uint8Array, key: Uint8Array): Uint8Array {
 }
 
 /** Position of a run of consecutive packages in its stream. */
-export interface PackagePlace {
+export interface PackagePosition {
   readonly key: Uint8Array;
   /** As returned by `streamNonceOf`. */
   readonly streamNonce: Uint8Array;
@@ -86,7 +86,7 @@ export interface Opened {
 }
 
 /** Decrypts in place: each package's plaintext is written, from offset 0 on, once its tag is verified. */
-export function openInPlace(packages: Uint8Array, { key, streamNonce, number, isEnd }: PackagePlace): Opened {
+export function openInPlace(packages: Uint8Array, { key, streamNonce, number, isEnd }: PackagePosition): Opened {
   let length = 0;
   try {
     for (let at = 0, i = number; at < packages.length; at += PACKAGE_BYTES, i++) {
@@ -107,13 +107,13 @@ export function openInPlace(packages: Uint8Array, { key, streamNonce, number, is
 }
 
 /** Decrypts one package and returns its plaintext in pieces. */
-function openOne(sealed: Buffer, key: Uint8Array, place: Omit<PackagePlace, 'key'>): readonly Uint8Array[] {
-  const { number } = place;
+function openOne(sealed: Buffer, key: Uint8Array, position: Omit<PackagePosition, 'key'>): readonly Uint8Array[] {
+  const { number } = position;
   const version = sealed[0];
   if (version !== 0x20 && version !== 0x10) throw damaged(`package ${number} has an unknown format`);
   if (sealed.readUInt16LE(2) + 1 + OVERHEAD_BYTES !== sealed.length)
     throw damaged(`package ${number} has an unexpected length`);
-  const nonce = version === 0x20 ? nonce2(sealed, place) : nonce1(sealed, number);
+  const nonce = version === 0x20 ? nonce2(sealed, position) : nonce1(sealed, number);
   const decipher = decipherOf(sealed[1], key, nonce);
   decipher.setAAD(sealed.subarray(0, 4), { plaintextLength: sealed.length - OVERHEAD_BYTES });
   decipher.setAuthTag(sealed.subarray(sealed.length - TAG_BYTES));
@@ -137,7 +137,7 @@ export function updateInPieces(cipher: Cipher, payload: Uint8Array): readonly Ui
     : [cipher.update(payload.subarray(0, cut)), cipher.update(payload.subarray(cut))];
 }
 
-function nonce2(sealed: Buffer, { streamNonce, number, isEnd }: Omit<PackagePlace, 'key'>): Buffer {
+function nonce2(sealed: Buffer, { streamNonce, number, isEnd }: Omit<PackagePosition, 'key'>): Buffer {
   const nonce = Buffer.from(sealed.subarray(4, HEADER_BYTES));
   const isLast = ((nonce[0] ?? 0) & 0x80) !== 0;
   if (isLast !== isEnd)

@@ -25,7 +25,7 @@ export class Mailbox<Batch> {
   }
 
   /** Sends as soon as the current promise callbacks have run, instead of at the end of the turn. */
-  hurry(): void {
+  flushSoon(): void {
     if (this.#isHurried) return;
     this.#isHurried = true;
     process.nextTick(() => {

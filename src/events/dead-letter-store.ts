@@ -50,7 +50,7 @@ export class DeadLetterStore {
     const folder = join(parent, `mts-dead-letters-${target.replace(':', '-')}`);
     const store = new DeadLetterStore(folder, limit, home);
     try {
-      store.#ids = (await home.read(folder, (place) => readdir(place)))
+      store.#ids = (await home.read(folder, (filePath) => readdir(filePath)))
         .flatMap((name) => FILE_NAME.exec(name)?.[1] ?? [])
         .sort();
       store.#lastMs = Number.parseInt(store.#ids.at(-1) ?? '0', 10);
@@ -75,7 +75,7 @@ export class DeadLetterStore {
     this.#lastMs = Math.max(this.#lastMs + 1, Math.floor(letter.rejectedMs));
     const id = `${String(this.#lastMs).padStart(15, '0')}-${randomBytes(4).toString('hex')}`;
     if (this.folder === undefined) this.#inMemory.set(id, letter);
-    else await this.home.write(this.folder, (place) => this.#write(place, id, letter));
+    else await this.home.write(this.folder, (filePath) => this.#write(filePath, id, letter));
     this.#ids.splice(this.#ids.findLastIndex((other) => other < id) + 1, 0, id);
     const evicted = this.#ids.splice(0, Math.max(0, this.#ids.length - this.limit));
     // A file that cannot be deleted is evicted again after the next start.
@@ -93,7 +93,7 @@ export class DeadLetterStore {
     };
     if (this.folder === undefined) return this.#inMemory.get(id) ?? damaged;
     try {
-      const text = await this.home.read(fileOf(this.folder, id), (place) => readFile(place, 'utf8'));
+      const text = await this.home.read(fileOf(this.folder, id), (filePath) => readFile(filePath, 'utf8'));
       const stored = Object(JSON.parse(text)) as Record<string, unknown>;
       const { path, record, reason, rejectedMs } = stored;
       const isValid = typeof path === 'string' && typeof record === 'string' && typeof reason === 'string';
@@ -143,7 +143,7 @@ export class DeadLetterStore {
 
   async #delete(id: string): Promise<void> {
     if (this.folder === undefined) this.#inMemory.delete(id);
-    else await this.home.remove(fileOf(this.folder, id), (place) => rm(place, { force: true }));
+    else await this.home.remove(fileOf(this.folder, id), (filePath) => rm(filePath, { force: true }));
   }
 }
 

@@ -5,7 +5,7 @@
 import { backoffMs, pause, withLimit, type Clock, type Log } from '../base/index.js';
 import type { DeadLetterStore } from './dead-letter-store.js';
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
-import { Lanes, type Lane } from './lanes.js';
+import { ObjectQueues, type ObjectQueue } from './object-queues.js';
 import { limited, reasonOf, RejectedError, type Receiver } from './receiver.js';
 
 const CONCURRENCY = 16;
@@ -56,7 +56,7 @@ type LogTopic = 'offline' | 'queue-full' | 'rejected' | 'store-full' | 'store-fa
 
 export class Delivery<E extends QueueRecord> {
   readonly #closing = new AbortController();
-  readonly #lanes: Lanes<E>;
+  readonly #objectQueues: ObjectQueues<E>;
   readonly #running = new Set<Promise<void>>();
   /** Includes failed connections whose last attempts are still in flight. */
   readonly #connections = new Set<Connection<E>>();
@@ -90,7 +90,7 @@ export class Delivery<E extends QueueRecord> {
     private readonly open: () => Promise<Receiver<E>>,
     private readonly tools: Tools,
   ) {
-    this.#lanes = new Lanes(queue, (queued) => this.#discard(queued));
+    this.#objectQueues = new ObjectQueues(queue, (queued) => this.#discard(queued));
     this.#done = this.#run();
   }
 
@@ -107,7 +107,7 @@ export class Delivery<E extends QueueRecord> {
   }
 
   /** Resolves when the event is in the queue or was dropped. Never rejects: the request has already succeeded. */
-  async tell(event: E): Promise<void> {
+  async publish(event: E): Promise<void> {
     if (await this.#enqueue(event)) return;
     const fields = { waiting: this.queue.length, lost: ++this.#refused, reason: this.#fault };
     this.#log('error', 'queue-full', `the queue of target ${this.name} is full; new events are dropped`, fields);
@@ -143,7 +143,7 @@ export class Delivery<E extends QueueRecord> {
       const mayRetry = this.#retrying < RETRY_CONCURRENCY;
       const awaitsProbe = this.#isProbing && this.#probeTimer !== undefined && (this.#connection?.active ?? 0) > 0;
       const isBusy = this.#running.size >= CONCURRENCY || awaitsProbe;
-      const canSend = !isBusy && this.#lanes.hasNext(mayRetry);
+      const canSend = !isBusy && this.#objectQueues.hasNext(mayRetry);
       if (this.#mustPause) {
         await pause(this.#backOff(), signal);
         this.#mustPause = false;
@@ -178,12 +178,12 @@ export class Delivery<E extends QueueRecord> {
       if (--connection.active === 0 && connection !== this.#connection) void this.#disconnect(connection);
     };
     connection.active++;
-    const lane = await this.#lanes.next(mayRetry);
-    if (lane === undefined) return release();
+    const objectQueue = await this.#objectQueues.next(mayRetry);
+    if (objectQueue === undefined) return release();
     if (this.#isProbing) this.#timeProbe();
-    const isRetry = lane.failedAt !== undefined;
+    const isRetry = objectQueue.failedAt !== undefined;
     if (isRetry) this.#retrying++;
-    const work = this.#attempt(lane, connection).then(() => {
+    const work = this.#attempt(objectQueue, connection).then(() => {
       if (isRetry) this.#retrying--;
       this.#running.delete(work);
       release();
@@ -201,22 +201,22 @@ export class Delivery<E extends QueueRecord> {
   }
 
   /** Never rejects. */
-  async #attempt(lane: Lane<E>, connection: Connection<E>): Promise<void> {
-    const [queued] = lane.events;
+  async #attempt(objectQueue: ObjectQueue<E>, connection: Connection<E>): Promise<void> {
+    const [queued] = objectQueue.events;
     const event = await this.queue.read(queued);
     if (event === undefined) await this.#discard(queued);
-    else if (await this.#send(event, lane, connection)) await this.queue.remove(queued);
-    else return this.#park(lane);
-    this.#lanes.advance(lane);
+    else if (await this.#send(event, objectQueue, connection)) await this.queue.remove(queued);
+    else return this.#park(objectQueue);
+    this.#objectQueues.advance(objectQueue);
   }
 
   /** Returns true if the event was delivered or is in the dead-letter store. */
-  async #send(event: E, lane: Lane<E>, connection: Connection<E>): Promise<boolean> {
+  async #send(event: E, objectQueue: ObjectQueue<E>, connection: Connection<E>): Promise<boolean> {
     const attempt = ++this.#attempts;
     try {
       await limited(connection.receiver.send(event), connection.receiver.timeoutMs);
     } catch (error) {
-      return this.#handleFailure(error, lane, connection) && this.#moveToDeadLetters(event, reasonOf(error));
+      return this.#handleFailure(error, objectQueue, connection) && this.#moveToDeadLetters(event, reasonOf(error));
     }
     this.#sent++;
     this.#acceptedAt = Math.max(this.#acceptedAt, attempt);
@@ -227,7 +227,7 @@ export class Delivery<E extends QueueRecord> {
   }
 
   /** Returns true if the event has been rejected too often. */
-  #handleFailure(error: unknown, lane: Lane<E>, connection: Connection<E>): boolean {
+  #handleFailure(error: unknown, objectQueue: ObjectQueue<E>, connection: Connection<E>): boolean {
     const rejection = error instanceof RejectedError ? error : undefined;
     if ((rejection?.closesConnection ?? true) && connection === this.#connection) {
       this.#connection = undefined;
@@ -235,13 +235,13 @@ export class Delivery<E extends QueueRecord> {
       this.#mustPause = rejection?.isAmbiguous ?? true;
     }
     // During an outage nothing is accepted between two failures of an event, so no ambiguous failure counts.
-    const acceptsOthers = lane.failedAt !== undefined && this.#acceptedAt > lane.failedAt;
+    const acceptsOthers = objectQueue.failedAt !== undefined && this.#acceptedAt > objectQueue.failedAt;
     if (rejection === undefined || (rejection.isAmbiguous && !acceptsOthers)) {
       this.#setOffline(reasonOf(error));
       return false;
     }
     this.#setOnline();
-    return ++lane.rejections >= (rejection.isAmbiguous ? AMBIGUOUS_REJECTIONS_MAX : REJECTIONS_MAX);
+    return ++objectQueue.rejections >= (rejection.isAmbiguous ? AMBIGUOUS_REJECTIONS_MAX : REJECTIONS_MAX);
   }
 
   async #moveToDeadLetters({ path, record }: E, reason: string): Promise<boolean> {
@@ -266,17 +266,17 @@ export class Delivery<E extends QueueRecord> {
     return true;
   }
 
-  #park(lane: Lane<E>): void {
-    this.#lanes.park(lane, this.#attempts);
+  #park(objectQueue: ObjectQueue<E>): void {
+    this.#objectQueues.park(objectQueue, this.#attempts);
     this.#scheduleRetries();
   }
 
   /** An offline target gets a few retries per round, however many events are parked. */
   #scheduleRetries(): void {
-    if (this.#retryTimer !== undefined || !this.#lanes.hasParked || this.#closing.signal.aborted) return;
+    if (this.#retryTimer !== undefined || !this.#objectQueues.hasParked || this.#closing.signal.aborted) return;
     const round = (): void => {
       this.#retryTimer = undefined;
-      this.#lanes.release(this.#fault === undefined ? Infinity : CONCURRENCY);
+      this.#objectQueues.release(this.#fault === undefined ? Infinity : CONCURRENCY);
       this.#scheduleRetries();
       this.#wake?.();
     };

@@ -8,14 +8,14 @@ import {
   type EventRecord,
   type BucketEvent,
   type ObjectContent,
-  type ServerPlace,
+  type EventOrigin,
 } from './record.js';
 
 interface EventDispatcherOptions {
-  readonly targets: Pick<EventTargets, 'names' | 'tell'>;
+  readonly targets: Pick<EventTargets, 'names' | 'publish'>;
   /** A bucket's notification rules; empty if the bucket no longer exists. */
   readonly rulesOf: (bucket: string) => Promise<readonly NotificationRule[]>;
-  readonly place: ServerPlace;
+  readonly origin: EventOrigin;
   /** Carries events to the listeners on this node. */
   readonly tracer: Tracer;
   /** Subscribes to the events of other nodes until the signal is aborted. */
@@ -47,16 +47,16 @@ export class EventDispatcher {
    *
    * @param content loads the details of an existing object; called only if the event has a recipient
    */
-  async tell(happening: BucketEvent, cause: EventSource, content?: () => Promise<ObjectContent>): Promise<void> {
-    const { tracer, place, clock, rulesOf, targets } = this.options;
+  async publish(happening: BucketEvent, cause: EventSource, content?: () => Promise<ObjectContent>): Promise<void> {
+    const { tracer, origin, clock, rulesOf, targets } = this.options;
     const { bucket, key, name } = happening;
-    const told = this.targets.length === 0 ? [] : targetsOf(await rulesOf(bucket), name, key);
-    if (told.length === 0 && !this.#isFollowed) return;
+    const targetNames = this.targets.length === 0 ? [] : targetsOf(await rulesOf(bucket), name, key);
+    if (targetNames.length === 0 && !this.#isFollowed) return;
     const nowMs = clock.now();
-    const record = eventRecord(happening, cause, place, nowMs, await content?.());
+    const record = eventRecord(happening, cause, origin, nowMs, await content?.());
     if (this.#isFollowed)
       tracer.publish({ kind: 'event', name, startedMs: nowMs, durationMs: 0, path: `${bucket}/${key}`, record });
-    if (told.length > 0) await targets.tell(told, record);
+    if (targetNames.length > 0) await targets.publish(targetNames, record);
   }
 
   /** Subscribes to the live events of all nodes until the signal is aborted. */

@@ -55,28 +55,28 @@ export class EventQueue<E extends QueueRecord> {
     private readonly limit: number,
     /** Throws if the text is not a record. */
     private readonly readRecord: (text: string) => E,
-    private readonly onUnkept: (error: unknown) => void,
+    private readonly onStoreFailure: (error: unknown) => void,
     private readonly home: QueueHome,
   ) {}
 
-  /** Loads the events that an earlier process left. @param onUnkept receives the error if an event is in memory only */
+  /** Loads the events that an earlier process left. @param onStoreFailure receives the error if an event is in memory only */
   static async open<E extends QueueRecord>(
     folder: string | undefined,
     limit: number,
     readRecord: (text: string) => E,
-    onUnkept: (error: unknown) => void,
+    onStoreFailure: (error: unknown) => void,
     home = new QueueHome(),
   ): Promise<EventQueue<E>> {
-    const queue = new EventQueue(folder, limit, readRecord, onUnkept, home);
+    const queue = new EventQueue(folder, limit, readRecord, onStoreFailure, home);
     if (folder !== undefined) {
       try {
-        await home.write(folder, (place) => mkdir(place, { recursive: true }));
+        await home.write(folder, (filePath) => mkdir(filePath, { recursive: true }));
         const left = await home.read(folder, eventsIn);
         queue.#waiting = left.map(({ name }) => ({ name, event: undefined, written: Promise.resolve(true) }));
         queue.#kept = left.length;
         queue.#lastMs = (left.at(-1)?.ms ?? 0) + 1;
       } catch (error) {
-        onUnkept(error);
+        onStoreFailure(error);
       }
     }
     return queue;
@@ -104,12 +104,12 @@ export class EventQueue<E extends QueueRecord> {
 
   async #write(path: string, text: string): Promise<boolean> {
     try {
-      await this.home.write(path, (place) => writeFile(place, text));
+      await this.home.write(path, (filePath) => writeFile(filePath, text));
       this.#isFailing = false;
       return true;
     } catch (error) {
       // Reported once: the report itself may be queued here, for a log target.
-      if (!this.#isFailing) this.onUnkept(error);
+      if (!this.#isFailing) this.onStoreFailure(error);
       this.#isFailing = true;
       return false;
     }
@@ -143,7 +143,7 @@ export class EventQueue<E extends QueueRecord> {
     if (event !== undefined || this.folder === undefined) return event;
     for (;;) {
       try {
-        return this.parse(await this.home.read(join(this.folder, name), (place) => readFile(place, 'utf8')));
+        return this.parse(await this.home.read(join(this.folder, name), (filePath) => readFile(filePath, 'utf8')));
       } catch (error) {
         if (!TRANSIENT.includes(errorCode(error))) return undefined;
       }
@@ -164,7 +164,7 @@ export class EventQueue<E extends QueueRecord> {
   async remove({ name, written }: QueuedEvent<E>): Promise<void> {
     await written;
     if (this.folder !== undefined)
-      await this.home.remove(join(this.folder, name), (place) => unlink(place).catch(() => undefined));
+      await this.home.remove(join(this.folder, name), (filePath) => unlink(filePath).catch(() => undefined));
     this.#kept--;
   }
 }

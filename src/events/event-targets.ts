@@ -52,9 +52,9 @@ export class EventTargets {
   }
 
   /** Resolves when the event is queued. Unknown targets are ignored. */
-  async tell(names: readonly string[], record: EventRecord): Promise<void> {
+  async publish(names: readonly string[], record: EventRecord): Promise<void> {
     const event = sentEvent(record);
-    await Promise.all(names.flatMap((name) => this.deliveries.get(name)?.tell(event) ?? []));
+    await Promise.all(names.flatMap((name) => this.deliveries.get(name)?.publish(event) ?? []));
   }
 
   /** Undelivered events stay in the queues. */

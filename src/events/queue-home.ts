@@ -16,35 +16,35 @@ export class QueueHome {
     this.#roots = original === undefined ? [] : [original];
   }
 
-  /** The places that a file can be in, in the order in which to try them. */
-  placesOf(path: string): string[] {
+  /** The paths that a file can have, in the order in which to try them. */
+  candidatePaths(path: string): string[] {
     const { original } = this;
     if (original === undefined || !path.startsWith(original + sep)) return [path];
     return this.#roots.map((root) => root + path.slice(original.length));
   }
 
-  write<T>(path: string, write: (place: string) => Promise<T>): Promise<T> {
-    const writing = write(this.placesOf(path).at(-1) ?? path);
+  write<T>(path: string, write: (filePath: string) => Promise<T>): Promise<T> {
+    const writing = write(this.candidatePaths(path).at(-1) ?? path);
     this.#writes.add(writing);
     return writing.finally(() => this.#writes.delete(writing));
   }
 
-  /** Throws ENOENT if the file is in none of its places. */
-  async read<T>(path: string, read: (place: string) => Promise<T>): Promise<T> {
+  /** Throws ENOENT if the file is at none of its paths. */
+  async read<T>(path: string, read: (filePath: string) => Promise<T>): Promise<T> {
     for (let index = 0; ; index++) {
-      const place = this.placesOf(path)[index] ?? path;
+      const filePath = this.candidatePaths(path)[index] ?? path;
       try {
-        return await read(place);
+        return await read(filePath);
       } catch (error) {
-        const places = this.placesOf(path);
-        if (!isErrno(error, 'ENOENT') || places.at(-1) === place) throw error;
-        index = places.indexOf(place);
+        const paths = this.candidatePaths(path);
+        if (!isErrno(error, 'ENOENT') || paths.at(-1) === filePath) throw error;
+        index = paths.indexOf(filePath);
       }
     }
   }
 
-  async remove(path: string, remove: (place: string) => Promise<void>): Promise<void> {
-    for (const place of this.placesOf(path)) await remove(place);
+  async remove(path: string, remove: (filePath: string) => Promise<void>): Promise<void> {
+    for (const filePath of this.candidatePaths(path)) await remove(filePath);
   }
 
   /** Continues in another directory and moves all files there. After an error, they stay usable where they are. */

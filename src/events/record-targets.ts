@@ -112,10 +112,10 @@ export class LogTargets {
     return [...this.#targets.values()].some((target) => target.takes === kind);
   }
 
-  tell(kind: Subject, record: object): void {
-    const told = { path: String(this.#count++), record: JSON.stringify(record) };
+  publish(kind: Subject, record: object): void {
+    const queued = { path: String(this.#count++), record: JSON.stringify(record) };
     for (const { takes, delivery } of this.#targets.values())
-      if (takes === kind) void delivery.then((open) => open.tell(told));
+      if (takes === kind) void delivery.then((open) => open.publish(queued));
   }
 
   /** Records queued on disk stay there for the next start. */

@@ -60,7 +60,7 @@ export interface EventSource {
   readonly hostId: string;
 }
 
-export interface ServerPlace {
+export interface EventOrigin {
   readonly region: string;
   readonly deploymentId: string;
   /** `http://host:port`. */
@@ -70,13 +70,13 @@ export interface ServerPlace {
 export function eventRecord(
   happening: BucketEvent,
   cause: EventSource,
-  place: ServerPlace,
+  origin: EventOrigin,
   nowMs: number,
   content?: ObjectContent,
 ): EventRecord {
   const { name, bucket, key, versionId, modTimeNs } = happening;
   const { principal, address, userAgent, range, requestId, hostId } = cause;
-  const { region, deploymentId, endpoint } = place;
+  const { region, deploymentId, endpoint } = origin;
   const type = content?.metadata.get('content-type');
   return {
     eventVersion: '2.0',
@@ -130,8 +130,8 @@ export interface SentEvent extends QueueRecord {
 export function sentEvent(record: EventRecord): SentEvent {
   const { s3, eventName: name, eventTime: time } = record;
   const { bucket, object } = s3;
-  const told = { ...record, s3: { ...s3, object: { ...object, key: formText(object.key) } } };
-  return { name, path: `${bucket.name}/${object.key}`, time, record: JSON.stringify(told) };
+  const encoded = { ...record, s3: { ...s3, object: { ...object, key: formText(object.key) } } };
+  return { name, path: `${bucket.name}/${object.key}`, time, record: JSON.stringify(encoded) };
 }
 
 /** Throws a SyntaxError or TypeError if the text is not a record. */

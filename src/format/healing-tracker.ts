@@ -53,7 +53,7 @@ export interface HealingTracker {
 
 /** A tracker that makes mts or MinIO heal the whole drive. */
 export function newHealingTracker(
-  place: Pick<HealingTracker, 'driveId' | 'poolIndex' | 'setIndex' | 'slot' | 'path' | 'endpoint' | 'startedNs'>,
+  position: Pick<HealingTracker, 'driveId' | 'poolIndex' | 'setIndex' | 'slot' | 'path' | 'endpoint' | 'startedNs'>,
 ): HealingTracker {
   const nothing = {
     counters: new Map(),
@@ -64,14 +64,14 @@ export function newHealingTracker(
     healId: '',
     isFinished: false,
   };
-  return { ...place, lastUpdateNs: place.startedNs, ...nothing };
+  return { ...position, lastUpdateNs: position.startedNs, ...nothing };
 }
 
 /** Throws metadata-corrupt. */
 export function decodeHealingTracker(bytes: Uint8Array): HealingTracker {
   const reader = new MsgpackReader(bytes);
   const counters = new Map<HealingCounter, number>();
-  const place = {
+  const position = {
     driveId: '',
     poolIndex: -1,
     setIndex: -1,
@@ -91,14 +91,14 @@ export function decodeHealingTracker(bytes: Uint8Array): HealingTracker {
   };
   eachMember(reader, (name) => {
     if (isCounter(name)) counters.set(name, reader.size());
-    else if (name === 'ID') place.driveId = reader.text();
-    else if (name === 'PoolIndex') place.poolIndex = reader.int();
-    else if (name === 'SetIndex') place.setIndex = reader.int();
-    else if (name === 'DiskIndex') place.slot = reader.int();
-    else if (name === 'Path') place.path = reader.text();
-    else if (name === 'Endpoint') place.endpoint = reader.text();
-    else if (name === 'Started') place.startedNs = reader.time();
-    else if (name === 'LastUpdate') place.lastUpdateNs = reader.time();
+    else if (name === 'ID') position.driveId = reader.text();
+    else if (name === 'PoolIndex') position.poolIndex = reader.int();
+    else if (name === 'SetIndex') position.setIndex = reader.int();
+    else if (name === 'DiskIndex') position.slot = reader.int();
+    else if (name === 'Path') position.path = reader.text();
+    else if (name === 'Endpoint') position.endpoint = reader.text();
+    else if (name === 'Started') position.startedNs = reader.time();
+    else if (name === 'LastUpdate') position.lastUpdateNs = reader.time();
     else if (name === 'Bucket') progress.bucket = reader.text();
     else if (name === 'Object') progress.object = reader.text();
     else if (name === 'QueuedBuckets') progress.queuedBuckets = readTexts(reader);
@@ -109,7 +109,7 @@ export function decodeHealingTracker(bytes: Uint8Array): HealingTracker {
     return true;
   });
   if (!reader.isAtEnd) throw corrupt('.healing.bin has trailing data');
-  return { ...place, counters, ...progress };
+  return { ...position, counters, ...progress };
 }
 
 /** As RELEASE.2025-10-15 writes it. */

@@ -83,7 +83,7 @@ export { decodeResyncBin, encodeResyncBin, resyncPath, type ResyncRecord } from 
 export { listsSites, SITE_REPLICATION_PATH } from './site-replication.js';
 export { msToNs, NS_PER_SECOND, nsToMs, nsToRfc3339, ZERO_TIME_NS, rfc3339ToNs } from './time.js';
 export * from './model.js';
-export { encodeTierConfig, parseTierConfig, type Tier, type TierPlace } from './tier-config.js';
+export { encodeTierConfig, parseTierConfig, type Tier, type TierRemote } from './tier-config.js';
 export { decodeXlJson, type XlJson } from './xl-json.js';
 export { briefOf, entryInBrief, isBrief, readBrief, type BriefObject } from './xl-meta/brief.js';
 export { decodeVersion } from './xl-meta/decode-record.js';
@@ -103,14 +103,14 @@ export { LEGACY_DATA_DIR } from './xl-meta/legacy-record.js';
 export { entryDataDir, entryIdentity, entryShardIndex, withShardIndex } from './xl-meta/record-members.js';
 export {
   freeVersionOf,
-  placeOnTier,
+  tierLocation,
   sharesTierData,
   tierAloneOf,
   tieredObject,
   tierOf,
   withoutContradiction,
   withoutTier,
-  type PlaceOnTier,
+  type TierLocation,
 } from './xl-meta/tiered.js';
 export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRestore } from './xl-meta/tier-changes.js';
 export * from './xl-meta/types.js';

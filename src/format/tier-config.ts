@@ -10,17 +10,17 @@ const HEAD = Uint8Array.of(1, 0, 2, 0);
 /** By their numbers. */
 const TYPES = ['', 'S3', 'Azure', 'GCS', 'MinIO'] as const;
 const COMMON_MEMBERS = ['Endpoint', 'AccessKey', 'SecretKey', 'Bucket', 'Prefix', 'Region'] as const;
-const PLACE_MEMBERS = [...COMMON_MEMBERS, 'StorageClass'] as const;
+const REMOTE_MEMBERS = [...COMMON_MEMBERS, 'StorageClass'] as const;
 
 /** A setting that is not set is empty. */
-export type TierPlace = Readonly<Record<(typeof PLACE_MEMBERS)[number], string>>;
+export type TierRemote = Readonly<Record<(typeof REMOTE_MEMBERS)[number], string>>;
 
 /** A remote server that holds the data of transitioned objects. */
 export interface Tier {
   /** Empty for an unknown type. */
   readonly type: (typeof TYPES)[number];
-  readonly place: TierPlace;
-  /** The stored form, with the settings that `place` lacks. It is written back unchanged. */
+  readonly remote: TierRemote;
+  /** The stored form, with the settings that `remote` lacks. It is written back unchanged. */
   readonly encoded?: Uint8Array;
 }
 
@@ -57,7 +57,7 @@ export function encodeTierConfig(tiers: ReadonlyMap<string, Tier>): Uint8Array {
   return writer.toBytes();
 }
 
-function writeTier(writer: MsgpackWriter, name: string, { type, place }: Tier): void {
+function writeTier(writer: MsgpackWriter, name: string, { type, remote }: Tier): void {
   const sections = TYPES.slice(1);
   writer.mapLength(3 + sections.length);
   for (const text of ['Version', 'v1', 'Name', name, 'Type']) writer.text(text);
@@ -68,29 +68,29 @@ function writeTier(writer: MsgpackWriter, name: string, { type, place }: Tier): 
       writer.nil();
       continue;
     }
-    const members = type === 'S3' ? PLACE_MEMBERS : COMMON_MEMBERS;
+    const members = type === 'S3' ? REMOTE_MEMBERS : COMMON_MEMBERS;
     writer.mapLength(members.length);
     for (const member of members) {
       writer.text(member);
-      writer.text(place[member]);
+      writer.text(remote[member]);
     }
   }
 }
 
 function readTier(reader: MsgpackReader): Tier {
   let type: Tier['type'] = '';
-  const places = new Map<string, TierPlace>();
+  const remotes = new Map<string, TierRemote>();
   eachMember(reader, (member) => {
-    const isPlace = member !== '' && (TYPES as readonly string[]).includes(member);
+    const isRemote = member !== '' && (TYPES as readonly string[]).includes(member);
     if (member === 'Type') type = TYPES[reader.int()] ?? '';
-    else if (isPlace && !reader.takeNil()) places.set(member, readPlace(reader));
-    else return isPlace;
+    else if (isRemote && !reader.takeNil()) remotes.set(member, readRemote(reader));
+    else return isRemote;
     return true;
   });
-  return { type, place: places.get(type) ?? NOWHERE };
+  return { type, remote: remotes.get(type) ?? NOWHERE };
 }
 
-const NOWHERE: TierPlace = {
+const NOWHERE: TierRemote = {
   Endpoint: '',
   AccessKey: '',
   SecretKey: '',
@@ -100,13 +100,13 @@ const NOWHERE: TierPlace = {
   StorageClass: '',
 };
 
-function readPlace(reader: MsgpackReader): TierPlace {
-  const place = { ...NOWHERE };
+function readRemote(reader: MsgpackReader): TierRemote {
+  const remote = { ...NOWHERE };
   eachMember(reader, (name) => {
-    const member = PLACE_MEMBERS.find((known) => known === name);
+    const member = REMOTE_MEMBERS.find((known) => known === name);
     if (member === undefined) return false;
-    place[member] = reader.text();
+    remote[member] = reader.text();
     return true;
   });
-  return place;
+  return remote;
 }

@@ -16,7 +16,7 @@ export function uuidBytes(text: string): Uint8Array {
 }
 
 /** Scratch buffer for building each UUID as one flat string, because thousands are held at a time. */
-const places = Buffer.from('00000000-0000-0000-0000-000000000000');
+const offsets = Buffer.from('00000000-0000-0000-0000-000000000000');
 const DASH = 0x2d;
 const DIGITS = Buffer.from('0123456789abcdef');
 
@@ -24,12 +24,12 @@ const DIGITS = Buffer.from('0123456789abcdef');
 export function uuidText(bytes: Uint8Array, offset = 0): string {
   let at = 0;
   for (let i = offset; i < offset + 16; i++) {
-    if (places[at] === DASH) at++;
+    if (offsets[at] === DASH) at++;
     const byte = bytes[i] ?? 0;
-    places[at++] = DIGITS[byte >> 4] ?? 0;
-    places[at++] = DIGITS[byte & 15] ?? 0;
+    offsets[at++] = DIGITS[byte >> 4] ?? 0;
+    offsets[at++] = DIGITS[byte & 15] ?? 0;
   }
-  return places.toString('latin1');
+  return offsets.toString('latin1');
 }
 
 /** A version id from its 16 bytes: all zero is the null version. */

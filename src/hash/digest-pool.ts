@@ -3,14 +3,14 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { assert, IdleRelease, PlaceSender, startThread, type RetainedMemory, type SharedPlace } from '../base/index.js';
+import { assert, IdleRelease, RangeSender, startThread, type RetainedMemory, type SharedRange } from '../base/index.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
 export type DigestRequest =
   | RetainedMemory
   | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[]; readonly mayWait: boolean }
-  | { readonly kind: 'update'; readonly stream: number; readonly chunk: Uint8Array | SharedPlace }
+  | { readonly kind: 'update'; readonly stream: number; readonly chunk: Uint8Array | SharedRange }
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
 
@@ -66,7 +66,7 @@ class DigestThread {
   #nextStream = 1;
   #unansweredCount = 0;
   #failure: Error | undefined;
-  readonly #places = new PlaceSender({ postMessage: (memory) => this.#post(memory) });
+  readonly #ranges = new RangeSender({ postMessage: (memory) => this.#post(memory) });
   #requests: DigestRequest[] = [];
   #transfers: ArrayBuffer[] = [];
   readonly #idle = new IdleRelease(
@@ -101,7 +101,7 @@ class DigestThread {
 
   async update(stream: number, chunk: Uint8Array): Promise<void> {
     if (chunk.buffer instanceof SharedArrayBuffer) {
-      await this.#ask({ kind: 'update', stream, chunk: this.#places.placeOf(chunk) });
+      await this.#ask({ kind: 'update', stream, chunk: this.#ranges.rangeOf(chunk) });
     } else {
       // Copy, because a Buffer's memory may belong to a pool and cannot be transferred.
       const copy = new Uint8Array(chunk);

@@ -4,7 +4,7 @@
  * the only body, and otherwise the kernel's SIMD lanes.
  */
 import { parentPort } from 'node:worker_threads';
-import { assert, PlaceReceiver } from '../base/index.js';
+import { assert, RangeReceiver } from '../base/index.js';
 import type { DigestName } from './digest-types.js';
 import { InlineDigest } from './digest.js';
 import type { DigestResponse, DigestRequest } from './digest-pool.js';
@@ -29,7 +29,7 @@ const port = parentPort;
 const bodies = new Map<number, Body>();
 const kernel = Md5Kernel.open();
 const lanes = kernel && new Md5Lanes(kernel);
-const places = new PlaceReceiver();
+const ranges = new RangeReceiver();
 const answers: DigestResponse[] = [];
 let isWorking = false;
 /** The streams that may wait, and that are worth waiting for because they kept up so far. */
@@ -114,13 +114,13 @@ function work(): void {
 function handle(request: DigestRequest): void {
   switch (request.kind) {
     case 'memory':
-      places.keep(request);
+      ranges.keep(request);
       break;
     case 'open':
       bodies.set(request.stream, openBody(request.names, request.mayWait));
       break;
     case 'update':
-      update(request.stream, places.bytesOf(request.chunk));
+      update(request.stream, ranges.bytesOf(request.chunk));
       break;
     case 'finish':
       finish(request.stream);

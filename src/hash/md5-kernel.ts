@@ -65,7 +65,7 @@ export class Md5Kernel {
       const window = windows.value + lane * windowStride.value;
       // Unlike `set`, `fill` copies from shared memory with memcpy.
       this.#memory.fill(bytes, window, window + byteCount);
-      state.forEach((word, index) => (this.#states[placeOf(lane, index)] = word));
+      state.forEach((word, index) => (this.#states[offsetOf(lane, index)] = word));
     });
     // Lanes without a stream hash what is left over in their windows.
     const blockCount = byteCount / MD5_BLOCK_SIZE;
@@ -73,13 +73,13 @@ export class Md5Kernel {
     else if (lanes.length <= 4) this.#exports.hash4(blockCount);
     else this.#exports.hash8(blockCount);
     lanes.forEach(({ state }, lane) =>
-      state.forEach((_, index) => (state[index] = this.#states[placeOf(lane, index)] ?? 0)),
+      state.forEach((_, index) => (state[index] = this.#states[offsetOf(lane, index)] ?? 0)),
     );
   }
 }
 
 /** The words of four streams are interleaved. */
-function placeOf(lane: number, word: number): number {
+function offsetOf(lane: number, word: number): number {
   return (lane >> 2) * 16 + word * 4 + (lane & 3);
 }
 

@@ -250,9 +250,12 @@ export class Authority {
       refuseExternalUser(
         `This identity has no policy that exists on this server: ${who.policies?.join(', ') || 'none is attached'}`,
       );
-    const facts: ConditionValues = (name) =>
+    const conditionValues: ConditionValues = (name) =>
       name === 'DurationSeconds' && options.seconds !== '' ? [options.seconds] : undefined;
-    if (action !== undefined && decide(policies, { action, bucket: '', key: '', facts }, this.policyRules) === 'denied')
+    if (
+      action !== undefined &&
+      decide(policies, { action, bucket: '', key: '', conditionValues }, this.policyRules) === 'denied'
+    )
       throw new StorageError('outsider-denied', 'A policy denies this identity temporary credentials');
     if (names === undefined) return this.#issue(who, options);
     const policy = names.join(',');

@@ -8,11 +8,11 @@ export { emptyBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
 export { chooseVersion, openObject, type ReadChoice } from './objects/open-object.js';
-export type { PlaceUse } from './session/place-guard.js';
+export type { LocationUse } from './session/location-guard.js';
 export { Session, type SessionOptions } from './session/session.js';
 export { readSettings } from './input/settings-file.js';
 export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
-export type { LocalPlace, Place, RemotePlace } from './transfer/place.js';
+export type { LocalLocation, Location, RemoteLocation } from './transfer/location.js';
 export type {
   CopyItem,
   RemovalOptions,
@@ -86,7 +86,7 @@ export const loadUndo = () => import('./objects/undo.js');
 /** Remote files over SSH. */
 export const loadSsh = () => import('./ssh/index.js');
 export type * from './ssh/index.js';
-export { completePlace } from './session/complete-place.js';
+export { completeLocation } from './session/complete-location.js';
 /** Cluster status, heal runs, traces, metrics and the dashboard's data. */
 export const loadCluster = () => import('./cluster/index.js');
 export type * from './cluster/index.js';

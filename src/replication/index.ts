@@ -5,7 +5,7 @@
  */
 export type { BucketReplication, NewTarget, ReplicationConfiguration } from './configuration.js';
 export { ReplicationError } from './errors.js';
-export { keyPages } from './owed.js';
+export { keyPages } from './pending.js';
 export { TargetProxy, type ProxiedOperation, type ProxiedRequest } from './proxy.js';
 export { Replication, type PendingVersion, type ReplicationOptions } from './replication.js';
 export type { ResyncRequest, ResyncStatus } from './resync.js';

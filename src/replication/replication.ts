@@ -5,7 +5,7 @@ import type { VerifyLine, VerifyOptions } from '../client/index.js';
 import type { Version } from '../format/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { ReplicationConfiguration } from './configuration.js';
-import { completedVersions, keyPages, owedVersions } from './owed.js';
+import { completedVersions, keyPages, pendingVersions } from './pending.js';
 import { TargetProxy } from './proxy.js';
 import { Resync, type ResyncOptions } from './resync.js';
 import { replicationScanHook } from './scan-hook.js';
@@ -126,7 +126,11 @@ export class Replication {
     const reply = await this.#senders.deliver({ kind: 'failed-keys', bucket });
     const failed = [];
     for (const { key, arn, failures } of (reply?.value ?? []) as { key: string; arn: string; failures: number }[])
-      for (const { version } of owedVersions(settings, { key, versions: await store.records.ofKey(bucket, key) }, arn))
+      for (const { version } of pendingVersions(
+        settings,
+        { key, versions: await store.records.ofKey(bucket, key) },
+        arn,
+      ))
         failed.push({ key, versionId: version.versionId, failures });
     return failed;
   }
@@ -144,8 +148,8 @@ export class Replication {
       for (const listed of page) {
         const byId = new Map<string, PendingVersion>();
         for (const one of arns) {
-          const owed = owedVersions(settings, listed, one).map(({ version }) => version);
-          for (const version of withCompleted ? [...completedVersions(listed.versions, one), ...owed] : owed)
+          const pending = pendingVersions(settings, listed, one).map(({ version }) => version);
+          for (const version of withCompleted ? [...completedVersions(listed.versions, one), ...pending] : pending)
             byId.set(version.versionId, {
               key: listed.key,
               version,

@@ -1,8 +1,8 @@
-/** The scanner's part: it finds changes that no sender was told of, and removes tombstones that no target waits for. */
+/** The scanner's part: it finds changes that no sender was notified of, and removes tombstones that no target waits for. */
 import { awaitsDeletion, replicationRules } from '../bucket/index.js';
 import { decodeVersion, isHidden, isPurged } from '../format/index.js';
 import type { ScanHook, Store } from '../store/index.js';
-import { owedVersions, totalOf } from './owed.js';
+import { pendingVersions, totalOf } from './pending.js';
 import type { Senders } from './senders.js';
 
 /** Younger changes are most likely being sent. */
@@ -30,8 +30,9 @@ export function replicationScanHook(store: Pick<Store, 'records' | 'bucketSettin
           )
           .map(({ header }) => removeTombstone(bucket, key, header.versionId));
         for (const arn of arns) {
-          const owed = totalOf(owedVersions(settings, listed, arn));
-          if (nowMs - owed.sinceMs >= AGE_MIN_MS) work.push(senders.deliver({ kind: 'found', bucket, key, arn, owed }));
+          const pending = totalOf(pendingVersions(settings, listed, arn));
+          if (nowMs - pending.sinceMs >= AGE_MIN_MS)
+            work.push(senders.deliver({ kind: 'found', bucket, key, arn, owed: pending }));
         }
         return work.length === 0 ? undefined : Promise.all(work).then(() => undefined);
       },

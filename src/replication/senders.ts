@@ -10,7 +10,7 @@ import { PeriodicTask } from '../jobs/index.js';
 import type { Peer, PeerService } from '../net/index.js';
 import type { RecordedChange, Store } from '../store/index.js';
 import { LoadMeter } from './load-meter.js';
-import type { Owed } from './send/backlog.js';
+import type { PendingWork } from './send/backlog.js';
 import type { BucketSender } from './send/bucket-sender.js';
 import type { TargetSenderOptions } from './send/target-sender.js';
 import type { NodeLoad, TargetStatus } from './status.js';
@@ -28,7 +28,7 @@ export const TRANSFER_WAIT_MS = 110_000;
 
 export type Message = { readonly bucket: string } & (
   | ({ readonly kind: 'change' } & RecordedChange)
-  | { readonly kind: 'found'; readonly key: string; readonly arn: string; readonly owed: Owed }
+  | { readonly kind: 'found'; readonly key: string; readonly arn: string; readonly owed: PendingWork }
   | { readonly kind: 'resync'; readonly key: string; readonly arn: string; readonly beforeMs: number }
   | { readonly kind: 'rescan' | 'failed-keys' }
 );
@@ -151,7 +151,9 @@ export class Senders {
     switch (message.kind) {
       case 'change': {
         // A target without a sender yet lists the bucket when it gets one.
-        await Promise.all(message.targets.map(async (owed) => sender.targets.get(owed.arn)?.add(message.key, owed)));
+        await Promise.all(
+          message.targets.map(async (pending) => sender.targets.get(pending.arn)?.add(message.key, pending)),
+        );
         return { value: null };
       }
       case 'found':

@@ -6,7 +6,7 @@ import {
   isExistingFor,
   isPendingFor,
   isReplica,
-  owedSinceMs,
+  pendingSinceMs,
   remoteVersionOf,
   REPLICATED_PROPERTIES,
   statusOf,
@@ -27,7 +27,7 @@ import {
 import { clientSize, encryptionKind, kmsKeyName, type Kms } from '../content/index.js';
 import { decodeVersion, isHidden, isPurged, msToNs, nsToMs, type Version } from '../format/index.js';
 import { exportVersion, type RecordedChange, type Store } from '../store/index.js';
-import { keyPages, sizeOf } from './owed.js';
+import { keyPages, sizeOf } from './pending.js';
 import type { RemoteTarget } from './targets.js';
 import { openOutgoing } from './transfer/outgoing.js';
 
@@ -66,7 +66,7 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
     if (statusOf(version, target.arn) !== undefined) return true;
     // The delete markers of lifecycle rules are not replicated.
     return version.kind === 'delete-marker' && !isReplica(version)
-      ? owedSinceMs(settings, key, version, target.arn) !== undefined
+      ? pendingSinceMs(settings, key, version, target.arn) !== undefined
       : isExistingFor(settings, key, version, target.arn);
   };
   const listed = (key: string, version: Version): ListedVersion => ({
@@ -92,12 +92,12 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
       const version = decodeVersion(entry);
       if (version.kind !== 'object') return 'marker';
       if (encryptionKind(version.metaSys) === 'SSE-C') return 'sealed';
-      const { digestOf, factsOf } = await loadVerify();
+      const { digestOf, compareFieldsOf } = await loadVerify();
       const object = await openOutgoing(
         exportVersion(store, bucket, { ...version, key, isLatest: false }, signal),
         kms,
       );
-      const facts = factsOf({
+      const facts = compareFieldsOf({
         ...object,
         metadata: version.metaUser,
         tags: tagsOf(version),

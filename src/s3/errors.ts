@@ -131,7 +131,7 @@ export class S3Error extends Error {
 const CAUSE_DEPTH_MAX = 8;
 
 /**
- * Converts any failure to an S3 error. An S3Error thrown in a body stream or a verdict is returned as is, even if a
+ * Converts any failure to an S3 error. An S3Error thrown in a body stream or a finalizer is returned as is, even if a
  * lower layer wrapped it. Anything but an S3Error, StorageError or ReplicationError is a bug and becomes a generic
  * InternalError.
  */

@@ -33,7 +33,7 @@ export class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRe
     this.key = trimKey(raw.target.key);
   }
 
-  tell(name: EventName, about: EventSubject): Promise<void> | undefined {
+  publish(name: EventName, about: EventSubject): Promise<void> | undefined {
     return this.publisher?.(name, about);
   }
 

@@ -40,7 +40,7 @@ export interface S3Request<B extends UploadBody = RequestBody> {
   /** For permission checks beyond those of the operation itself. */
   readonly permission: Permission;
   /** Publishes an event to its subscribers. Call it after the action and before the response. */
-  tell(name: EventName, about: EventSubject): Promise<void> | undefined;
+  publish(name: EventName, about: EventSubject): Promise<void> | undefined;
   /** Aborted if the client disconnects before the response is complete. */
   readonly signal: AbortSignal;
 }

@@ -1,4 +1,4 @@
-/** Delivers the outbox. For each peer and lane, one node of the deployment sends at a time. */
+/** Delivers the outbox. For each peer and category, one node of the deployment sends at a time. */
 import { backoffMs, errorMessage, isStorageError, withLimit } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
@@ -8,7 +8,7 @@ import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
 import { sendIdentity } from './identities/send.js';
-import { FORWARDED, LANES, type Entry, type Lane } from './outbox.js';
+import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
 import type { Site, SiteState } from './state.js';
 
@@ -27,7 +27,7 @@ interface Refusal {
   readonly reason: string;
 }
 
-/** One lane to one peer. */
+/** One category of changes to one peer. */
 class Channel {
   /** Why the peer could not be reached at the last attempt. */
   outage: string | undefined;
@@ -77,9 +77,9 @@ export class Delivery {
   async run({ peers }: SiteState, { waitsForAll = false } = {}): Promise<void> {
     this.reset(peers);
     const passes = peers.flatMap((site) =>
-      LANES.map((lane) => {
-        const channel = this.#channel(site, lane);
-        const done = channel.run(() => this.#pass(site.deploymentID, lane, channel));
+      CATEGORIES.map((category) => {
+        const channel = this.#channel(site, category);
+        const done = channel.run(() => this.#pass(site.deploymentID, category, channel));
         return waitsForAll ? done : channel.waitFor(done);
       }),
     );
@@ -88,7 +88,7 @@ export class Delivery {
 
   /** Why this node's last attempts failed. */
   errorsOf(site: Site): string[] {
-    const reasons = LANES.map((lane) => this.#channel(site, lane)).flatMap(({ outage, refusals }) =>
+    const reasons = CATEGORIES.map((category) => this.#channel(site, category)).flatMap(({ outage, refusals }) =>
       outage === undefined ? [...refusals.values()].map(({ reason }) => reason) : [outage],
     );
     return [...new Set(reasons)];
@@ -112,23 +112,23 @@ export class Delivery {
     await Promise.all([...this.#channels.values()].map((channel) => channel.idle()));
   }
 
-  #channel({ deploymentID }: Site, lane: Lane): Channel {
-    const channel = this.#channels.get(`${deploymentID}/${lane}`) ?? new Channel();
-    this.#channels.set(`${deploymentID}/${lane}`, channel);
+  #channel({ deploymentID }: Site, category: Category): Channel {
+    const channel = this.#channels.get(`${deploymentID}/${category}`) ?? new Channel();
+    this.#channels.set(`${deploymentID}/${category}`, channel);
     return channel;
   }
 
-  async #pass(id: string, lane: Lane, channel: Channel): Promise<void> {
+  async #pass(id: string, category: Category, channel: Channel): Promise<void> {
     const { recorder, outbox, signal, log } = this.context;
     let site: Site | undefined;
     try {
-      await outbox.exclusively(`delivery/${id}/${lane}`, async () => {
+      await outbox.exclusively(`delivery/${id}/${category}`, async () => {
         for (let isDue = true, isRetry = false; isDue; isRetry = true) {
           signal.throwIfAborted();
           const state = await recorder.state();
           site = state?.peers.find(({ deploymentID }) => deploymentID === id);
           if (state === undefined || site === undefined) return;
-          isDue = await this.#sweep(state, site, { lane, channel, isRetry });
+          isDue = await this.#sweep(state, site, { category, channel, isRetry });
         }
       });
       if (channel.outage !== undefined && site !== undefined) log.info(`site ${site.name} receives changes again`);
@@ -137,7 +137,7 @@ export class Delivery {
       // A timeout of the lock: another node is sending.
       if (signal.aborted || isStorageError(error, 'timed-out')) return;
       if (channel.outage === undefined)
-        log.warn(`sending changes of ${lane} to site ${site?.name ?? id} failed; they stay queued`, {
+        log.warn(`sending changes of ${category} to site ${site?.name ?? id} failed; they stay queued`, {
           reason: errorMessage(error),
         });
       channel.outage = errorMessage(error);
@@ -148,13 +148,17 @@ export class Delivery {
   async #sweep(
     state: SiteState,
     site: Site,
-    { lane, channel, isRetry }: { readonly lane: Lane; readonly channel: Channel; readonly isRetry: boolean },
+    {
+      category,
+      channel,
+      isRetry,
+    }: { readonly category: Category; readonly channel: Channel; readonly isRetry: boolean },
   ): Promise<boolean> {
     const { outbox, clients, clock, log } = this.context;
     const gone = new Set(channel.refusals.keys());
     let peer: Peer | undefined;
     let hasSent = false;
-    for await (const { path, tag } of outbox.list(site, lane)) {
+    for await (const { path, tag } of outbox.list(site, category)) {
       gone.delete(path);
       const before = channel.refusals.get(path);
       const refusal = before?.tag === tag ? before : undefined;

@@ -92,7 +92,7 @@ async function identityInfo({ changes, clock }: SiteContext, query: InfoQuery): 
     ...(users && {
       UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now())),
       UserPolicies: chosen(users, [
-        ...wireMappings(directory.outsiderAttachments, 1, false),
+        ...wireMappings(directory.externalAttachments, 1, false),
         ...wireMappings(directory.userAttachments, 0, false),
       ]),
     }),

@@ -52,8 +52,8 @@ export interface Entry extends Change {
 }
 
 /** Delivered independently, so that a slow bucket operation never delays a revocation. */
-export const LANES = ['identities', 'buckets'] as const;
-export type Lane = (typeof LANES)[number];
+export const CATEGORIES = ['identities', 'buckets'] as const;
+export type Category = (typeof CATEGORIES)[number];
 
 /** In the order in which they depend on each other. Bucket settings follow them. */
 const IDENTITY_ORDER: readonly SubjectKind[] = [
@@ -222,14 +222,14 @@ export class Outbox {
   }
 
   /** In the order of delivery. */
-  list(peer: Site, lane?: Lane): ReturnType<SiteDocuments['list']> {
-    return this.documents.list(prefixOf(peer) + (lane === undefined ? '' : `${lane}/`));
+  list(peer: Site, category?: Category): ReturnType<SiteDocuments['list']> {
+    return this.documents.list(prefixOf(peer) + (category === undefined ? '' : `${category}/`));
   }
 
   /** Tells which subjects were pending at the time of this call, without a read for each. */
-  async pendingTest(peer: Site, lane: Lane): Promise<(subject: Subject) => boolean> {
+  async pendingTest(peer: Site, category: Category): Promise<(subject: Subject) => boolean> {
     const paths = new Set<string>();
-    for await (const { path } of this.list(peer, lane)) paths.add(path);
+    for await (const { path } of this.list(peer, category)) paths.add(path);
     return (subject) => paths.has(prefixOf(peer) + fileOf(subject));
   }
 

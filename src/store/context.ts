@@ -14,7 +14,7 @@ import {
 } from '../cluster/index.js';
 import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
-import type { DriveLanes } from './write/drive-lanes.js';
+import type { DriveQueues } from './write/drive-queues.js';
 import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
 import type { Latency } from './read/latency.js';
 import { SYSTEM_VOLUME, encodeObjectPath, isPurged } from '../format/index.js';
@@ -52,7 +52,7 @@ export interface StoreContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  readonly lanes: DriveLanes;
+  readonly driveQueues: DriveQueues;
   /** Of metadata reads. */
   readonly metaLatency: Latency;
   /** Of shard reads. */
@@ -165,7 +165,7 @@ export function lockName(ref: ObjectRef): string {
 export interface LocateOptions {
   readonly inline: boolean;
   /** Query every drive. */
-  readonly askAll?: boolean;
+  readonly queryAll?: boolean;
   /** The version will be updated in place: query every drive, and wait for enough of them. */
   readonly isForChange?: boolean;
 }
@@ -182,7 +182,8 @@ export async function locate(
     const onDamage = (slots: readonly number[]): void => {
       // A drive that is still applying a change is not damaged.
       const isBusy = (slot: number): boolean =>
-        set.drives[slot] !== undefined && context.lanes.underWay(set.drives[slot], `${bucket}/${path}`) !== undefined;
+        set.drives[slot] !== undefined &&
+        context.driveQueues.underWay(set.drives[slot], `${bucket}/${path}`) !== undefined;
       if (!slots.every(isBusy)) context.notices.damaged(set, bucket, path, 'normal');
     };
     return findVersion(
@@ -328,7 +329,7 @@ export async function setWithSpace(
         ),
       );
       const isWaitedFor = (slot: number): boolean =>
-        set.drives[slot] !== undefined && !context.lanes.isOverdue(set.drives[slot]);
+        set.drives[slot] !== undefined && !context.driveQueues.isOverdue(set.drives[slot]);
       const outcomes = await gather(infos, halfOf(set.size), { ...SHORT_GRACE, isWaitedFor });
       const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
       return { index: pool.index, setCount: pool.sets.length, drives, isSuspended: false };

@@ -39,7 +39,7 @@ import type { TierEvent, Tiering } from './tier/types.js';
 import { importVersion, type ImportOptions } from './transfer/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
-import { DriveLanes } from './write/drive-lanes.js';
+import { DriveQueues } from './write/drive-queues.js';
 import { keyVersions } from './write/key-versions.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 
@@ -231,7 +231,7 @@ export function createStore(options: StoreOptions): Store {
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     async idle() {
-      for (const pool of deployment.pools) for (const set of pool.sets) await context.lanes.idle(set.drives);
+      for (const pool of deployment.pools) for (const set of pool.sets) await context.driveQueues.idle(set.drives);
     },
   };
 }
@@ -275,7 +275,7 @@ function uploadReads(
 function contextOf(options: StoreOptions, notices: HealNotices, poolStates: PoolStates): StoreContext {
   return {
     ...options,
-    lanes: new DriveLanes(),
+    driveQueues: new DriveQueues(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     notices: options.notices ?? notices,

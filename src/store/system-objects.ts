@@ -37,7 +37,7 @@ export function systemObjects(context: StoreContext): SystemObjects {
       await putObject(context, SYSTEM_VOLUME, path, body, {
         versioning: 'unversioned',
         metaUser: new Map([['content-type', 'application/octet-stream']]),
-        judge: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
+        finalize: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
       });
     },
   };

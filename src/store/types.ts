@@ -3,7 +3,7 @@
  */
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../bucket/index.js';
 import type { DigestName } from '../hash/index.js';
-import type { BriefObject, DeleteMarker, ObjectVersion, PlaceOnTier } from '../format/index.js';
+import type { BriefObject, DeleteMarker, ObjectVersion, TierLocation } from '../format/index.js';
 
 export interface BucketInfo {
   readonly name: string;
@@ -40,7 +40,7 @@ export interface Body {
 }
 
 /** Called after the last byte and before anything becomes visible; throwing aborts the write. */
-export interface BodyVerdict {
+export interface BodyMetadata {
   /** The etag to store (hex MD5). */
   readonly etag: string;
   /** The size that the client sent, if the stored bytes differ. */
@@ -53,7 +53,7 @@ export interface BodyVerdict {
   /** Seek index of compressed data. */
   readonly index?: Uint8Array;
 }
-export type JudgeBody = (digests: ReadonlyMap<DigestName, Uint8Array>, size: number) => BodyVerdict;
+export type FinalizeBody = (digests: ReadonlyMap<DigestName, Uint8Array>, size: number) => BodyMetadata;
 
 /** The attributes that a version keeps from its source. */
 export interface Origin {
@@ -73,7 +73,7 @@ export interface PutOptions {
   readonly storageClass?: string;
   /** The requested lock. Without a retention, the bucket's default applies. Locks are never in `metaUser`. */
   readonly lock?: VersionLock;
-  readonly judge: JudgeBody;
+  readonly finalize: FinalizeBody;
   /**
    * Called under the write lock with the latest version (undefined: none, or a delete marker). Throws
    * precondition-failed to refuse.
@@ -97,14 +97,14 @@ export const TIER_CONFIG_LOCK = '.minio.sys/mts/tier-config';
 /** The remote servers that hold the data of transitioned objects. */
 export interface Tiers {
   /** A range of the stored bytes. Throws object-on-tier for a tier that cannot be used, tier-away and tier-data-lost. */
-  read(place: PlaceOnTier, range: ByteRange, signal: AbortSignal | undefined): AsyncIterable<Uint8Array>;
+  read(location: TierLocation, range: ByteRange, signal: AbortSignal | undefined): AsyncIterable<Uint8Array>;
   /** The current tiers by name, each with the reason why it cannot be used, if there is one. */
   configured(): Promise<ReadonlyMap<string, string | undefined>>;
   /** Throws object-on-tier for a tier that cannot be used. */
   target(name: string): Promise<TierTarget>;
 }
 
-export interface TierObject extends Omit<PlaceOnTier, 'tier'> {
+export interface TierObject extends Omit<TierLocation, 'tier'> {
   /** The size of an upload that may be unfinished. */
   readonly uploadSize?: number | undefined;
 }
@@ -164,7 +164,7 @@ export interface DeleteOptions {
   /** With `isLocal`: the deletion came from another server, and other sites may still need it. */
   readonly isReplicated?: boolean;
   /** The deletion of a version is replicated even if the version is not here. */
-  readonly isUnarrived?: boolean;
+  readonly replicatesIfAbsent?: boolean;
   /** Called if nothing changed, because the version is missing, or the key is missing or hidden by a marker. */
   readonly onAbsent?: () => void;
   /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
@@ -334,7 +334,7 @@ export interface ObjectStore {
     uploadId: string,
     partNumber: number,
     body: Body,
-    options: { readonly judge: JudgeBody; readonly signal?: AbortSignal },
+    options: { readonly finalize: FinalizeBody; readonly signal?: AbortSignal },
   ): Promise<PartInfo>;
   /**
    * Parts in order. A page needs only the parts following `after`, up to one more than `limit` to detect truncation.
@@ -357,7 +357,7 @@ export interface ObjectStore {
       /** Returns a mapping from a part's stored ETag to the one its client knows. By default they are equal. */
       readonly etags?: (upload: UploadInfo) => Promise<(kept: string) => string>;
       /** Given the chosen parts, in order: the final etag and metadata (checksum record). */
-      readonly judge: (parts: readonly PartInfo[], upload: UploadInfo) => BodyVerdict | Promise<BodyVerdict>;
+      readonly finalize: (parts: readonly PartInfo[], upload: UploadInfo) => BodyMetadata | Promise<BodyMetadata>;
     },
   ): Promise<ObjectInfo>;
   /** The current version, if this upload created it. Throws upload-not-found. */

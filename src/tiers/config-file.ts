@@ -31,10 +31,10 @@ export async function writeTierConfig(
 ): Promise<void> {
   const bytes = encodeTierConfig(tiers);
   const content = await NewContent.ofObject({ encryption: kms && { kind: 'SSE-S3' } }, NAME, kms);
-  const { body, judge } = content.keep(
+  const { body, finalize } = content.keep(
     { size: bytes.length, stream: Readable.from([bytes]), digests: ['md5'] },
     (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
   );
   const metaUser = new Map([['content-type', 'application/octet-stream']]);
-  await store.put(SYSTEM_VOLUME, TIERS_PATH, body, { metaUser, judge });
+  await store.put(SYSTEM_VOLUME, TIERS_PATH, body, { metaUser, finalize });
 }

@@ -1,7 +1,7 @@
 /** The job that moves all data of a tier back to the drives and deletes it from the tier. */
 import { isStorageError, StorageError } from '../base/index.js';
 import { bucketLifecycle, tiersOfRule, transitionRules } from '../bucket/index.js';
-import { decodeVersion, placeOnTier, tieredObject, type XlVersionEntry } from '../format/index.js';
+import { decodeVersion, tierLocation, tieredObject, type XlVersionEntry } from '../format/index.js';
 import { JobError, type JobKind, type Task } from '../jobs/index.js';
 import { walkSet, type Store, type WalkedKey } from '../store/index.js';
 
@@ -42,7 +42,7 @@ export function recallJob(store: RecallStore): JobKind<RecallParams, RecallState
 }
 
 function isOnTier(entry: XlVersionEntry, tier: string): boolean {
-  return tieredObject(entry) !== undefined && placeOnTier(decodeVersion(entry)).tier === tier;
+  return tieredObject(entry) !== undefined && tierLocation(decodeVersion(entry)).tier === tier;
 }
 
 async function recallKey(

@@ -1,7 +1,7 @@
 /** The tiers of a deployment, as the store uses them. Nothing is loaded before the first use. */
 import { isStorageError, StorageError, type Clock } from '../base/index.js';
 import type { Kms } from '../content/index.js';
-import type { PlaceOnTier, Tier } from '../format/index.js';
+import type { TierLocation, Tier } from '../format/index.js';
 import type { ByteRange, Tiers, TierTarget } from '../store/index.js';
 import { readTierConfig, type ConfigStore } from './config-file.js';
 import { TierReadCounter } from './read-counts.js';
@@ -22,10 +22,10 @@ const CACHE_MS = 60_000;
 const REFUSAL_STATUSES = [400, 403, 405, 409];
 
 /** Why this server cannot use a tier that MinIO configured; undefined if it can. */
-export function unsupportedReason({ type, place }: Tier): string | undefined {
+export function unsupportedReason({ type, remote }: Tier): string | undefined {
   if (type !== 'S3' && type !== 'MinIO')
     return `${type === 'GCS' ? 'Google Cloud' : type || 'unknown'} tiers are not supported, only S3-compatible ones`;
-  return place.AccessKey === '' ? 'tiers with an AWS role are not supported, only those with access keys' : undefined;
+  return remote.AccessKey === '' ? 'tiers with an AWS role are not supported, only those with access keys' : undefined;
 }
 
 export class RemoteTiers implements Tiers {
@@ -54,27 +54,31 @@ export class RemoteTiers implements Tiers {
     return new Map([...(await this.current())].map(([name, tier]) => [name, unsupportedReason(tier)]));
   }
 
-  async *read(place: PlaceOnTier, range: ByteRange, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void> {
+  async *read(
+    remote: TierLocation,
+    range: ByteRange,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Uint8Array, void> {
     if (range.length === 0) return;
     const { clock } = this.options;
     const startedMs = clock.monotonicMs();
     let count = 0;
     try {
-      const body = await this.#withCurrentKeys(place.tier, (bucket) => bucket.read(place, range, signal));
+      const body = await this.#withCurrentKeys(remote.tier, (bucket) => bucket.read(remote, range, signal));
       for await (const chunk of body) {
         count += chunk.length;
         if (count > range.length) break;
         // The caller may stop at the last byte.
-        if (count === range.length) this.reads.succeeded(place.tier, clock.monotonicMs() - startedMs);
+        if (count === range.length) this.reads.succeeded(remote.tier, clock.monotonicMs() - startedMs);
         yield chunk;
       }
       // A broken connection throws, so this response was complete.
       if (count < range.length)
-        throw new StorageError('tier-data-lost', `The object's data in tier ${place.tier} is truncated`);
-      if (count > range.length) throw new Error(`it returned more than the requested range of ${place.object}`);
+        throw new StorageError('tier-data-lost', `The object's data in tier ${remote.tier} is truncated`);
+      if (count > range.length) throw new Error(`it returned more than the requested range of ${remote.object}`);
     } catch (error) {
-      if (signal?.aborted !== true) this.reads.failed(place.tier);
-      throw failure(place.tier, error, signal);
+      if (signal?.aborted !== true) this.reads.failed(remote.tier);
+      throw failure(remote.tier, error, signal);
     }
   }
 
@@ -96,8 +100,8 @@ export class RemoteTiers implements Tiers {
       ping: async (signal) => void (await guarded(bucket.isEmpty(signal), signal)),
       probe: (signal) => guarded(bucket.probe(signal), signal),
       isConfigured: async () => {
-        const now = (await this.current()).get(name)?.place;
-        return (['Endpoint', 'Bucket', 'Prefix'] as const).every((member) => now?.[member] === tier.place[member]);
+        const now = (await this.current()).get(name)?.remote;
+        return (['Endpoint', 'Bucket', 'Prefix'] as const).every((member) => now?.[member] === tier.remote[member]);
       },
     };
   }
@@ -132,7 +136,7 @@ export class RemoteTiers implements Tiers {
 
   async #bucket(name: string, tier: Tier): Promise<TierBucket> {
     const { TierBucket: Bucket } = await import('./tier-bucket.js');
-    const identity = `${name} ${JSON.stringify(tier.place)}`;
+    const identity = `${name} ${JSON.stringify(tier.remote)}`;
     const bucket = this.#open.get(identity) ?? new Bucket(name, tier, this.options.authorities);
     this.#open.set(identity, bucket);
     return bucket;

@@ -1,7 +1,7 @@
 /** Adds, changes, checks and removes tiers. Methods throw TierError, and what the store throws. */
 import { shortened } from '../base/index.js';
 import type { Locker } from '../cluster/index.js';
-import type { Tier, TierPlace } from '../format/index.js';
+import type { Tier, TierRemote } from '../format/index.js';
 import { isBucketName, TIER_CONFIG_LOCK } from '../store/index.js';
 import { writeTierConfig } from './config-file.js';
 import { TierError } from './errors.js';
@@ -34,7 +34,7 @@ export class TierAdmin {
   /** @param force accept a remote prefix that already has objects, or that another tier uses */
   async add(name: string, tier: Tier, force: boolean): Promise<void> {
     checkName(name);
-    checkPlace(tier.place);
+    checkRemote(tier.remote);
     const requireNew = (tiers: ReadonlyMap<string, Tier>): void => {
       if (tiers.has(name)) throw new TierError('exists', `The tier ${name} already exists.`);
       if (tiers.size >= TIERS_MAX) throw new TierError('config-invalid', `At most ${TIERS_MAX} tiers are supported.`);
@@ -59,10 +59,10 @@ export class TierAdmin {
     });
   }
 
-  async setKeys(name: string, keys: Pick<TierPlace, 'AccessKey' | 'SecretKey'>): Promise<void> {
+  async setKeys(name: string, keys: Pick<TierRemote, 'AccessKey' | 'SecretKey'>): Promise<void> {
     const withKeys = (tiers: ReadonlyMap<string, Tier>): Tier => {
-      const { type, place } = existing(tiers, name);
-      return supported(name, { type, place: { ...place, ...keys } });
+      const { type, remote } = existing(tiers, name);
+      return supported(name, { type, remote: { ...remote, ...keys } });
     };
     checkKeys(keys);
     await this.#probe(name, withKeys(await this.list()));
@@ -183,25 +183,25 @@ function checkName(name: string): void {
     throw new TierError('name-reserved', `${name} is a storage class of the drives and cannot name a tier.`);
 }
 
-function checkKeys({ AccessKey, SecretKey }: Pick<TierPlace, 'AccessKey' | 'SecretKey'>): void {
+function checkKeys({ AccessKey, SecretKey }: Pick<TierRemote, 'AccessKey' | 'SecretKey'>): void {
   if (AccessKey === '' || SecretKey === '')
     throw new TierError('credentials-missing', 'A tier requires both an access key and a secret key.');
 }
 
-function checkPlace(place: TierPlace): void {
+function checkRemote(remote: TierRemote): void {
   const invalid = (message: string): TierError => new TierError('config-invalid', message);
-  checkKeys(place);
-  const url = URL.canParse(place.Endpoint) ? new URL(place.Endpoint) : undefined;
+  checkKeys(remote);
+  const url = URL.canParse(remote.Endpoint) ? new URL(remote.Endpoint) : undefined;
   // The text is not repeated: it may contain a password.
   if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`)
     throw invalid('The endpoint must be http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path.');
-  if (!isBucketName(place.Bucket)) throw invalid(`"${shortened(place.Bucket)}" is not a valid bucket name.`);
-  const segments = place.Prefix === '' ? [] : place.Prefix.replace(/\/$/, '').split('/');
-  if (Buffer.byteLength(place.Prefix) > PREFIX_BYTES_MAX || segments.some((one) => /^\.{0,2}$/.test(one)))
+  if (!isBucketName(remote.Bucket)) throw invalid(`"${shortened(remote.Bucket)}" is not a valid bucket name.`);
+  const segments = remote.Prefix === '' ? [] : remote.Prefix.replace(/\/$/, '').split('/');
+  if (Buffer.byteLength(remote.Prefix) > PREFIX_BYTES_MAX || segments.some((one) => /^\.{0,2}$/.test(one)))
     throw invalid(`The prefix must be at most ${PREFIX_BYTES_MAX} bytes, without empty, "." or ".." segments.`);
-  if (!/^[\w-]{0,64}$/.test(place.Region)) throw invalid(`"${shortened(place.Region)}" is not a valid region.`);
-  if (!/^\w{0,64}$/.test(place.StorageClass) || ARCHIVE_CLASSES.includes(place.StorageClass))
+  if (!/^[\w-]{0,64}$/.test(remote.Region)) throw invalid(`"${shortened(remote.Region)}" is not a valid region.`);
+  if (!/^\w{0,64}$/.test(remote.StorageClass) || ARCHIVE_CLASSES.includes(remote.StorageClass))
     throw invalid(
-      `The storage class ${shortened(place.StorageClass)} is not supported: objects must be readable without a restore.`,
+      `The storage class ${shortened(remote.StorageClass)} is not supported: objects must be readable without a restore.`,
     );
 }

@@ -27,21 +27,21 @@ export class TierBucket {
   readonly #storageClass: string | undefined;
   #probing: Promise<void> | undefined;
 
-  constructor(name: string, { place }: Tier, authorities: readonly string[]) {
+  constructor(name: string, { remote }: Tier, authorities: readonly string[]) {
     const alias = {
       name,
-      url: new URL(place.Endpoint).origin,
-      accessKey: place.AccessKey,
-      secretKey: place.SecretKey,
+      url: new URL(remote.Endpoint).origin,
+      accessKey: remote.AccessKey,
+      secretKey: remote.SecretKey,
       api: 's3v4',
       path: 'auto',
       source: 'tier-config.bin',
     } as const;
     this.#s3 = new S3(alias, { authorities });
-    if (place.Region !== '') this.#s3.setRegion(place.Bucket, place.Region);
-    this.#bucket = place.Bucket;
-    this.#prefix = prefixOf(place);
-    this.#storageClass = place.StorageClass || undefined;
+    if (remote.Region !== '') this.#s3.setRegion(remote.Bucket, remote.Region);
+    this.#bucket = remote.Bucket;
+    this.#prefix = prefixOf(remote);
+    this.#storageClass = remote.StorageClass || undefined;
   }
 
   async read(

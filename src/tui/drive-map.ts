@@ -3,7 +3,7 @@
  * navigation follows the displayed arrangement.
  */
 import { driveGroups, type DriveGroup, type DriveItem } from './lists.js';
-import { placeOf } from './layout.js';
+import { panelBoxOf } from './layout.js';
 import type { State } from './state.js';
 
 /** Columns of a drive in the map: ` 12 H100%`. */
@@ -30,7 +30,7 @@ export function arrangeDrives(groups: readonly DriveGroup[], width: number, heig
 
 /** Ids by line, as the drives' panel shows them now. */
 export function driveIdLines(state: State): string[][] {
-  const { width, height } = placeOf('drives', state);
+  const { width, height } = panelBoxOf('drives', state);
   return arrangeDrives(driveGroups(state), width, height - 1).map(idsOfLine);
 }
 

@@ -1,8 +1,14 @@
 /** Renders the state as the lines that the components display. */
-import { drivesSentence, formatRoughDuration, replicationSentence, usageSentence, verdict } from '../view/index.js';
-import { HEALTH_TONES, HEALTH_LABELS } from './drive-letters.js';
+import {
+  drivesSentence,
+  formatRoughDuration,
+  replicationSentence,
+  usageSentence,
+  toleranceSentence,
+} from '../view/index.js';
+import { HEALTH_TONES, HEALTH_LABELS } from './drive-marks.js';
 import { helpLines } from './help.js';
-import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type Place } from './layout.js';
+import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';
 import { bucketDetail, bucketsPanel } from './panels/buckets.js';
 import { driveDetail, drivesPanel } from './panels/drives.js';
@@ -29,7 +35,7 @@ export interface Frame {
   readonly footer: Pane;
 }
 
-const CONTENTS: Readonly<Record<Panel, (state: State, place: Place) => PanelContent>> = {
+const CONTENTS: Readonly<Record<Panel, (state: State, box: PanelBox) => PanelContent>> = {
   drives: drivesPanel,
   nodes: nodesPanel,
   buckets: bucketsPanel,
@@ -66,14 +72,14 @@ function bodyOf(state: State): Pane[][] {
   if (state.view === 'help') return [[titled('help', whole, { title: 'Help', lines: helpLines(state.columns) }, true)]];
   if (state.view === 'trace') return [[titled('trace', whole, tracePanel(state, whole), true)]];
   return layoutOf(state).map((column) =>
-    column.map((place) => titled(place.panel, place, CONTENTS[place.panel](state, place), place.panel === state.panel)),
+    column.map((box) => titled(box.panel, box, CONTENTS[box.panel](state, box), box.panel === state.panel)),
   );
 }
 
 /** The title is a horizontal rule, which separates panels without borders; a marker shows the active one. */
 function titled(
   key: string,
-  { width, height }: Pick<Place, 'width' | 'height'>,
+  { width, height }: Pick<PanelBox, 'width' | 'height'>,
   { title, lines }: PanelContent,
   isActive: boolean,
 ): Pane {
@@ -109,7 +115,7 @@ function headerLines(state: State): Line[] {
     ),
     failure === ''
       ? [
-          span(`${verdict(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone),
+          span(`${toleranceSentence(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone),
           span(usageSentence(cluster), 'dim'),
         ]
       : line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),

@@ -20,33 +20,33 @@ export class Heals {
     const [{ runHeal }, { HealTally }] = await Promise.all([loadCluster(), loadHealView()]);
     const tally = new HealTally();
     const startedMs = Date.now();
-    const tell = (end: HealJob['end']): void => {
+    const report = (end: HealJob['end']): void => {
       const { objects, objectsHealed: healed, failed, bytes, current } = tally;
       if (!this.#closed.signal.aborted)
         this.onChange({ target, startedMs, objects, healed, failed, bytes, current, end });
     };
-    tell(undefined);
+    report(undefined);
     try {
-      const place = {
+      const location = {
         ...(target.pool !== undefined && { pool: target.pool }),
         ...(target.set !== undefined && { set: target.set }),
       };
       const { items } = await runHeal(
         this.admin,
         target.path,
-        { recursive: true, dryRun: false, remove: false, scanMode: 1, ...place },
+        { recursive: true, dryRun: false, remove: false, scanMode: 1, ...location },
         { force: false, signal: this.#closed.signal },
       );
       this.#running.add(target.path);
       let step = await items.next();
       for (; step.done !== true; step = await items.next()) {
         for (const item of step.value) tally.add(item);
-        tell(undefined);
+        report(undefined);
       }
       this.#running.delete(target.path);
-      tell({ atMs: Date.now(), failure: step.value.detail });
+      report({ atMs: Date.now(), failure: step.value.detail });
     } catch (error) {
-      tell({ atMs: Date.now(), failure: errorMessage(error) });
+      report({ atMs: Date.now(), failure: errorMessage(error) });
     }
   }
 

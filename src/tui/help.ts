@@ -1,6 +1,6 @@
 /** The help screen: key bindings and drive state letters. */
 import type { DriveState } from '../operations/index.js';
-import { DRIVE_MARKS } from './drive-letters.js';
+import { DRIVE_MARKS } from './drive-marks.js';
 import { line, span, type Line } from './line.js';
 
 const KEYS: readonly (readonly [keys: string, meaning: string])[] = [

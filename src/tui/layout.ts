@@ -22,7 +22,7 @@ export function pathColumns(state: State): number {
 
 const allDrives = (state: State): DriveGroup[] => driveGroups({ ...state, filters: { ...state.filters, drives: '' } });
 
-export interface Place {
+export interface PanelBox {
   readonly panel: Panel;
   readonly width: number;
   /** With its title. */
@@ -30,7 +30,7 @@ export interface Place {
 }
 
 /** Panels from top to bottom; a single column if a panel is zoomed. */
-export type Layout = readonly (readonly Place[])[];
+export type Layout = readonly (readonly PanelBox[])[];
 
 /** A panel's height, including its title: at least `least`; above `wanted` only if no other panel wants the lines. */
 interface PaneRequest {
@@ -77,7 +77,7 @@ export function layoutOf(state: State): Layout {
 }
 
 /** Distributes spare lines round-robin to the panels that want more, and gives the rest to the last one. */
-function share(height: number, width: number, requests: readonly PaneRequest[]): Place[] {
+function share(height: number, width: number, requests: readonly PaneRequest[]): PanelBox[] {
   const heights = requests.map(({ least }) => least);
   let left = height - heights.reduce((sum, lines) => sum + lines, 0);
   while (left > 0) {
@@ -91,11 +91,11 @@ function share(height: number, width: number, requests: readonly PaneRequest[]):
   return requests.map(({ panel }, index) => ({ panel, width, height: heights[index] ?? 0 }));
 }
 
-export function placeOf(panel: Panel, state: State): Place {
+export function panelBoxOf(panel: Panel, state: State): PanelBox {
   return (
     layoutOf(state)
       .flat()
-      .find((place) => place.panel === panel) ?? { panel, width: state.columns, height: bodyHeight(state) }
+      .find((box) => box.panel === panel) ?? { panel, width: state.columns, height: bodyHeight(state) }
   );
 }
 

@@ -4,7 +4,7 @@ import type { ListName, State } from './state.js';
 
 export interface DriveGroup {
   readonly id: string;
-  /** undefined for drives that have no place in a set. */
+  /** undefined for drives that have no slot in a set. */
   readonly set: SetView | undefined;
   readonly drives: readonly DriveItem[];
 }

@@ -2,7 +2,7 @@
 import type { DashboardValue, SeenRequest } from '../operations/index.js';
 import { driveIdLines } from './drive-map.js';
 import { healTarget } from './heal-target.js';
-import { bodyHeight, nextPanel, placeOf } from './layout.js';
+import { bodyHeight, nextPanel, panelBoxOf } from './layout.js';
 import { chosenId, idsOf } from './lists.js';
 import { listOf, type HealJob, type HealTarget, type ListName, type State } from './state.js';
 
@@ -181,7 +181,7 @@ function onMove(state: State, key: string): State {
   if (list === undefined || move === undefined) return state;
   const chosen = chosenId(list, state);
   if (chosen === undefined) return state;
-  const height = list === 'trace' ? bodyHeight(state) : placeOf(list, state).height;
+  const height = list === 'trace' ? bodyHeight(state) : panelBoxOf(list, state).height;
   const { lines = 0, cells = 0 } = move(Math.max(1, Math.floor(height / 2)));
   const byLine = list === 'drives' ? driveIdLines(state) : idsOf(list, state).map((id) => [id]);
   const next = cells === 0 ? movedByLines(byLine, chosen, lines) : movedByCells(byLine.flat(), chosen, cells);

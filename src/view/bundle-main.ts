@@ -1,7 +1,7 @@
 /** Runs a command line in the bundle of one command; bin/run.js has prepared the process. */
 import { handle } from '@oclif/core';
 import { normalizeArguments } from './cli/arguments.js';
-import { asksForHelp, runCommand, type CommandClass } from './cli/run-command.js';
+import { requestsHelp, runCommand, type CommandClass } from './cli/run-command.js';
 
 /** Resolves to false, having done nothing, if the arguments name another command or ask for help. */
 export async function runBundled(
@@ -12,7 +12,7 @@ export async function runBundled(
 ): Promise<boolean> {
   const flags = { ...Bundled.baseFlags, ...Bundled.flags };
   const [first, ...args] = normalizeArguments(argv, { commands: { [id]: { flags } } });
-  if (first !== id || asksForHelp(args)) return false;
+  if (first !== id || requestsHelp(args)) return false;
   await runCommand(root, id, Bundled, args).catch(handle);
   return true;
 }

@@ -12,9 +12,15 @@ export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadTraceView = () => import('./admin/trace.js');
-export { drivesSentence, formatPercent, replicationSentence, usageSentence, verdict } from './admin/cluster-words.js';
+export {
+  drivesSentence,
+  formatPercent,
+  replicationSentence,
+  usageSentence,
+  toleranceSentence,
+} from './admin/cluster-summary.js';
 export { aliasBlock, aliasObject } from './objects/alias.js';
-export { ACCESS_KEY_PROMPT, ask, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './cli/secrets.js';
+export { ACCESS_KEY_PROMPT, prompt, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './cli/secrets.js';
 export * from './identities/access-key-flags.js';
 /** Users, groups, policies and access keys. */
 export * from './identities/users.js';
@@ -41,7 +47,7 @@ export { convertSummary } from './drives/convert.js';
 export const loadProgress = () => import('./output/progress.js');
 export { Failure, failureSentence, failWith, parserMessage } from './cli/failure.js';
 export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
-export { listingLine, listingObject, placeUrl } from './objects/listing.js';
+export { listingLine, listingObject, locationUrl } from './objects/listing.js';
 export { printable } from './output/printable.js';
 export { renderTable, type TableOptions } from './output/table.js';
 export { describeTerminal, type Palette, type Terminal } from './output/terminal.js';

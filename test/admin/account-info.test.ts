@@ -1,4 +1,4 @@
-/** What somebody may use, told while others use it too. */
+/** Account information under concurrent changes. */
 import { expect, it } from 'vitest';
 
 import { accountInfo } from '../../src/admin/calls/account-info.js';

@@ -1,4 +1,4 @@
-/** A server with an admin door for one test file, and signed requests to it. */
+/** A server with an admin API for one test file, and signed requests to it. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

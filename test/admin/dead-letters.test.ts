@@ -10,7 +10,7 @@ import type { DeadLetterPage } from '../../src/client/index.js';
 import { DeadLetterStore } from '../../src/events/dead-letter-store.js';
 import type { CallHandler, Peer, PeerService } from '../../src/net/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { AccessServer, ROOT } from '../server/access-fixture.js';
 
 const letter = (rejectedMs: number) => ({ path: 'b/k', record: '{}', reason: 'invalid', rejectedMs });
@@ -67,7 +67,7 @@ it('a damaged file can be listed and removed', async () => {
 });
 
 it('rejected audit records survive a restart, are counted, and require admin:ConfigUpdate', async () => {
-  await using web = await WebAddress.start();
+  await using web = await WebhookReceiver.start();
   web.rejects = 'rejected-bucket';
   const environment = {
     MINIO_AUDIT_WEBHOOK_ENABLE_main: 'on',

@@ -21,7 +21,7 @@ const itemOf = (index: number): HealItem => ({
   reason: '',
 });
 
-class HandClock extends SystemClock {
+class ManualClock extends SystemClock {
   elapsedMs = 0;
   override monotonicMs(): number {
     return this.elapsedMs;
@@ -30,7 +30,7 @@ class HandClock extends SystemClock {
 
 /** Heals that give what a test says, and count what was given. */
 function open(items: (target: HealTarget, options: HealOptions) => AsyncIterable<HealItem>) {
-  const clock = new HandClock();
+  const clock = new ManualClock();
   const given = { count: 0 };
   const heal = async function* (target: HealTarget, options: HealOptions): AsyncGenerator<HealItem> {
     for await (const item of items(target, options)) {

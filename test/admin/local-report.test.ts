@@ -41,7 +41,7 @@ describe('the report of a node', () => {
       healing: {
         journal,
         unreadable: { list: () => [], refresh: () => Promise.resolve() },
-        troubles: () => [],
+        problems: () => [],
         driveHeals: () => [],
         background: () => undefined,
         scanner: () => undefined,

@@ -9,7 +9,7 @@ import { S3 } from '../../src/client/s3.js';
 import { parseMetrics } from '../../src/operations/cluster/prometheus.js';
 import { chooseMetrics } from '../../src/view/admin/prometheus.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 
 const POLL = { timeout: 60_000, interval: 200 };
 const [CLUSTER, NODE, BUCKET, RESOURCE] = V2_ENDPOINTS.map((name) => `v2/metrics/${name}`) as [
@@ -23,9 +23,9 @@ const V3 = 'metrics/v3';
 const folder = temporaryFolder('metrics');
 let server: ServerProcess;
 let s3: S3;
-let webhook: WebAddress;
+let webhook: WebhookReceiver;
 beforeAll(async () => {
-  webhook = await WebAddress.start();
+  webhook = await WebhookReceiver.start();
   server = await ServerProcess.start([`${String(folder)}/d{1...2}`], {
     MINIO_CI_CD: 'on',
     MINIO_PROMETHEUS_AUTH_TYPE: 'public',

@@ -68,9 +68,11 @@ it.each([
   ['commandLine', parseDurationMs, anyUnitMs],
   ['batchJob', jobDurationMs, anyUnitMs],
   ['setting', parseGoDurationMs, (text: string) => (text.startsWith('-') ? -sum(text) : sum(text))],
-] as const)('%s accepts and refuses the same durations as released versions', (place, parse, valueOf) => {
-  expect(TEXTS.filter((text) => RELEASED[place].test(text)).length).toBeGreaterThan(1000);
-  expect(TEXTS.filter((text) => parse(text) !== (RELEASED[place].test(text) ? valueOf(text) : undefined))).toEqual([]);
+] as const)('%s accepts and refuses the same durations as released versions', (location, parse, valueOf) => {
+  expect(TEXTS.filter((text) => RELEASED[location].test(text)).length).toBeGreaterThan(1000);
+  expect(TEXTS.filter((text) => parse(text) !== (RELEASED[location].test(text) ? valueOf(text) : undefined))).toEqual(
+    [],
+  );
 });
 
 it('keeps the values of resync ages and environment variables', () => {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { bucketLifecycle, type Tag } from '../../src/bucket/index.js';
 import { isS3Error, type S3 } from '../../src/client/index.js';
-import { Session, type RemotePlace } from '../../src/operations/index.js';
+import { Session, type RemoteLocation } from '../../src/operations/index.js';
 import { getBucketCors, putBucketCors } from '../../src/operations/buckets/cors.js';
 import { getLifecycle, putLifecycle } from '../../src/operations/lifecycle/index.js';
 import {
@@ -49,12 +49,12 @@ const LIFECYCLE = bucketLifecycle({
 })!;
 const CORS = `<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>https://page.example</AllowedOrigin></CORSRule></CORSConfiguration>`;
 
-const place = (
+const location = (
   s3: S3,
   bucket: string,
   key = '',
   versionId?: string,
-): RemotePlace & { versionId: string | undefined } => ({
+): RemoteLocation & { versionId: string | undefined } => ({
   kind: 'remote',
   text: '',
   alias: '',
@@ -81,33 +81,33 @@ async function setAll(s3: S3, server: ServerProcess, isMinio: boolean): Promise<
     await putObjectLock(s3, LOCKED, undefined);
   }
   for (const key of ['governance', 'compliance', 'held']) await s3.put(LOCKED, key, Buffer.from(key));
-  await putRetention(place(s3, LOCKED, 'governance'), { mode: 'GOVERNANCE', untilMs: UNTIL_MS }, false);
-  await putRetention(place(s3, LOCKED, 'compliance'), { mode: 'COMPLIANCE', untilMs: UNTIL_MS }, false);
-  await putLegalHold(place(s3, LOCKED, 'held'), 'ON');
+  await putRetention(location(s3, LOCKED, 'governance'), { mode: 'GOVERNANCE', untilMs: UNTIL_MS }, false);
+  await putRetention(location(s3, LOCKED, 'compliance'), { mode: 'COMPLIANCE', untilMs: UNTIL_MS }, false);
+  await putLegalHold(location(s3, LOCKED, 'held'), 'ON');
   await putObjectLock(s3, LOCKED, { mode: 'GOVERNANCE', unit: 'Days', count: 9 });
   await s3.put(LOCKED, 'default', Buffer.from('default'));
 
   await s3.createBucket(RULED);
   await putLifecycle(s3, RULED, LIFECYCLE);
-  await setTags(place(s3, RULED), TAGS);
+  await setTags(location(s3, RULED), TAGS);
   await s3.setEncryption(RULED, { algorithm: 'aws:kms', keyId: 'a-key' });
   await server.mts('quota', 'set', `srv/${RULED}`, '--size', '1MiB');
   if (!isMinio) await putBucketCors(s3, RULED, CORS);
 }
 
 /** What is there to read of it. */
-async function told(s3: S3): Promise<unknown> {
+async function reported(s3: S3): Promise<unknown> {
   const { entries } = await s3.listVersions(LOCKED);
   return {
     locks: await Promise.all(
       entries.map(async ({ key, versionId, isDeleteMarker }) => {
-        const version = place(s3, LOCKED, key, versionId);
+        const version = location(s3, LOCKED, key, versionId);
         return [key, versionId, isDeleteMarker || [await getRetention(version), await getLegalHold(version)]];
       }),
     ),
     byDefault: await getObjectLock(s3, LOCKED),
     rules: (await getLifecycle(s3, RULED)).rules,
-    tags: await tagsOf(place(s3, RULED)),
+    tags: await tagsOf(location(s3, RULED)),
     encryption: await s3.encryptionOf(RULED),
   };
 }
@@ -120,7 +120,7 @@ async function expectInForce(s3: S3, lockAnswer: string): Promise<void> {
   for (const key of ['governance', 'compliance', 'held', 'default']) expect(await remove(key), key).toBe(lockAnswer);
   for (const key of ['compliance', 'held']) expect(await remove(key, bypass), key).toBe(lockAnswer);
   const shorter = { mode: 'COMPLIANCE', untilMs: UNTIL_MS - 1000 } as const;
-  expect(await code(putRetention(place(s3, LOCKED, 'compliance'), shorter, true))).toBe(lockAnswer);
+  expect(await code(putRetention(location(s3, LOCKED, 'compliance'), shorter, true))).toBe(lockAnswer);
   await s3.put(LOCKED, 'new', Buffer.from('new'));
   expect(await remove('new')).toBe(lockAnswer);
   expect(await remove('new', bypass)).toBe('done');
@@ -142,10 +142,10 @@ it.each([['MinIO', 'mts'] as const, ...(IS_SOAK ? [['mts', 'MinIO'] as const] : 
       await using server = await ServerProcess.start([join(folder.toString(), 'd{1...4}')], ENV, SERVERS[name]);
       const s3 = session.s3Of({ name: 'it', url: server.url, ...KEYS, api: 's3v4', path: 'on', source: '' });
       if (turn === 0) await setAll(s3, server, name === 'MinIO');
-      const now = await told(s3);
+      const now = await reported(s3);
       if (turn > 0) expect(now).toEqual(before);
       await expectInForce(s3, LOCK_ANSWERS[name]);
-      before = await told(s3);
+      before = await reported(s3);
       if (name === 'mts')
         expect(await getBucketCors(s3, RULED)).toEqual(
           first === 'mts' ? expect.stringContaining('page.example') : undefined,

@@ -104,9 +104,9 @@ const lines = commandLines.map((line, index) => ({ ...line, text: line.words.joi
 describe('the same command line', () => {
   const documented = readFileSync(join(import.meta.dirname, '../../docs/mc-compatibility.md'), 'utf8');
 
-  it.each(lines)('$text', ({ index, differs, isWorded }) => {
+  it.each(lines)('$text', ({ index, differs, hasOwnMessage }) => {
     const [mc, mts] = [outcomes.mc?.[index], outcomes.mts?.[index]];
-    if (isWorded === true) {
+    if (hasOwnMessage === true) {
       expect(mts?.code).toBe(mc?.code);
       expect(mts?.output.join()).toContain('<ERROR>');
     } else if (differs === undefined) expect(mts).toEqual(mc);

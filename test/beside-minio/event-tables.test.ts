@@ -89,7 +89,7 @@ it.each<{ readonly name: string; readonly servers: readonly (typeof startMts)[];
         .toEqual(['photos/same é', `photos/turn ${turn}`]);
       const kept = await services[kind].objects('objects');
       expect(kept.get('photos/same é')?.[0]?.s3.object.eTag).toBe(createHash('md5').update(String(turn)).digest('hex'));
-      await expect.poll(async () => (await services[kind].heard()).length, { timeout: 30_000 }).toBe(2 + 3 * turn);
+      await expect.poll(async () => (await services[kind].received()).length, { timeout: 30_000 }).toBe(2 + 3 * turn);
     }
     s3.destroy();
     await server.end();

@@ -10,7 +10,7 @@ import {
 import { expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { clientOf } from '../fixtures/served.js';
 import { startMinio, startMts } from './servers.js';
 
@@ -19,7 +19,7 @@ const ARN = 'arn:minio:sqs::primary:webhook';
 
 it("MinIO and mts take over each other's notification rules and events", async () => {
   using folder = temporaryFolder('events-beside-minio');
-  await using web = await WebAddress.start();
+  await using web = await WebhookReceiver.start();
   const deployment = {
     manifest: {
       layout: ['d{1...4}'],
@@ -42,7 +42,7 @@ it("MinIO and mts take over each other's notification rules and events", async (
     expect.poll(() => web.messages.map(({ Key }) => Key), { timeout: 30_000 }).toContain(`${BUCKET}/${key}`);
   const put = (s3: S3Client, Key: string): Promise<unknown> =>
     s3.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body: 'x' }));
-  const tell = (s3: S3Client, ...prefixes: readonly string[]): Promise<unknown> =>
+  const subscribe = (s3: S3Client, ...prefixes: readonly string[]): Promise<unknown> =>
     s3.send(
       new PutBucketNotificationConfigurationCommand({
         Bucket: BUCKET,
@@ -71,14 +71,14 @@ it("MinIO and mts take over each other's notification rules and events", async (
 
   await withServer(await startMinio(deployment), async (s3) => {
     await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
-    await tell(s3, 'minio/');
+    await subscribe(s3, 'minio/');
     await put(s3, 'minio/1');
     await heard('minio/1');
   });
   await withServer(await startMts(deployment), async (s3) => {
     await put(s3, 'minio/2');
     await heard('minio/2');
-    await tell(s3, 'minio/', 'mts/');
+    await subscribe(s3, 'minio/', 'mts/');
     await put(s3, 'mts/1');
     await heard('mts/1');
   });

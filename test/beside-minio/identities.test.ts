@@ -31,7 +31,11 @@ const NARROW = {
 };
 
 /** Which of a few requests somebody may make: one letter each. */
-async function rights(url: string, [accessKeyId, secretAccessKey, sessionToken]: Key, user: string): Promise<string> {
+async function permissions(
+  url: string,
+  [accessKeyId, secretAccessKey, sessionToken]: Key,
+  user: string,
+): Promise<string> {
   const credentials = { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
   const client = new S3Client({
     endpoint: url,
@@ -149,7 +153,7 @@ it('have the same permissions under both servers, whichever created them, and ca
       const owner = /-(whole|narrow)$/.test(name)
         ? name.replace(/-\w+$/, '-user')
         : name.replace('temporary', 'member');
-      found[name] = await rights(server.url, key, owner);
+      found[name] = await permissions(server.url, key, owner);
     }
     expect(found, `under ${by}`).toEqual(wanted);
 

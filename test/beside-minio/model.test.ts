@@ -1,5 +1,5 @@
 // @module-tag exhaustive
-/** The random steps that a bucket of mts and its model agree on (test/store/model), told to MinIO and to mts by S3. */
+/** The random steps that a bucket of mts and its model agree on (test/store/model), sent to MinIO and to mts by S3. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -9,7 +9,7 @@ import type { LifecycleRule, Versioning } from '../../src/bucket/index.js';
 import type { S3 } from '../../src/client/index.js';
 import { Session } from '../../src/operations/index.js';
 import { putLifecycle } from '../../src/operations/lifecycle/index.js';
-import { HandClock } from '../doubles/hand-clock.js';
+import { ManualClock } from '../doubles/manual-clock.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { expire } from '../store/model/expiry.js';
 import { Model } from '../store/model/model.js';
@@ -46,35 +46,38 @@ it.each([
     const s3 = session.s3Of({ name: 'it', url: server.url, ...keys, api: 's3v4', path: 'on', source: '' });
     for (const bucket of Object.keys(BUCKETS)) await s3.createBucket(bucket, { withLock: bucket === 'locked' });
 
-    const told: { readonly model: Model; readonly real: S3Bucket }[] = [];
+    const reported: { readonly model: Model; readonly real: S3Bucket }[] = [];
     await fc.assert(
       fc.asyncProperty(
         fc.constantFrom(...Object.entries(BUCKETS)),
         fc.commands(steps, { maxCommands: 12 }),
         async ([bucket, versioning], commands) => {
-          const clock = new HandClock(Math.floor(Date.now() / 1000) * 1000);
+          const clock = new ManualClock(Math.floor(Date.now() / 1000) * 1000);
           const model = new Model(clock, versioning, bucket === 'locked');
-          const real = new S3Bucket(s3, bucket, `${told.length}/`, steps === stepsOfThePast ? clock : undefined);
+          const real = new S3Bucket(s3, bucket, `${reported.length}/`, steps === stepsOfThePast ? clock : undefined);
           if (bucket === 'versions') await real.setVersioning(versioning);
           await fc.asyncModelRun(() => ({ model, real }), commands);
           await expectSame(model, real);
-          told.push({ model, real });
+          reported.push({ model, real });
         },
       ),
       { numRuns: SEQUENCES },
     );
 
-    const rules = fc.sample(rulesOf(fc.integer({ min: 1, max: 6 })), told.length);
+    const rules = fc.sample(rulesOf(fc.integer({ min: 1, max: 6 })), reported.length);
     const expiring = Object.keys(BUCKETS).flatMap((bucket) =>
-      told
-        .map((life, i) => ({ ...life, rules: rules[i]!.filter((rule) => bucket !== 'locked' || !takesAll(rule)) }))
+      reported
+        .map((testSet, i) => ({
+          ...testSet,
+          rules: rules[i]!.filter((rule) => bucket !== 'locked' || !takesAll(rule)),
+        }))
         .filter(({ real }) => real.bucket === bucket)
         .slice(0, EXPIRING_MAX),
     );
     for (const bucket of Object.keys(BUCKETS)) {
       const ofBucket = expiring.filter(({ real }) => real.bucket === bucket);
       const all = ofBucket
-        .flatMap((life) => below(life.real.prefix, life.rules))
+        .flatMap((testSet) => below(testSet.real.prefix, testSet.rules))
         .map((one, i) => ({ ...one, id: `${i}` }));
       await putLifecycle(s3, bucket, { rules: all });
     }
@@ -84,7 +87,7 @@ it.each([
       model.clock.pass(1000);
       await expectExpired(model, real, its);
     }
-    console.log(`${name}: ${told.length} sequences, ${expiring.length} of them with rules`);
+    console.log(`${name}: ${reported.length} sequences, ${expiring.length} of them with rules`);
     session.close();
   },
   1_800_000,

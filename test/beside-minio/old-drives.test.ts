@@ -6,7 +6,7 @@ import { MTS, temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { countVersions, writeTimes } from '../fixtures/served.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
-import { disarray, restoreFormats } from '../offline/rescue-harness.js';
+import { scrambleDrives, restoreFormats } from '../offline/rescue-harness.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';
 
 const OLD = [
@@ -61,7 +61,7 @@ describe.each([
     using folder = temporaryFolder('rescued');
     const fixture = unpackFixture(name, folder.toString(), { isWhole: true });
     const times = writeTimes(fixture);
-    const layout = restoreFormats(disarray(fixture.drives, 23), folder.toString());
+    const layout = restoreFormats(scrambleDrives(fixture.drives, 23), folder.toString());
     const rescued = { manifest: fixture.manifest, layout };
     for (const start of [startMts, startMinio]) {
       await using server = await start(rescued);

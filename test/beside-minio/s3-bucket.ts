@@ -1,10 +1,10 @@
 import type { LegalHold, Retention, Tag, Versioning } from '../../src/bucket/index.js';
 import { isS3Error, type S3 } from '../../src/client/index.js';
-import type { RemotePlace } from '../../src/operations/index.js';
+import type { RemoteLocation } from '../../src/operations/index.js';
 import { getLegalHold, getRetention, putLegalHold, putRetention } from '../../src/operations/object-lock/index.js';
 import { setTags } from '../../src/operations/objects/tags.js';
-import type { HandClock } from '../doubles/hand-clock.js';
-import type { Answer, KeptVersion, RealBucket } from '../store/model/real.js';
+import type { ManualClock } from '../doubles/manual-clock.js';
+import type { ModelResponse, KeptVersion, RealBucket } from '../store/model/real.js';
 
 /** What of a server's bucket begins with a prefix. With a clock, what is written gets its time: MinIO lets administrators say so. */
 export class S3Bucket implements RealBucket {
@@ -15,7 +15,7 @@ export class S3Bucket implements RealBucket {
     private readonly s3: S3,
     readonly bucket: string,
     readonly prefix: string,
-    private readonly clock?: HandClock,
+    private readonly clock?: ManualClock,
   ) {}
 
   setVersioning(versioning: Versioning): Promise<void> {
@@ -49,21 +49,21 @@ export class S3Bucket implements RealBucket {
     return latest.versionId;
   }
 
-  remove(key: string, versionId: string, mayBypass: boolean): Promise<Answer> {
+  remove(key: string, versionId: string, mayBypass: boolean): Promise<ModelResponse> {
     const headers = mayBypass ? { 'x-amz-bypass-governance-retention': 'true' } : {};
     return answerOf(this.s3.delete(this.bucket, this.prefix + key, { versionId, headers }));
   }
 
   tag(key: string, versionId: string, tags: readonly Tag[]): Promise<void> {
-    return setTags(this.#place(key, versionId), tags);
+    return setTags(this.#location(key, versionId), tags);
   }
 
-  retain(key: string, versionId: string, retention: Retention | undefined, mayBypass: boolean): Promise<Answer> {
-    return answerOf(putRetention(this.#place(key, versionId), retention, mayBypass));
+  retain(key: string, versionId: string, retention: Retention | undefined, mayBypass: boolean): Promise<ModelResponse> {
+    return answerOf(putRetention(this.#location(key, versionId), retention, mayBypass));
   }
 
   hold(key: string, versionId: string, legalHold: LegalHold): Promise<void> {
-    return putLegalHold(this.#place(key, versionId), legalHold);
+    return putLegalHold(this.#location(key, versionId), legalHold);
   }
 
   async versions(): Promise<readonly KeptVersion[]> {
@@ -73,11 +73,11 @@ export class S3Bucket implements RealBucket {
       entries.map(async ({ key: whole, versionId: id, isDeleteMarker: isMarker }) => {
         const key = whole.slice(prefix.length);
         if (isMarker) return { key, id, isMarker, tags: [] };
-        const place = this.#place(key, id);
+        const location = this.#location(key, id);
         const [tags, retention, legalHold] = await Promise.all([
           s3.tagsOf(bucket, whole, id),
-          getRetention(place).catch(ifUnlocked),
-          getLegalHold(place).catch(ifUnlocked),
+          getRetention(location).catch(ifUnlocked),
+          getLegalHold(location).catch(ifUnlocked),
         ]);
         return {
           key,
@@ -91,7 +91,7 @@ export class S3Bucket implements RealBucket {
     );
   }
 
-  #place(key: string, versionId: string): RemotePlace & { readonly versionId: string } {
+  #location(key: string, versionId: string): RemoteLocation & { readonly versionId: string } {
     const { s3, bucket, prefix } = this;
     return { kind: 'remote', text: '', alias: '', s3, bucket, key: prefix + key, versionId };
   }
@@ -109,7 +109,7 @@ export class S3Bucket implements RealBucket {
   }
 }
 
-async function answerOf(work: Promise<unknown>): Promise<Answer> {
+async function answerOf(work: Promise<unknown>): Promise<ModelResponse> {
   try {
     await work;
     return 'done';

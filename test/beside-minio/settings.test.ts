@@ -24,8 +24,8 @@ async function withSettings(server: ServerProcess, work: (settings: Configuratio
   await server.end();
 }
 
-async function values(settings: Configuration, place: string): Promise<Record<string, string>> {
-  const [target] = readShown(await settings.get(place));
+async function values(settings: Configuration, location: string): Promise<Record<string, string>> {
+  const [target] = readShown(await settings.get(location));
   return Object.fromEntries(target?.kv.map(({ key, value }) => [key, value]) ?? []);
 }
 

@@ -9,7 +9,7 @@ import { replicateCommands } from '../sites/replicate-commands.js';
 import {
   bucketsFollow,
   deletionSparesUnreplicated,
-  expectRights,
+  expectPermissions,
   expectSameVersions,
   identitiesFollow,
   joinWithData,
@@ -76,7 +76,7 @@ it('mts continues a site that MinIO set up, and MinIO continues it afterwards', 
     await expect.poll(async () => (await a.admin.sites()).enabled, WAIT).toBe(true);
     await a.put(`from-a-${round}`);
     await expectSameVersions(a, b, round + 1);
-    await expectRights(b, await a.addUser(`user-${round}`, 'listers'), ['list']);
+    await expectPermissions(b, await a.addUser(`user-${round}`, 'listers'), ['list']);
     await a.s3.createBucket(`bucket-${round}`);
     await expect.poll(() => b.buckets(), WAIT).toContain(`bucket-${round}`);
   }

@@ -13,7 +13,7 @@ import { BatchCalls } from '../../src/client/batch/index.js';
 import type { S3 } from '../../src/client/index.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { content, md5 } from '../store/life.js';
+import { content, md5 } from '../store/test-set.js';
 import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
 import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { MINIO } from './servers.js';
@@ -114,7 +114,7 @@ async function isSettled(): Promise<boolean> {
 }
 
 it('transitions and restores across a kill, and leaves no orphan on the tier', { timeout: 240_000 }, async () => {
-  const place = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'site/'];
+  const location = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'site/'];
   await mc(
     'ilm',
     'tier',
@@ -122,7 +122,7 @@ it('transitions and restores across a kill, and leaves no orphan on the tier', {
     'minio',
     'hot',
     'COLD',
-    ...place,
+    ...location,
     '--access-key',
     ACCESS_KEY,
     '--secret-key',

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { dueNow, expiries, uploadDueMs, type DatedVersion, type LifecycleRule } from '../../src/bucket/index.js';
-import { HandClock } from '../doubles/hand-clock.js';
+import { ManualClock } from '../doubles/manual-clock.js';
 import { expire } from '../store/model/expiry.js';
 import { Model } from '../store/model/model.js';
 import { rulesOf, TAGS } from '../store/model/rules.js';
@@ -117,7 +117,7 @@ describe('lifecycle expiration', () => {
     });
     fc.assert(
       fc.property(fc.array(version, { minLength: 1, maxLength: 5 }), rulesOf(days), days, (made, rules, daysLater) => {
-        const model = new Model(new HandClock(), 'enabled', false);
+        const model = new Model(new ManualClock(), 'enabled', false);
         const kept: (DatedVersion & { readonly id: string })[] = [];
         for (const [i, { daysAfter, isMarker, size, tags }] of made.entries()) {
           model.clock.pass((daysAfter + 0.1) * DAY_MS);

@@ -4,22 +4,22 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { S3 } from '../../src/client/s3.js';
 
-export interface Asked {
+export interface ReceivedRequest {
   readonly method: string;
   readonly url: string;
   readonly headers: IncomingMessage['headers'];
   readonly body: Buffer;
 }
 
-export type Reply = (asked: Asked, response: ServerResponse) => void;
+export type Reply = (asked: ReceivedRequest, response: ServerResponse) => void;
 
 /** Runs `use` with a client of a server whose n-th answer is `replies[n]`, the last one for all further ones. */
 export async function withServer(
   replies: readonly Reply[],
-  use: (s3: S3, asked: readonly Asked[]) => Promise<void>,
+  use: (s3: S3, asked: readonly ReceivedRequest[]) => Promise<void>,
   alias: Partial<S3['alias']> = {},
 ): Promise<void> {
-  const asked: Asked[] = [];
+  const asked: ReceivedRequest[] = [];
   const server = createServer((request, response) => {
     void buffer(request)
       .then((body) => {

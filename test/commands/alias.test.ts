@@ -117,10 +117,10 @@ test('--version is one line', async () => {
 });
 
 test('does not load the TypeScript compiler under NODE_ENV=test', async () => {
-  const tell = `import m from 'node:module'; process.on('exit', () => console.error(Object.keys(m._cache).filter((file) => file.includes('/node_modules/typescript/')).length))`;
+  const script = `import m from 'node:module'; process.on('exit', () => console.error(Object.keys(m._cache).filter((file) => file.includes('/node_modules/typescript/')).length))`;
   const child = harness.spawn(['alias', 'list'], {
     NODE_ENV: 'test',
-    NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(tell)}`,
+    NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script)}`,
   });
   expect(await ended(child)).toMatchObject({ code: 0, stderr: '0\n' });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseAlias } from '../../src/client/index.js';
 import { shareDownload } from '../../src/operations/objects/share.js';
-import { answer, withServer, type Asked } from '../client/fake-server.js';
+import { answer, withServer, type ReceivedRequest } from '../client/fake-server.js';
 import { ended, Harness, type Ended } from './cp-harness.js';
 
 const NO_METADATA = { AWS_EC2_METADATA_DISABLED: 'true' };
@@ -28,7 +28,8 @@ afterEach(() => {
 });
 
 const run = (words: string[], env = {}): Promise<Ended> => ended(h.spawn(words, { ...NO_METADATA, ...env }));
-const keyOf = ({ headers }: Asked): string | undefined => /Credential=(\w+)/.exec(headers.authorization ?? '')?.[1];
+const keyOf = ({ headers }: ReceivedRequest): string | undefined =>
+  /Credential=(\w+)/.exec(headers.authorization ?? '')?.[1];
 const PROVIDED = { accessKey: '', secretKey: '', credentialProvider: 'aws' } as const;
 
 test('an alias with a profile stores no credentials, and works for objects and for encrypted admin calls', async () => {

@@ -16,7 +16,7 @@ import { sealPayload } from '../../src/wire/index.js';
 import { metricValues } from '../admin/metric-values.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { temporaryFolder } from '../e2e/server-process.js';
-import { content, md5 } from '../store/life.js';
+import { content, md5 } from '../store/test-set.js';
 import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../tiers/clients.js';
 import { runMts, type Ended } from './mts.js';
 

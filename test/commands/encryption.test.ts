@@ -5,21 +5,21 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { defaultEncryption } from '../../src/bucket/index.js';
 import { parseKmsKeys } from '../../src/content/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
-import { ACCESS_KEY, openDoor, SECRET_KEY, type DoorFixture } from '../s3/api-fixture.js';
+import { ACCESS_KEY, openApi, SECRET_KEY, type DoorFixture } from '../s3/api-fixture.js';
 import { runMts, type Ended } from './mts.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor({
+  api = await openApi({
     realTime: true,
     kms: parseKmsKeys({ secret: `my-key:${Buffer.alloc(32).toString('base64')}` }),
   });
-  await door.store.makeBucket('photos', {});
+  await api.store.makeBucket('photos', {});
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const run = (...words: string[]): Promise<Ended> =>
-  runMts(words, { MC_HOST_loc: `http://${ACCESS_KEY}:${SECRET_KEY}@127.0.0.1:${door.port}` });
+  runMts(words, { MC_HOST_loc: `http://${ACCESS_KEY}:${SECRET_KEY}@127.0.0.1:${api.port}` });
 
 it('a bucket encrypts new objects from `encrypt set` to `encrypt clear`', async () => {
   expect((await run('encrypt', 'info', 'loc/photos')).stderr).toContain('configuration was not found');
@@ -33,7 +33,7 @@ it('a bucket encrypts new objects from `encrypt set` to `encrypt clear`', async 
   expect((await run('encrypt', 'set', 'sse-s3', 'my-key', 'loc/photos')).stderr).toContain('does not accept a key ID');
   expect((await run('encrypt', 'set', 'sse-s3', 'loc/photos/part')).stderr).toContain('a path within a bucket');
   expect((await run('encrypt', 'clear', 'loc/photos')).code).toBe(0);
-  expect(defaultEncryption(await door.store.bucketSettings('photos'))).toBeUndefined();
+  expect(defaultEncryption(await api.store.bucketSettings('photos'))).toBeUndefined();
 });
 
 it('a copy is encrypted as its flags specify', async () => {

@@ -1,18 +1,18 @@
 // @module-tag long
-/** Who is told of changes of a bucket, and what changes at the moment, from the command line. */
+/** Bucket notification rules and live events from the command line. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { reservePort } from '../ports.js';
 import { runMts, spawnMts, type Ended } from './mts.js';
 
 const folder = temporaryFolder('event-commands');
-let web: WebAddress;
+let web: WebhookReceiver;
 let server: ServerProcess;
 
 beforeAll(async () => {
-  web = await WebAddress.start();
+  web = await WebhookReceiver.start();
   const { endpoint = '', auth_token: token = '' } = web.settings;
   server = await ServerProcess.start([join(folder.toString(), 'd')], {
     MINIO_NOTIFY_WEBHOOK_ENABLE: 'on',
@@ -108,15 +108,15 @@ it('rejected events are counted, listed, replayed and removed', async () => {
 });
 
 it('audit records and server logs are delivered as soon as a target is configured', async () => {
-  await using records = await WebAddress.start();
+  await using records = await WebhookReceiver.start();
   const { endpoint = '', auth_token: token = '' } = records.settings;
   for (const kind of ['audit_webhook', 'logger_webhook'])
     await server.mts('admin', 'config', 'set', 'srv', `${kind}:a`, `endpoint=${endpoint}`, `auth_token=${token}`);
   await server.mts('cp', import.meta.filename, 'srv/photos/one');
   await server.mts('rm', 'srv/photos/one');
-  const told = (): readonly Record<string, unknown>[] => records.messages;
+  const reported = (): readonly Record<string, unknown>[] => records.messages;
   const named = (name: string): unknown =>
-    told().find(({ api }) => (api as { name?: string } | undefined)?.name === name);
+    reported().find(({ api }) => (api as { name?: string } | undefined)?.name === name);
   await expect
     .poll(() => named('DeleteMultipleObjects'), { timeout: 20_000 })
     .toMatchObject({
@@ -129,16 +129,16 @@ it('audit records and server logs are delivered as soon as a target is configure
     api: { object: 'one' },
     responseHeader: { ETag: expect.any(String) as string },
   });
-  expect(JSON.stringify(told())).not.toMatch(/Signature=[0-9a-f]{10}/);
+  expect(JSON.stringify(reported())).not.toMatch(/Signature=[0-9a-f]{10}/);
   const info = JSON.parse((await runMts(['admin', 'info', 'srv', '--json'], alias())).stdout) as { info: object };
   expect(info.info).toMatchObject({
     services: { logger: [{ 'logger-a': { status: 'online' } }], audit: [{ 'audit-a': { status: 'online' } }] },
   });
-  expect(told().some(({ ConsoleMsg: line }) => /events reach a:/.test(String(line)))).toBe(true);
+  expect(reported().some(({ ConsoleMsg: line }) => /events reach a:/.test(String(line)))).toBe(true);
   await server.mts('admin', 'config', 'reset', 'srv', 'audit_webhook:a');
-  const before = told().length;
+  const before = reported().length;
   await server.mts('ls', 'srv/photos');
-  expect(told().length).toBe(before);
+  expect(reported().length).toBe(before);
 });
 
 it('changes are shown as they happen', async () => {

@@ -6,11 +6,11 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { runMts, type Ended } from './mts.js';
 
 const folder = temporaryFolder('format-2');
-let webhook: WebAddress;
+let webhook: WebhookReceiver;
 let server: ServerProcess;
 
 beforeAll(async () => {
@@ -20,7 +20,7 @@ beforeAll(async () => {
     '-C',
     folder.toString(),
   ]);
-  webhook = await WebAddress.start();
+  webhook = await WebhookReceiver.start();
   server = await ServerProcess.start([join(folder.toString(), 'released/drives/d{1...4}')], {
     MINIO_ROOT_USER: 'admin',
     MINIO_ROOT_PASSWORD: 'admin123',

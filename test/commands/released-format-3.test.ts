@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { runMts, type Ended } from './mts.js';
 
 /** The drives record these addresses. They are below the range of `reservePort`. */
@@ -23,7 +23,7 @@ const folder = temporaryFolder('format-3');
 const root = join(folder.toString(), 'released');
 const peers: RunningServer[] = [];
 const warnings: string[] = [];
-let webhook: WebAddress;
+let webhook: WebhookReceiver;
 let server: ServerProcess;
 
 beforeAll(async () => {
@@ -37,7 +37,7 @@ beforeAll(async () => {
   const options = { accessKey: 'admin', secretKey: 'admin123', log: { info: () => {}, warn: record, error: record } };
   for (const name of ['remote', 'paris', 'berlin'] as const)
     peers.push(await startServer({ ...options, drives: [join(root, name)], port: PORTS[name] }));
-  webhook = await WebAddress.start();
+  webhook = await WebhookReceiver.start();
   // The state of a pool is recorded under its arguments, which are relative paths.
   const before = process.cwd();
   process.chdir(root);

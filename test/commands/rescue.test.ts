@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { unpackFixture } from '../fixtures/fixture.js';
-import { witness } from '../offline/rescue-harness.js';
+import { driveSnapshot } from '../offline/rescue-harness.js';
 import { runMts } from './mts.js';
 
 let root: string;
@@ -30,11 +30,11 @@ describe('a destination on a source drive is refused, and the drive is unchanged
     ['convert onto it by another name', () => ['convert', drive, '--to', `${drive}/`]],
   ])('%s', async (_, words) => {
     if (!readdirSync(root).includes('link')) symlinkSync(drive, join(root, 'link'));
-    const before = witness(drive);
+    const before = driveSnapshot(drive);
     const { code, stderr } = await runMts(words(), {});
     expect(code).toBe(1);
     expect(stderr).toMatch(/is on drive|is a server drive/);
-    expect(witness(drive)).toEqual(before);
+    expect(driveSnapshot(drive)).toEqual(before);
   });
 });
 
@@ -42,8 +42,8 @@ it('rescue cp does not write to a drive that a bucket name leads to from the des
   const bucket = readdirSync(drive).find((name) => name.endsWith('-photos'))!;
   mkdirSync(join(root, 'out'));
   symlinkSync(drive, join(root, 'out', bucket));
-  const before = witness(drive);
+  const before = driveSnapshot(drive);
   const { code, stdout } = await runMts(['rescue', 'cp', drive, '/', join(root, 'out')], {});
   expect([code, stdout]).toEqual([1, expect.stringContaining('is on drive')]);
-  expect(witness(drive)).toEqual(before);
+  expect(driveSnapshot(drive)).toEqual(before);
 });

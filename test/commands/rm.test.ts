@@ -64,7 +64,7 @@ describe('rm', () => {
   it.each(['loc/bkt/live-1', 'loc/bkt/dir/live-1'])(
     'never removes the siblings of %s, even when repeated',
     async (name) => {
-      const [kept, gone] = [`${name}0`, name].map((place) => place.replace('loc/bkt/', ''));
+      const [kept, gone] = [`${name}0`, name].map((location) => location.replace('loc/bkt/', ''));
       await h.put(`${kept}/x`, 'x');
       await h.put(gone!, 'x');
       expect((await h.run('rm', '-r', '--force', name)).stdout).toBe(`Removed \`${name}\`.\n`);

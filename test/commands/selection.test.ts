@@ -9,7 +9,7 @@ import {
   transferContext,
   untilUnreachable,
 } from '../../src/operations/transfer/index.js';
-import type { RemotePlace } from '../../src/operations/transfer/place.js';
+import type { RemoteLocation } from '../../src/operations/transfer/location.js';
 import { Harness } from './cp-harness.js';
 
 let h: Harness;
@@ -42,7 +42,7 @@ test('mv --no-overwrite keeps an existing target and its source', async () => {
 /** Uploads a directory in this process, one file at a time. */
 function upload(name: string, keepsExisting: boolean, totals = emptyTotals()): ReturnType<typeof runTransfers> {
   const { signal } = new AbortController();
-  const target: RemotePlace = { kind: 'remote', text: 'loc/bkt', alias: 'loc', s3: h.s3, bucket: 'bkt', key: '' };
+  const target: RemoteLocation = { kind: 'remote', text: 'loc/bkt', alias: 'loc', s3: h.s3, bucket: 'bkt', key: '' };
   const plan = planCopies([{ kind: 'local', text: h.path(name) }], target, { isRecursive: true, signal });
   const options = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1, keepsExisting };
   const listener = untilUnreachable({ onStart: () => {}, onBytes: () => {}, onFailed: () => {} });

@@ -48,7 +48,7 @@ class Process {
   }
 
   /** Waits for output that matches. */
-  async says(pattern: RegExp): Promise<RegExpExecArray> {
+  async waitForOutput(pattern: RegExp): Promise<RegExpExecArray> {
     for (;;) {
       const match = pattern.exec(this.stdout) ?? pattern.exec(this.stderr);
       if (match !== null) return match;
@@ -83,8 +83,8 @@ const URL_LINE = /^API: (http\S+:(\d+))$/m;
 describe('mts server', () => {
   it('starts without configuration, prints its address and credentials, and exits with 0 on a signal', async () => {
     const server = start(['server', ...ADDRESS, './data'], {});
-    const url = (await server.says(URL_LINE))[1]!;
-    await server.says(/^CLI: mts alias set local http/m);
+    const url = (await server.waitForOutput(URL_LINE))[1]!;
+    await server.waitForOutput(/^CLI: mts alias set local http/m);
     expect(server.stdout).toMatch(/RootUser: minioadmin[\s\S]*1 drive online, 0 drives offline[\s\S]*WARNING/);
     expect((await fetch(`${url}/minio/health/cluster`)).status).toBe(200);
     server.child.kill('SIGTERM');
@@ -97,8 +97,8 @@ describe('mts server', () => {
     ['minio.js', 'does not exist', 'certs'],
   ])('%s serves plain HTTP with a warning if the certificate directory %s', async (bin, _, directory) => {
     const server = start(['server', '-S', directory, ...ADDRESS, 'data'], KEYS, bin);
-    await server.says(/^API: http:/m);
-    await server.says(/public.crt and private.key were not found in .*: serving plain HTTP/);
+    await server.waitForOutput(/^API: http:/m);
+    await server.waitForOutput(/public.crt and private.key were not found in .*: serving plain HTTP/);
   });
 
   it('reads MINIO_VOLUMES and MINIO_OPTS, lets arguments override them, and never prints custom credentials', async () => {
@@ -107,9 +107,9 @@ describe('mts server', () => {
       MINIO_VOLUMES: `${root}/v{1...4}`,
       MINIO_OPTS: '--address 127.0.0.1:1 --console-address 127.0.0.1:0',
     });
-    await server.says(/4 drives online, 0 drives offline/);
-    const [, api] = await server.says(URL_LINE);
-    const [, web] = await server.says(/^WebUI: (http:\S+)/m);
+    await server.waitForOutput(/4 drives online, 0 drives offline/);
+    const [, api] = await server.waitForOutput(URL_LINE);
+    const [, web] = await server.waitForOutput(/^WebUI: (http:\S+)/m);
     const page = await fetch(api!, { headers: { accept: 'text/html' }, redirect: 'manual' });
     expect(page.headers.get('location')).toBe(`${web!}/`);
     expect(await (await fetch(web!)).text()).toContain('<title>mts</title>');
@@ -133,14 +133,14 @@ describe('mts server', () => {
 
     const launch = (): Process => start(['server', '--config-dir', 'old', ...ADDRESS, 'data'], {});
     const wrong = launch();
-    await wrong.says(/notify\.redis\.1\.enable is "perhaps"/);
-    await wrong.says(URL_LINE);
+    await wrong.waitForOutput(/notify\.redis\.1\.enable is "perhaps"/);
+    await wrong.waitForOutput(URL_LINE);
     wrong.child.kill('SIGTERM');
     expect(await wrong.exited).toBe(0);
 
     writeFileSync(file, JSON.stringify({ ...old, notify: {} }));
     const server = launch();
-    const url = (await server.says(URL_LINE))[1]!;
+    const url = (await server.waitForOutput(URL_LINE))[1]!;
     const shown = run(['admin', 'config', 'get', 'old', 'site'], {
       MC_HOST_old: url.replace('//', '//old-operator:old-secret@'),
     });
@@ -151,7 +151,7 @@ describe('mts server', () => {
 
   it('with --json prints one JSON object per line', async () => {
     const server = start(['server', '--json', ...ADDRESS, 'd{1...4}'], {});
-    await server.says(/server is up/);
+    await server.waitForOutput(/server is up/);
     server.child.kill('SIGTERM');
     expect(await server.exited).toBe(0);
     const records = server.stdout
@@ -172,7 +172,7 @@ describe('mts server', () => {
 
   it('finishes a request in flight before it exits', async () => {
     const server = start(['server', ...ADDRESS, 'data']);
-    const [, url] = await server.says(URL_LINE);
+    const [, url] = await server.waitForOutput(URL_LINE);
     const upload = request(`${url!}/bucket/key`, { method: 'PUT', headers: { 'Content-Length': 100_000 } });
     const answered = new Promise<IncomingMessage>((resolve, reject) =>
       upload.on('response', resolve).on('error', reject),
@@ -183,7 +183,7 @@ describe('mts server', () => {
     );
     await fetch(`${url!}/minio/health/live`);
     server.child.kill('SIGTERM');
-    await server.says(/stopping/);
+    await server.waitForOutput(/stopping/);
     upload.end(Buffer.alloc(50_000));
     const response = await answered;
     response.resume();
@@ -193,13 +193,13 @@ describe('mts server', () => {
 
   it('exits immediately on the second signal', async () => {
     const server = start(['server', ...ADDRESS, 'data']);
-    const [, url] = await server.says(URL_LINE);
+    const [, url] = await server.waitForOutput(URL_LINE);
     const hanging = request(`${url!}/bucket/key`, { method: 'PUT', headers: { 'Content-Length': 100_000 } });
     const cut = new Promise<void>((resolve) => hanging.on('error', () => resolve()).on('close', () => resolve()));
     hanging.write('some');
     await fetch(`${url!}/minio/health/live`);
     server.child.kill('SIGTERM');
-    await server.says(/stopping/);
+    await server.waitForOutput(/stopping/);
     server.child.kill('SIGTERM');
     expect(await server.exited).toBe(0);
     await cut;
@@ -227,27 +227,27 @@ describe('mts server', () => {
       });
     write(one);
     const server = start(['server', ...ADDRESS, '-S', certs, 'data']);
-    const [, url, port] = await server.says(URL_LINE);
+    const [, url, port] = await server.waitForOutput(URL_LINE);
     expect(url).toMatch(/^https:/);
     expect(await subject(port!)).toBe('localhost-one');
     write(two);
     server.child.kill('SIGHUP');
-    await server.says(/was reloaded/);
+    await server.waitForOutput(/was reloaded/);
     expect(await subject(port!)).toBe('localhost-two');
     writeFileSync(join(certs, 'public.crt'), 'garbage');
     server.child.kill('SIGHUP');
-    await server.says(/the previous certificate remains in use/);
+    await server.waitForOutput(/the previous certificate remains in use/);
     expect(await subject(port!)).toBe('localhost-two');
   });
 
   it('logs when a drive goes offline and returns, and keeps serving', async () => {
     const server = start(['server', ...ADDRESS, 'd{1...4}']);
-    const [, url] = await server.says(URL_LINE);
+    const [, url] = await server.waitForOutput(URL_LINE);
     renameSync(join(root, 'd2'), join(root, 'away'));
-    await server.says(/WARN.*d2 went offline: .*is missing.*remount the drive/);
+    await server.waitForOutput(/WARN.*d2 went offline: .*is missing.*remount the drive/);
     expect((await fetch(`${url!}/minio/health/cluster`)).status).toBe(200);
     renameSync(join(root, 'away'), join(root, 'd2'));
-    await server.says(/d2 is back online/);
+    await server.waitForOutput(/d2 is back online/);
   });
 });
 
@@ -318,7 +318,7 @@ describe('mts server refuses to start, with exit code 1 and a hint', () => {
     async () => {
       for (const name of ['a', 'b']) {
         const server = start(['server', ...ADDRESS, `${name}{1...4}`]);
-        await server.says(URL_LINE);
+        await server.waitForOutput(URL_LINE);
         server.child.kill('SIGTERM');
         await server.exited;
       }
@@ -367,7 +367,7 @@ describe('the minio shim', () => {
       KEYS,
       'minio.js',
     );
-    await server.says(/server is up/);
+    await server.waitForOutput(/server is up/);
     server.child.kill('SIGTERM');
     expect(await server.exited).toBe(0);
     const plain = start(
@@ -375,7 +375,7 @@ describe('the minio shim', () => {
       { MINIO_ACCESS_KEY: 'accesskey', MINIO_SECRET_KEY: 'secretkey' },
       'minio.js',
     );
-    const [, url] = await plain.says(URL_LINE);
+    const [, url] = await plain.waitForOutput(URL_LINE);
     expect((await fetch(`${url!}/minio/health/ready`)).status).toBe(200);
   });
 });

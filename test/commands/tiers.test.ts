@@ -14,7 +14,7 @@ import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
 import { metricValues } from '../admin/metric-values.js';
 import { runMts, type Ended } from './mts.js';
 import { RemoteLink } from '../doubles/remote-link.js';
-import { content, md5 } from '../store/life.js';
+import { content, md5 } from '../store/test-set.js';
 import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
 
 const SECRET = 'secret-of-the-tier';
@@ -430,8 +430,8 @@ it('stops transitioning when a cycle of tiers leads the data back to its bucket'
 
 it('is managed with the ilm commands, up to a recall that empties the tier', async () => {
   const keys = ['--access-key', 'cold', '--secret-key', SECRET];
-  const place = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'RECALL/'];
-  expect((await mts('ilm', 'tier', 'add', 's3', 'hot', 'recall', ...place, ...keys)).objects).toMatchObject([
+  const location = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'RECALL/'];
+  expect((await mts('ilm', 'tier', 'add', 's3', 'hot', 'recall', ...location, ...keys)).objects).toMatchObject([
     { status: 'success', tierName: 'RECALL', tierType: 's3' },
   ]);
   await s3.createBucket('recall', { withLock: true });

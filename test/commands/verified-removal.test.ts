@@ -6,8 +6,8 @@ import type { VersionEntry } from '../../src/client/index.js';
 import { undo } from '../../src/operations/objects/undo.js';
 import { planCopies } from '../../src/operations/transfer/copy-plan.js';
 import { moveItem } from '../../src/operations/transfer/move.js';
-import type { RemotePlace } from '../../src/operations/transfer/place.js';
-import { removePlace, type RemovalOptions } from '../../src/operations/transfer/removal.js';
+import type { RemoteLocation } from '../../src/operations/transfer/location.js';
+import { removeLocation, type RemovalOptions } from '../../src/operations/transfer/removal.js';
 import { answer, withServer } from '../client/fake-server.js';
 import { Harness } from './cp-harness.js';
 
@@ -19,7 +19,7 @@ afterAll(() => h[Symbol.asyncDispose]());
 afterEach(() => vi.restoreAllMocks());
 
 const { signal } = new AbortController();
-const at = (key: string): RemotePlace => ({
+const at = (key: string): RemoteLocation => ({
   kind: 'remote',
   text: `loc/bkt/${key}`,
   alias: 'loc',
@@ -61,9 +61,9 @@ const ALL_AGES: RemovalOptions = {
 };
 
 /** The names that were removed, and the errors. */
-async function removed(place: RemotePlace, options: Partial<RemovalOptions> = {}): Promise<string[]> {
+async function removed(location: RemoteLocation, options: Partial<RemovalOptions> = {}): Promise<string[]> {
   const results: string[] = [];
-  for await (const { name, error } of removePlace(place, { ...ALL_AGES, ...options }))
+  for await (const { name, error } of removeLocation(location, { ...ALL_AGES, ...options }))
     results.push(error?.message ?? name);
   return results;
 }
@@ -115,7 +115,7 @@ test('rm by age keeps a file that is written after the walk has seen it', async 
     h.file(file, 'old');
     utimesSync(h.path(file), 1, 1);
   }
-  const results = removePlace(
+  const results = removeLocation(
     { kind: 'local', text: h.path('aged') },
     { ...ALL_AGES, afterMs: undefined, beforeMs: 5000 },
   );

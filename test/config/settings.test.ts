@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import {
   exportedLines,
   openStored,
-  placeNamed,
+  parseConfigTarget,
   resetLines,
   normalizedValue,
   setLines,
@@ -16,8 +16,8 @@ import {
 } from '../../src/config/index.js';
 
 const set = (text: string, stored: StoredSettings = {}): StoredSettings => setLines(stored, text).stored;
-const shown = (stored: StoredSettings, place: string, environment = {}): string =>
-  shownTarget(new Settings(environment, stored), placeNamed(place));
+const shown = (stored: StoredSettings, configTarget: string, environment = {}): string =>
+  shownTarget(new Settings(environment, stored), parseConfigTarget(configTarget));
 
 describe('the table of settings', () => {
   it.each(SUBSYSTEMS as readonly Subsystem[])('has valid defaults for $name', ({ settings }) => {
@@ -107,8 +107,8 @@ describe('the displayed configuration', () => {
     expect(new Settings({}, set(text)).text('notify_webhook.comment' as never, 'a')).toBe('two words');
   });
 
-  it.each(['site', 'site:', 'site:_'])('shows the unnamed target: %s', (place) => {
-    expect(shown({}, place)).toBe('site name= region= \n');
+  it.each(['site', 'site:', 'site:_'])('shows the unnamed target: %s', (configTarget) => {
+    expect(shown({}, configTarget)).toBe('site name= region= \n');
   });
 
   it("begins with the environment's overrides", () => {

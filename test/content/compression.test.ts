@@ -18,7 +18,7 @@ import { streamOf } from './sealing.js';
 const MIB = 1024 * 1024;
 const NAME = { bucket: 'bucket', key: 'text' };
 const kms = parseKmsKeys({ secret: `a-key:${randomBytes(32).toString('base64')}` });
-const judge = (digests: ReadonlyMap<string, Uint8Array>) => ({
+const finalize = (digests: ReadonlyMap<string, Uint8Array>) => ({
   etag: Buffer.from(digests.get('md5')!).toString('hex'),
   metaSys: new Map<string, Uint8Array>(),
 });
@@ -36,12 +36,12 @@ async function store(
   bytes: Buffer,
   { size }: { readonly size: number | undefined } = { size: bytes.length },
 ) {
-  const kept = content.keep({ size, stream: streamOf(bytes, 100_000), digests: ['md5'] }, judge);
+  const kept = content.keep({ size, stream: streamOf(bytes, 100_000), digests: ['md5'] }, finalize);
   expect(kept.body).toMatchObject({ size: undefined, clientSize: size, digests: [] });
   const chunks: Buffer[] = [];
   for await (const chunk of kept.body.stream) chunks.push(Buffer.from(chunk));
   const stored = Buffer.concat(chunks);
-  const { clientSize: actualSize = -1, index, metaSys, etag } = kept.judge(new Map(), stored.length);
+  const { clientSize: actualSize = -1, index, metaSys, etag } = kept.finalize(new Map(), stored.length);
   const part = { number: 1, size: stored.length, actualSize, ...(index && { index }) };
   return {
     stored,

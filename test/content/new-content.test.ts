@@ -19,9 +19,9 @@ const kms = parseKmsKeys({ secret: `a-key:${randomBytes(32).toString('base64')}`
 const customer = randomBytes(32);
 const keys = { kms, customer: undefined };
 const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex');
-const judge = (digests: ReadonlyMap<string, Uint8Array>, size: number) => ({
+const finalize = (digests: ReadonlyMap<string, Uint8Array>, size: number) => ({
   etag: Buffer.from(digests.get('md5')!).toString('hex'),
-  told: size,
+  reported: size,
   metaSys: new Map([[CHECKSUM_RECORD_KEY, Buffer.from('record')]]),
 });
 
@@ -32,15 +32,15 @@ async function store(
   { piece = 7000, isSizeKnown = true, partNumber }: { piece?: number; isSizeKnown?: boolean; partNumber?: number } = {},
 ) {
   const size = isSizeKnown ? bytes.length : undefined;
-  const kept = content.keep({ size, stream: streamOf(bytes, piece), digests: ['md5'] }, judge, partNumber);
+  const kept = content.keep({ size, stream: streamOf(bytes, piece), digests: ['md5'] }, finalize, partNumber);
   const chunks: Buffer[] = [];
   for await (const chunk of kept.body.stream) chunks.push(Buffer.from(chunk));
   const stored = Buffer.concat(chunks);
   expect(kept.body.size).toBe(isSizeKnown ? stored.length : undefined);
   expect(kept.body.clientSize).toBe(size);
-  const verdict = kept.judge(new Map(), stored.length);
-  expect(verdict).toMatchObject({ told: bytes.length, clientSize: bytes.length });
-  return { stored, verdict };
+  const bodyMetadata = kept.finalize(new Map(), stored.length);
+  expect(bodyMetadata).toMatchObject({ reported: bytes.length, clientSize: bytes.length });
+  return { stored, bodyMetadata };
 }
 
 async function readAll(content: Content, stored: Buffer, range?: { start: number; length: number }): Promise<Buffer> {
@@ -76,12 +76,12 @@ it.each(KINDS)('content written with $kind is read back, at any size and in any 
       async (size, a, b, piece, isSizeKnown) => {
         const bytes = randomBytes(size);
         const content = await NewContent.ofObject({ encryption }, NAME, kms);
-        const { stored, verdict } = await store(content, bytes, { piece, isSizeKnown });
+        const { stored, bodyMetadata } = await store(content, bytes, { piece, isSizeKnown });
         const object = {
           size: stored.length,
           parts: [{ number: 1, size: stored.length, actualSize: size }],
-          metaSys: verdict.metaSys,
-          metaUser: new Map([['etag', verdict.etag]]),
+          metaSys: bodyMetadata.metaSys,
+          metaUser: new Map([['etag', bodyMetadata.etag]]),
         };
         expect(clientSize(object)).toBe(size);
         const read = await Content.open(object, NAME, given);
@@ -93,7 +93,7 @@ it.each(KINDS)('content written with $kind is read back, at any size and in any 
         expect((await readAll(read, stored, range)).equals(bytes.subarray(from, to))).toBe(true);
         const etag = await clientEtag(object, NAME, given);
         if (encryption.kind === 'SSE-S3') expect(etag).toBe(md5(bytes));
-        else expect(etag).toBe(verdict.etag.slice(-32));
+        else expect(etag).toBe(bodyMetadata.etag.slice(-32));
       },
     ),
     { numRuns: 25 },
@@ -110,10 +110,10 @@ it('parts of an upload, each encrypted with its own key, are read back as one ob
   const kept = [];
   for (const { number, bytes } of parts) {
     // As another request would, which knows no more than what is stored.
-    const { stored, verdict } = await store(await NewContent.resumeUpload(metaSys, NAME, keys), bytes, {
+    const { stored, bodyMetadata } = await store(await NewContent.resumeUpload(metaSys, NAME, keys), bytes, {
       partNumber: number,
     });
-    expect((await etagOpener(metaSys, NAME, keys))(verdict.etag)).toBe(md5(bytes));
+    expect((await etagOpener(metaSys, NAME, keys))(bodyMetadata.etag)).toBe(md5(bytes));
     kept.push({ number, stored, size: stored.length, actualSize: bytes.length });
   }
   const stored = Buffer.concat(kept.map((part) => part.stored));
@@ -128,7 +128,7 @@ it('parts of an upload, each encrypted with its own key, are read back as one ob
 it('content is stored unchanged if no encryption is requested', async () => {
   const content = await NewContent.ofObject({}, NAME, undefined);
   const body = { size: 1, stream: streamOf(Buffer.alloc(1)), digests: [] };
-  expect(content.keep(body, judge)).toEqual({ body, judge });
+  expect(content.keep(body, finalize)).toEqual({ body, finalize });
   expect(content.metaSys.size).toBe(0);
 });
 
@@ -156,7 +156,7 @@ it.each<ContentEncoding>([sealed, { isCompressed: true }, { ...sealed, isCompres
     for (const reads of [0, 2]) {
       const { body } = (await NewContent.ofObject(keeping, NAME, kms)).keep(
         { size: undefined, stream, digests: ['md5'] },
-        judge,
+        finalize,
       );
       const iterator = body.stream[Symbol.asyncIterator]();
       for (let i = 0; i < reads; i++) await iterator.next();

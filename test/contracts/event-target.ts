@@ -11,9 +11,9 @@ import {
   type EventRecord,
   type EventTargets,
 } from '../../src/events/index.js';
-import { change, openTargets, stateOf, trial, type EventService } from '../events/services/event-service.js';
+import { change, openTargets, stateOf, testConnection, type EventService } from '../events/services/event-service.js';
 
-export { change, openTargets, trial, type EventService } from '../events/services/event-service.js';
+export { change, openTargets, testConnection, type EventService } from '../events/services/event-service.js';
 
 /** @param kind of its settings */
 export function describeEventTarget(kind: string, start: () => Promise<EventService>): void {
@@ -29,26 +29,26 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
       rmSync(folder, { recursive: true, force: true });
     });
     const open = (): Promise<EventTargets> => openTargets(kind, service.settings, folder);
-    const tell = async (targets: EventTargets, from: number, to: number): Promise<void> => {
+    const publish = async (targets: EventTargets, from: number, to: number): Promise<void> => {
       for (let count = from; count <= to; count++)
-        for (const key of KEYS) await targets.tell(targets.names, change(key, count));
+        for (const key of KEYS) await targets.publish(targets.names, change(key, count));
     };
-    const isToldUpTo = (last: number): Promise<void> =>
+    const hasReceivedUpTo = (last: number): Promise<void> =>
       expect
-        .poll(async () => orderOf(await service.heard()), { timeout: 60_000, interval: 100 })
+        .poll(async () => orderOf(await service.received()), { timeout: 60_000, interval: 100 })
         .toEqual(Object.fromEntries(KEYS.map((key) => [key, Array.from({ length: last }, (_, index) => index + 1)])));
 
     it('delivers each object’s events in order, across an outage and a server restart', async () => {
       const targets = await open();
-      await tell(targets, 1, 10);
-      await isToldUpTo(10);
+      await publish(targets, 1, 10);
+      await hasReceivedUpTo(10);
       await service.end();
-      await tell(targets, 11, 20);
+      await publish(targets, 11, 20);
       await targets.close();
       const later = await open();
-      await tell(later, 21, 30);
+      await publish(later, 21, 30);
       await service.listen();
-      await isToldUpTo(30);
+      await hasReceivedUpTo(30);
       await reaches(later, { fault: undefined, waiting: 0, rejected: 0 });
       await later.close();
     });
@@ -57,9 +57,9 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
       await service.limitEventSize?.();
       const targets = await open();
       const key = KEYS[0] ?? '';
-      await targets.tell(targets.names, unacceptable(change(key, 99)));
-      await tell(targets, 31, 32);
-      await isToldUpTo(32);
+      await targets.publish(targets.names, unacceptable(change(key, 99)));
+      await publish(targets, 31, 32);
+      await hasReceivedUpTo(32);
       await reaches(targets, { fault: undefined, waiting: 0, deadLetters: 1, rejected: 1, refused: 0 });
       await targets.close();
 
@@ -72,9 +72,9 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
     });
 
     it('fails the connection test while the service is down', async () => {
-      await trial(kind, service.settings);
+      await testConnection(kind, service.settings);
       await service.end();
-      await expect(trial(kind, service.settings)).rejects.toThrow(/\w/);
+      await expect(testConnection(kind, service.settings)).rejects.toThrow(/\w/);
       await service.listen();
     });
   });

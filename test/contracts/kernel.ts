@@ -13,7 +13,7 @@ export interface BodyUnderTest {
   allocate(size: number): Uint8Array;
   /** Ends the use of all memory that was allocated. */
   release(): void;
-  /** The judge. */
+  /** The reference implementation. */
   expected: { codec(dataShards: number, parityShards: number): Codec };
 }
 
@@ -70,7 +70,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
       body.release();
     }
   };
-  const place = (body: BodyUnderTest, bytes: Uint8Array): Uint8Array => {
+  const location = (body: BodyUnderTest, bytes: Uint8Array): Uint8Array => {
     const memory = body.allocate(bytes.length);
     memory.set(bytes);
     return memory;
@@ -78,7 +78,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
 
   it.each(vectors)('computes the parity of %i+%i that real servers compute', (k, m, data, parity) => {
     withBody((body) => {
-      const shards = data.split(' ').map((text) => place(body, Buffer.from(text, 'hex')));
+      const shards = data.split(' ').map((text) => location(body, Buffer.from(text, 'hex')));
       const targets = Array.from({ length: m }, () => body.allocate(shards[0]?.length ?? 0));
       body.codec(k, m).encode(shards, targets);
       expect(targets.map(hex)).toEqual(parity.split(' '));
@@ -96,8 +96,8 @@ export function testErasureBody(open: () => BodyUnderTest): void {
         (length, seed, missing) => {
           withBody((body) => {
             const codec = body.codec(k, m);
-            const data = Array.from({ length: k }, (_, i) => place(body, noise(length, seed + i)));
-            const parity = Array.from({ length: m }, () => place(body, noise(length, seed - 1)));
+            const data = Array.from({ length: k }, (_, i) => location(body, noise(length, seed + i)));
+            const parity = Array.from({ length: m }, () => location(body, noise(length, seed - 1)));
             codec.encode(data, parity);
             const expected = Array.from({ length: m }, () => new Uint8Array(length));
             body.expected.codec(k, m).encode(data, expected);
@@ -105,7 +105,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
 
             const all = [...data, ...parity];
             const kept = all.map((shard, index) => (missing.includes(index) ? undefined : shard));
-            const rebuilt = missing.map(() => place(body, noise(length, seed - 2)));
+            const rebuilt = missing.map(() => location(body, noise(length, seed - 2)));
             codec.reconstruct(kept, missing, rebuilt);
             expect(rebuilt.map(hex)).toEqual(missing.map((index) => hex(all[index]!)));
           });
@@ -118,7 +118,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
   it.each([0, 1, 15, 16, 17, 4097])('does not change the bytes around targets of %i bytes', (length) => {
     withBody((body) => {
       const codec = body.codec(3, 2);
-      const data = [1, 2, 3].map((seed) => place(body, noise(length, seed)));
+      const data = [1, 2, 3].map((seed) => location(body, noise(length, seed)));
       const memories = [body.allocate(length + 64), body.allocate(length + 64)];
       for (const memory of memories) memory.fill(0xee);
       const targets = memories.map((memory) => memory.subarray(31, 31 + length));
@@ -134,7 +134,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
   it('rebuilds only the requested shards, in the requested order', () => {
     withBody((body) => {
       const codec = body.codec(4, 3);
-      const data = [1, 2, 3, 4].map((seed) => place(body, noise(100, seed)));
+      const data = [1, 2, 3, 4].map((seed) => location(body, noise(100, seed)));
       const parity = [0, 0, 0].map(() => body.allocate(100));
       codec.encode(data, parity);
       const targets = [body.allocate(100), body.allocate(100)];
@@ -146,7 +146,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
   it.each([5, 100, 40_000])('rebuilds shards of %i bytes over their source buffers', (length) => {
     withBody((body) => {
       const codec = body.codec(4, 3);
-      const data = [1, 2, 3, 4].map((seed) => place(body, noise(length, seed)));
+      const data = [1, 2, 3, 4].map((seed) => location(body, noise(length, seed)));
       const parity = [0, 0, 0].map(() => body.allocate(length));
       codec.encode(data, parity);
       codec.reconstruct([undefined, undefined, undefined, data[3], ...parity], [2, 0, 1], parity);
@@ -157,7 +157,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
   it('notices a changed byte in any shard', () => {
     withBody((body) => {
       const codec = body.codec(4, 2);
-      const all = [1, 2, 3, 4, 0, 0].map((seed) => place(body, noise(200, seed)));
+      const all = [1, 2, 3, 4, 0, 0].map((seed) => location(body, noise(200, seed)));
       codec.encode(all.slice(0, 4), all.slice(4));
       for (const shard of all) {
         shard[77]! ^= 1;
@@ -180,7 +180,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
   it('has nothing to do without parity', () => {
     withBody((body) => {
       const codec = body.codec(1, 0);
-      const data = place(body, noise(50, 1));
+      const data = location(body, noise(50, 1));
       codec.encode([data], []);
       expect(codec.verify([data])).toBe(true);
       codec.reconstruct([data], [], []);

@@ -4,8 +4,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { StorageError } from '../../src/base/index.js';
 import { lockOf, NEW_VERSIONING_DOCUMENTS, objectLockDocument, type Retention } from '../../src/bucket/index.js';
 import type { ObjectInfo, ObjectStore, PutOptions } from '../../src/store/index.js';
-import { HandClock } from '../doubles/hand-clock.js';
-import { body, content, judgeByMd5 } from '../store/life.js';
+import { ManualClock } from '../doubles/manual-clock.js';
+import { body, content, finalizeWithMd5 } from '../store/test-set.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const refusal = (work: Promise<unknown>, code: StorageError['code']): Promise<void> =>
@@ -13,10 +13,10 @@ const refusal = (work: Promise<unknown>, code: StorageError['code']): Promise<vo
 
 export function describeLocks(
   name: string,
-  make: (clock: HandClock) => { readonly store: ObjectStore; close(): Promise<void> },
+  make: (clock: ManualClock) => { readonly store: ObjectStore; close(): Promise<void> },
 ): void {
   describe(`${name} with object lock`, () => {
-    const clock = new HandClock();
+    const clock = new ManualClock();
     let under: ReturnType<typeof make>;
     let store: ObjectStore;
     let count = 0;
@@ -32,7 +32,7 @@ export function describeLocks(
     });
 
     const put = (key: string, more: Partial<PutOptions> = {}): Promise<ObjectInfo> =>
-      store.put(bucket, key, body(content(10)), { metaUser: new Map(), judge: judgeByMd5, ...more });
+      store.put(bucket, key, body(content(10)), { metaUser: new Map(), finalize: finalizeWithMd5, ...more });
     const days = (mode: Retention['mode'], many: number): Retention => ({
       mode,
       untilMs: clock.rightMs + many * DAY_MS,
@@ -88,8 +88,12 @@ export function describeLocks(
       await refusal(put('key', { origin: { versionId } }), 'object-locked');
       await refusal(store.delete(bucket, 'key', { marker: { versionId } }), 'object-locked');
       const upload = await store.createUpload(bucket, 'key', { metaUser: new Map(), origin: { versionId } });
-      const part = await store.putPart(bucket, 'key', upload.uploadId, 1, body(content(5)), { judge: judgeByMd5 });
-      const complete = store.completeUpload(bucket, 'key', upload.uploadId, [part], { judge: () => ({ etag: 'a-1' }) });
+      const part = await store.putPart(bucket, 'key', upload.uploadId, 1, body(content(5)), {
+        finalize: finalizeWithMd5,
+      });
+      const complete = store.completeUpload(bucket, 'key', upload.uploadId, [part], {
+        finalize: () => ({ etag: 'a-1' }),
+      });
       await refusal(complete, 'object-locked');
       expect(await lockOn('key', versionId)).toEqual({ legalHold: 'ON' });
     });
@@ -110,9 +114,11 @@ export function describeLocks(
       const held = await put('key', { lock: { legalHold: 'ON' } });
       expect(await lockOn('key', held.versionId)).toEqual({ retention: days('GOVERNANCE', 3), legalHold: 'ON' });
       const upload = await store.createUpload(bucket, 'key', { metaUser: new Map() });
-      const part = await store.putPart(bucket, 'key', upload.uploadId, 1, body(content(5)), { judge: judgeByMd5 });
+      const part = await store.putPart(bucket, 'key', upload.uploadId, 1, body(content(5)), {
+        finalize: finalizeWithMd5,
+      });
       const done = await store.completeUpload(bucket, 'key', upload.uploadId, [part], {
-        judge: () => ({ etag: 'a-1' }),
+        finalize: () => ({ etag: 'a-1' }),
       });
       expect(lockOf(done.metaUser)).toEqual({ retention: days('GOVERNANCE', 3) });
     });

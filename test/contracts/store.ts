@@ -7,7 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { StorageError } from '../../src/base/index.js';
 import { NEW_VERSIONING_DOCUMENTS, versioningDocument } from '../../src/bucket/index.js';
 import type { Body, ListOptions, ObjectInfo, ObjectStore, PutOptions } from '../../src/store/index.js';
-import { body, content, judgeByMd5, md5 } from '../store/life.js';
+import { body, content, finalizeWithMd5, md5 } from '../store/test-set.js';
 
 interface StoreUnderTest {
   readonly store: ObjectStore;
@@ -215,7 +215,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         const bytes = content(200_000);
         const info = await put('key', bytes, {
           metaUser: new Map([['x-amz-meta-a', '1']]),
-          judge: (digests, size) => ({
+          finalize: (digests, size) => ({
             etag: Buffer.from(digests.get('md5')!).toString('hex'),
             metaUser: new Map([['x-amz-meta-size', String(size)]]),
             metaSys: new Map([['x-minio-internal-crc', Buffer.from('kept')]]),
@@ -239,7 +239,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
             putInto(store, 'key', Buffer.alloc(0), {}, body(content(200_000), { declared })),
             'size-mismatch',
           );
-        for (const more of [{ judge: refuse }, { precondition: refuse }])
+        for (const more of [{ finalize: refuse }, { precondition: refuse }])
           await expect(putInto(store, 'key', content(200_000), more)).rejects.toBe(refused);
         expect((await bytesOf(store, 'key')).equals(old)).toBe(true);
       });
@@ -373,8 +373,8 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
     describe('an upload', () => {
       const begin = (key: string) => store.createUpload(BUCKET, key, { metaUser: new Map([['x-amz-meta-a', '1']]) });
       const send = (key: string, uploadId: string, number: number, bytes: Buffer) =>
-        store.putPart(BUCKET, key, uploadId, number, body(bytes), { judge: judgeByMd5 });
-      const judge = (): { readonly etag: string } => ({ etag: 'd41d8cd98f00b204e9800998ecf8427e-2' });
+        store.putPart(BUCKET, key, uploadId, number, body(bytes), { finalize: finalizeWithMd5 });
+      const finalize = (): { readonly etag: string } => ({ etag: 'd41d8cd98f00b204e9800998ecf8427e-2' });
 
       it('becomes an object of the chosen parts, in order, and then no longer exists', async () => {
         const { uploadId } = await begin('key');
@@ -389,7 +389,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
           'key',
           uploadId,
           [first, last].map(({ number, etag }) => ({ number, etag })),
-          { judge },
+          { finalize },
         );
         expect(info.metaUser.get('x-amz-meta-a')).toBe('1');
         expect((await bytesOf(store, 'key')).equals(Buffer.concat([content(PART, 2), content(9, 7)]))).toBe(true);
@@ -402,7 +402,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         const { uploadId } = await begin('key');
         const parts = [await send('key', uploadId, 1, content(5)), await send('key', uploadId, 2, content(6))];
         const complete = (chosen: readonly { readonly number: number; readonly etag: string }[]): Promise<ObjectInfo> =>
-          store.completeUpload(BUCKET, 'key', uploadId, chosen, { judge });
+          store.completeUpload(BUCKET, 'key', uploadId, chosen, { finalize });
         await refusal(complete(parts.map(({ number, etag }) => ({ number, etag }))), 'part-too-small');
         await refusal(complete([{ number: 1, etag: md5(content(6)) }]), 'part-invalid');
         await refusal(complete([{ number: 4, etag: parts[0]!.etag }]), 'part-invalid');
@@ -428,5 +428,5 @@ function putInto(
   more: Partial<PutOptions> = {},
   sent: Body = body(bytes),
 ): Promise<ObjectInfo> {
-  return store.put(BUCKET, key, sent, { metaUser: new Map(), judge: judgeByMd5, ...more });
+  return store.put(BUCKET, key, sent, { metaUser: new Map(), finalize: finalizeWithMd5, ...more });
 }

@@ -1,5 +1,5 @@
 // @module-tag system
-/** What deploy/ ships, judged by the tools that will read it. nginx itself judges nginx.conf: see e2e/cluster/balanced.test.ts. */
+/** What deploy/ ships, checked by the tools that will read it. nginx itself checks nginx.conf: see e2e/cluster/balanced.test.ts. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,7 +32,7 @@ describe('the systemd unit', () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('is understood by systemd', () => {
+  it('is accepted by systemd', () => {
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', '--recursive-errors=no', unit], {
       encoding: 'utf8',
     });
@@ -40,7 +40,7 @@ describe('the systemd unit', () => {
     expect([status, stderr]).toEqual([0, '']);
   });
 
-  it('exposes as little as systemd calls OK', () => {
+  it('has an exposure level that systemd rates as OK', () => {
     expectNoComplaint('systemd-analyze', 'security', '--offline=yes', '--threshold=25', unit);
   });
 
@@ -64,7 +64,7 @@ describe('the container files', () => {
     expectNoComplaint(join(root, 'node_modules/.cache/test-python/bin/hadolint'), deploy('Dockerfile'));
   });
 
-  it('the compose file keeps to the schema of the Compose specification and to its rules', () => {
+  it('the compose file conforms to the schema and rules of the Compose specification', () => {
     expectNoComplaint(
       process.execPath,
       join(root, 'node_modules/dclint/bin/dclint.cjs'),

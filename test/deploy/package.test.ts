@@ -44,7 +44,7 @@ describe('require', () => {
   it.each([
     ['node10', 'commonjs'],
     ['node16', 'node16'],
-  ])('has types where modules are found as by %s', (moduleResolution, module) => {
+  ])('has types under the module resolution of %s', (moduleResolution, module) => {
     const project = join(folder.toString(), moduleResolution);
     mkdirSync(join(project, 'node_modules'), { recursive: true });
     symlinkSync(ROOT, join(project, 'node_modules/mts'));
@@ -74,13 +74,13 @@ describe('an install', () => {
     execFileSync(process.execPath, [join(home, 'bin/install.js')], { cwd: home });
   }
 
-  it('gives a project `minio` for test suites', () => {
+  it('provides `minio` to a project for its test suites', () => {
     const packages = join(folder.toString(), 'project/node_modules');
     install(packages, join(packages, '.bin'));
     expect(execFileSync(join(packages, '.bin/minio'), ['--version'], { encoding: 'utf8' })).toMatch(/^minio version /);
   });
 
-  it('gives a machine `mts` alone: its `minio` is the real one', () => {
+  it('provides only `mts` when global, so that it does not shadow MinIO', () => {
     const commands = join(folder.toString(), 'usr/bin');
     install(join(folder.toString(), 'usr/lib/node_modules'), commands);
     expect(existsSync(join(commands, 'minio'))).toBe(false);

@@ -13,7 +13,7 @@ import { toS3Error } from '../../src/s3/errors.js';
 import { operations } from '../../src/s3/operations.js';
 import { SUBSYSTEMS, type Subsystem } from '../../src/config/index.js';
 import { OWN_SETTINGS, type Treatment } from '../../src/server/settings/known.js';
-import { DRIVE_MARKS } from '../../src/tui/drive-letters.js';
+import { DRIVE_MARKS } from '../../src/tui/drive-marks.js';
 import { EXIT, EXIT_HELP } from '../../src/view/cli/exit-codes.js';
 import { readCommands } from './commands.js';
 

@@ -23,14 +23,14 @@ export class LockNode {
   constructor(
     readonly net: LockNet,
     readonly name: string,
-    life: number,
+    incarnation: number,
   ) {
     const clock: Clock = {
       now: () => Date.now(),
       nextModTimeNs: () => 0n,
       monotonicMs: () => performance.now() + this.jumpMs,
     };
-    this.owner = { node: name, process: `${name}.${life}` };
+    this.owner = { node: name, process: `${name}.${incarnation}` };
     this.table = new LockTable({ node: name, peers: net.names.filter((peer) => peer !== name), clock });
     const voters = net.names.map((peer): LockVoter => (peer === name ? this.table : new Link(net, this, peer)));
     this.group = new LockGroup({ owner: this.owner, votersOf: () => voters, voters, clock, random: net.random });
@@ -48,7 +48,7 @@ export class LockNet {
   readonly nodes = new Map<string, LockNode>();
   readonly cuts = new Set<string>();
   latencyMs = (): number => 1;
-  #life = 0;
+  #incarnation = 0;
 
   constructor(
     readonly names: readonly string[],
@@ -58,7 +58,7 @@ export class LockNet {
   }
 
   start(name: string): LockNode {
-    const node = new LockNode(this, name, ++this.#life);
+    const node = new LockNode(this, name, ++this.#incarnation);
     this.nodes.set(name, node);
     return node;
   }

@@ -1,5 +1,5 @@
 /**
- * An ObjectStore that keeps everything in maps: what the S3 door is tested against where drives would only be in the way.
+ * An ObjectStore that keeps everything in maps: what the S3 API is tested against where drives would only be in the way.
  * It follows the contract of src/store/types.ts; keys sort by code units, which suffices for tests.
  */
 import { createHash } from 'node:crypto';
@@ -134,11 +134,11 @@ export class MemoryStore implements store.ObjectStore {
   async put(bucket: string, key: string, body: store.Body, options: store.PutOptions): Promise<ObjectInfo> {
     this.#bucket(bucket);
     const bytes = await collect(body, options.signal);
-    const verdict = options.judge(digest(body.digests, bytes), bytes.length);
-    const { clientSize: actualSize = bytes.length, index } = verdict;
+    const bodyMetadata = options.finalize(digest(body.digests, bytes), bytes.length);
+    const { clientSize: actualSize = bytes.length, index } = bodyMetadata;
     const parts = [{ number: 1, size: bytes.length, actualSize, ...(index && { index }) }];
     const metaUser = this.#newMetadata(bucket, options);
-    return this.#write(() => this.#commit(bucket, key, bytes, parts, { ...options, metaUser }, verdict));
+    return this.#write(() => this.#commit(bucket, key, bytes, parts, { ...options, metaUser }, bodyMetadata));
   }
 
   stat(bucket: string, key: string, options: { versionId?: string }): Promise<ObjectInfo> {
@@ -345,20 +345,20 @@ export class MemoryStore implements store.ObjectStore {
     uploadId: string,
     number: number,
     body: store.Body,
-    options: { judge: store.JudgeBody; signal?: AbortSignal },
+    options: { finalize: store.FinalizeBody; signal?: AbortSignal },
   ): Promise<store.PartInfo> {
     const upload = this.#upload(bucket, key, uploadId);
     const bytes = await collect(body, options.signal);
-    const verdict = options.judge(digest(body.digests, bytes), bytes.length);
+    const bodyMetadata = options.finalize(digest(body.digests, bytes), bytes.length);
     const info = {
       number,
-      etag: verdict.etag,
+      etag: bodyMetadata.etag,
       size: bytes.length,
-      actualSize: verdict.clientSize ?? bytes.length,
+      actualSize: bodyMetadata.clientSize ?? bytes.length,
       modTimeNs: this.#now(),
-      checksums: verdict.partChecksums ?? new Map<string, string>(),
+      checksums: bodyMetadata.partChecksums ?? new Map<string, string>(),
     };
-    upload.parts.set(number, { info, index: verdict.index, bytes });
+    upload.parts.set(number, { info, index: bodyMetadata.index, bytes });
     return info;
   }
 
@@ -412,7 +412,7 @@ export class MemoryStore implements store.ObjectStore {
           throw new StorageError('part-too-small', 'small', { partNumber: wanted.number });
         return part;
       });
-      const verdict = await options.judge(
+      const bodyMetadata = await options.finalize(
         chosen.map(({ info }) => info),
         upload.info,
       );
@@ -433,7 +433,7 @@ export class MemoryStore implements store.ObjectStore {
           ...(options.precondition ? { precondition: options.precondition } : {}),
           ...(upload.origin ? { origin: upload.origin } : {}),
         },
-        verdict,
+        bodyMetadata,
         uploadId,
       );
       this.#bucket(bucket).uploads.delete(uploadId);
@@ -462,7 +462,7 @@ export class MemoryStore implements store.ObjectStore {
     bytes: Buffer,
     parts: ObjectInfo['parts'],
     options: Pick<store.PutOptions, 'metaUser' | 'metaSys' | 'precondition' | 'origin'>,
-    verdict: store.BodyVerdict,
+    bodyMetadata: store.BodyMetadata,
     dataDir = this.#id(),
   ): Promise<ObjectInfo> {
     const current = this.#bucket(bucket).keys.get(key)?.[0]?.info;
@@ -479,8 +479,8 @@ export class MemoryStore implements store.ObjectStore {
       dataDir,
       erasure: { dataShards: 2, parityShards: 2, blockSizeBytes: 1 << 20, distribution: [1, 2, 3, 4] },
       parts,
-      metaUser: new Map([...options.metaUser, ...(verdict.metaUser ?? []), ['etag', verdict.etag]]),
-      metaSys: new Map([...(options.metaSys ?? []), ...(verdict.metaSys ?? [])]),
+      metaUser: new Map([...options.metaUser, ...(bodyMetadata.metaUser ?? []), ['etag', bodyMetadata.etag]]),
+      metaSys: new Map([...(options.metaSys ?? []), ...(bodyMetadata.metaSys ?? [])]),
     };
     this.#insert(bucket, key, { info, bytes });
     return info;

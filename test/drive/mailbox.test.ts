@@ -37,7 +37,7 @@ describe('a mailbox', () => {
     const { box, posts } = mailbox();
     await turnsEnd();
     box.plan(1, () => ({ batch: 'one', transfers: [] }));
-    box.hurry();
+    box.flushSoon();
     await Promise.resolve();
     box.plan(2, () => ({ batch: 'two', transfers: [] }));
     await new Promise((resolve) => process.nextTick(resolve));

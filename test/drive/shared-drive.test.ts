@@ -7,7 +7,7 @@ import { Tracer } from '../../src/base/index.js';
 import { DriveThreads, LocalDrive, SharedDrive, serveDrives } from '../../src/drive/index.js';
 import { describeDrive } from '../contracts/drive.js';
 import { driveAt } from '../doubles/kept-threads.js';
-import { answeringNode, connectionTo, stateOf } from '../net/peer/peers.js';
+import { listeningNode, connectionTo, stateOf } from '../net/peer/peers.js';
 
 describeDrive('SharedDrive', async () => {
   const id = '2f3b7a52-3a3c-4d0e-9d52-1f6f1f0c7a11';
@@ -15,7 +15,7 @@ describeDrive('SharedDrive', async () => {
   mkdirSync(join(folder, '.minio.sys'));
   writeFileSync(join(folder, '.minio.sys/format.json'), JSON.stringify({ xl: { this: id } }));
   const own = driveAt(folder);
-  const node = await answeringNode('node');
+  const node = await listeningNode('node');
   serveDrives(node.server, {
     find: (path) => (path === folder ? own : undefined),
     openGuest: (path) => new LocalDrive(path),

@@ -9,7 +9,7 @@ import { Tracer } from '../../src/base/index.js';
 import { DriveThreads, LocalDrive, PeerDrive, serveDrives, SharedDrive, type Drive } from '../../src/drive/index.js';
 import type { Peer } from '../../src/net/index.js';
 import { change, putOf, putWithParts, readPart, textOf } from '../contracts/drive-samples.js';
-import { answeringNode, connectionTo, stateOf, type TestNode } from '../net/peer/peers.js';
+import { listeningNode, connectionTo, stateOf, type TestNode } from '../net/peer/peers.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 
 const ID = '2f3b7a52-3a3c-4d0e-9d52-1f6f1f0c7a11';
@@ -27,7 +27,7 @@ interface Host {
 }
 
 async function host(drive: Drive): Promise<Host> {
-  const node = await answeringNode('node');
+  const node = await listeningNode('node');
   const calls: string[] = [];
   serveDrives(
     {

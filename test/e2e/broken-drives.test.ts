@@ -69,7 +69,7 @@ class Load {
   }
 
   /** Waits until so many more objects were written and read back. */
-  async goesOn(count: number): Promise<void> {
+  async waitForProgress(count: number): Promise<void> {
     const wanted = this.#written + count;
     await vi.waitFor(() => expect(this.#written + this.failures.length).toBeGreaterThanOrEqual(wanted), {
       timeout: WAIT_MS,
@@ -152,9 +152,9 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it('by being unmounted: reads and writes continue, and nothing is written to the empty mount point', async () => {
     const load = new Load(s3);
-    await load.goesOn(scaled(6, 20));
+    await load.waitForProgress(scaled(6, 20));
     mounts.unmount(mounts.paths[1]!);
-    await load.goesOn(scaled(30, 100));
+    await load.waitForProgress(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(s3, load.stored);
@@ -167,7 +167,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     { tags: ['long'] },
     async () => {
       const load = new Load(s3);
-      await load.goesOn(scaled(6, 20));
+      await load.waitForProgress(scaled(6, 20));
       // A writer may hold the file system for a moment.
       for (let i = 0; i < 50; i++) {
         try {
@@ -177,7 +177,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
           await sleep(5);
         }
       }
-      await load.goesOn(scaled(30, 100));
+      await load.waitForProgress(scaled(30, 100));
       await load.stop();
       expect(load.failures).toEqual([]);
       await expectStored(s3, load.stored);
@@ -229,9 +229,9 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     await using other = await ServerProcess.start(drives);
     const client = clientOf(other);
     const load = new Load(client);
-    await load.goesOn(scaled(6, 20));
+    await load.waitForProgress(scaled(6, 20));
     failing.fail();
-    await load.goesOn(scaled(30, 100));
+    await load.waitForProgress(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(client, load.stored);
@@ -240,14 +240,14 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it('by being full: reads and writes continue, and acknowledged writes are kept', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
-    await load.goesOn(scaled(6, 20));
+    await load.waitForProgress(scaled(6, 20));
     writeFileSync(join(mounts.paths[0]!, 'ballast'), Buffer.alloc(1));
     try {
       execFileSync('dd', ['if=/dev/zero', `of=${join(mounts.paths[0]!, 'ballast')}`, 'bs=1M'], { stdio: 'ignore' });
     } catch {
       // dd ends with "no space left on device": that is the point.
     }
-    await load.goesOn(scaled(30, 100));
+    await load.waitForProgress(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(s3, load.stored);
@@ -255,7 +255,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it('by having no inodes left: reads and writes continue', { tags: ['soak'] }, async () => {
     const load = new Load(s3);
-    await load.goesOn(scaled(6, 20));
+    await load.waitForProgress(scaled(6, 20));
     const path = mounts.paths[0]!;
     const used = Number(execFileSync('df', ['--output=iused', path]).toString().split('\n')[1]);
     // Some more may be made before it is done.
@@ -269,7 +269,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
       }
       expect(i).toBeLessThan(99);
     }
-    await load.goesOn(scaled(30, 100));
+    await load.waitForProgress(scaled(30, 100));
     await load.stop();
     expect(load.failures).toEqual([]);
     await expectStored(s3, load.stored);

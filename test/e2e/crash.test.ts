@@ -156,7 +156,7 @@ describe('kill -9 under load', () => {
     { rounds: 1, tags: [], env: { MTS_REQUEST_WORKERS: '1' }, name: ', as one process' },
   ])
     it(
-      `loses no acknowledged write, shows no partial one and leaves no litter (crashes: ${rounds})${name}`,
+      `loses no acknowledged write, shows no partial one and leaves no orphaned data (crashes: ${rounds})${name}`,
       { tags, timeout: 360_000 + rounds * 30_000 },
       async () => {
         const drives = [1, 2, 3, 4].map((n) => join(folder.toString(), `${rounds}-${n}`));

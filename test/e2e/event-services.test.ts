@@ -24,7 +24,7 @@ import { OpenSearch } from '../events/services/opensearch.js';
 import { PostgresServer } from '../events/services/postgres-server.js';
 import { RabbitMq } from '../events/services/rabbitmq.js';
 import { RedisServer } from '../events/services/redis-server.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { scaled } from '../soak.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
@@ -57,7 +57,7 @@ const SERVICES: Readonly<
     fields: { connection_string: 'connectionString', table: 'table', format: 'format' },
   },
   kafka: { start: () => KafkaServer.start(), fields: { topic: 'topic' } },
-  webhook: { start: () => WebAddress.start(), fields: { endpoint: 'endpoint' } },
+  webhook: { start: () => WebhookReceiver.start(), fields: { endpoint: 'endpoint' } },
   mysql: {
     start: () => MariadbServer.start(),
     fields: { dsn_string: 'dsnString', table: 'table', format: 'format' },
@@ -112,7 +112,7 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], t
     await Promise.all(
       [...services].map(([name, service]) =>
         expect
-          .poll(async () => what(await service.heard()), { timeout: 120_000, interval: 500, message: name })
+          .poll(async () => what(await service.received()), { timeout: 120_000, interval: 500, message: name })
           .toEqual(expected),
       ),
     );
@@ -162,7 +162,7 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], t
   );
 });
 
-/** By object: the sizes that it had, each once, as they were told first. */
+/** By object: the sizes that it had, each once, as they were first reported. */
 function sizesInOrder(records: readonly EventRecord[]): Record<string, number[]> {
   const sizes: Record<string, number[]> = {};
   for (const { s3 } of records) {

@@ -12,7 +12,7 @@ import { Client as MinioClient } from 'minio';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../src/events/index.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
 
 const BUCKET = 'watched';
@@ -20,12 +20,12 @@ const EVERY_CHANGE = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'] as const;
 
 describe('events of a server with two request workers', () => {
   const folder = temporaryFolder('events');
-  let web: WebAddress;
+  let web: WebhookReceiver;
   let server: ServerProcess;
   let s3: S3Client;
 
   beforeAll(async () => {
-    web = await WebAddress.start();
+    web = await WebhookReceiver.start();
     const { endpoint = '', auth_token: token = '' } = web.settings;
     server = await ServerProcess.start([join(folder.toString(), 'd{1...4}')], {
       MTS_REQUEST_WORKERS: '2',
@@ -47,7 +47,7 @@ describe('events of a server with two request workers', () => {
     folder[Symbol.dispose]();
   });
 
-  const tell = (target: string): Promise<unknown> =>
+  const subscribe = (target: string): Promise<unknown> =>
     s3.send(
       new PutBucketNotificationConfigurationCommand({
         Bucket: BUCKET,
@@ -59,8 +59,8 @@ describe('events of a server with two request workers', () => {
   const put = (Key: string): Promise<unknown> => s3.send(new PutObjectCommand({ Bucket: BUCKET, Key, Body: Key }));
 
   it("reach a webhook according to the bucket's rules, and all listeners", async () => {
-    await expect(tell('another')).rejects.toThrow(/Configured targets: arn:minio:sqs::PRIMARY:webhook/);
-    await tell('PRIMARY');
+    await expect(subscribe('another')).rejects.toThrow(/Configured targets: arn:minio:sqs::PRIMARY:webhook/);
+    await subscribe('PRIMARY');
     const heard: string[] = [];
     const client = new MinioClient({
       endPoint: '127.0.0.1',
@@ -71,15 +71,15 @@ describe('events of a server with two request workers', () => {
     });
     const listener = client.listenBucketNotification(BUCKET, 'a', '', [...EVERY_CHANGE]);
     listener.on('notification', (event) => {
-      const { eventName, s3: told } = event as EventRecord;
-      heard.push(`${eventName} ${told.object.key}`);
+      const { eventName, s3: reported } = event as EventRecord;
+      heard.push(`${eventName} ${reported.object.key}`);
     });
     // The listener says nothing of when it is there.
     await expect.poll(async () => (await put('a first'), heard.length), { timeout: 20_000 }).toBeGreaterThan(0);
     await put('a+b');
     await put('elsewhere');
     await s3.send(new DeleteObjectCommand({ Bucket: BUCKET, Key: 'a+b' }));
-    const told = [
+    const reported = [
       's3:ObjectCreated:Put watched/a+b',
       's3:ObjectCreated:Put watched/elsewhere',
       's3:ObjectRemoved:Delete watched/a+b',
@@ -93,7 +93,7 @@ describe('events of a server with two request workers', () => {
             .toSorted(),
         { timeout: WAIT_MS },
       )
-      .toEqual(told.toSorted());
+      .toEqual(reported.toSorted());
     await expect.poll(() => heard.slice(-2)).toEqual(['s3:ObjectCreated:Put a+b', 's3:ObjectRemoved:Delete a+b']);
     listener.stop();
   });

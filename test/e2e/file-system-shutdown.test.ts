@@ -25,7 +25,7 @@ const SHUTDOWNS = scaled(1, 5);
 const REQUESTS_PER_SHUTDOWN = 120;
 const ABSENT = 'absent';
 
-interface Place {
+interface ObjectAddress {
   readonly Bucket: string;
   readonly Key: string;
 }
@@ -48,18 +48,18 @@ class Client {
   async runUntilFailure(): Promise<void> {
     for (;;) {
       const step = this.#step++;
-      const place = { Bucket: this.bucket, Key: `${this.prefix}${step % 3}/${step % 7}` };
+      const location = { Bucket: this.bucket, Key: `${this.prefix}${step % 3}/${step % 7}` };
       const body = step % 5 === 4 ? undefined : randomBytes(step % 4 === 0 ? 400_000 : 3000);
       const content = body ? sha256(body) : ABSENT;
-      this.allowed.set(place.Key, [...(this.allowed.get(place.Key) ?? [ABSENT]), content]);
+      this.allowed.set(location.Key, [...(this.allowed.get(location.Key) ?? [ABSENT]), content]);
       try {
-        if (body === undefined) await this.s3.send(new DeleteObjectCommand(place));
-        else if (step % 8 === 0) await this.#uploadInParts(place, body);
-        else await this.s3.send(new PutObjectCommand({ ...place, Body: body }));
+        if (body === undefined) await this.s3.send(new DeleteObjectCommand(location));
+        else if (step % 8 === 0) await this.#uploadInParts(location, body);
+        else await this.s3.send(new PutObjectCommand({ ...location, Body: body }));
       } catch {
         return;
       }
-      this.allowed.set(place.Key, [content]);
+      this.allowed.set(location.Key, [content]);
       this.acknowledged++;
     }
   }
@@ -76,16 +76,16 @@ class Client {
     }
   }
 
-  async #uploadInParts(place: Place, Body: Buffer): Promise<void> {
-    const { UploadId } = await this.s3.send(new CreateMultipartUploadCommand(place));
-    const { ETag } = await this.s3.send(new UploadPartCommand({ ...place, UploadId, PartNumber: 1, Body }));
+  async #uploadInParts(location: ObjectAddress, Body: Buffer): Promise<void> {
+    const { UploadId } = await this.s3.send(new CreateMultipartUploadCommand(location));
+    const { ETag } = await this.s3.send(new UploadPartCommand({ ...location, UploadId, PartNumber: 1, Body }));
     const MultipartUpload = { Parts: [{ PartNumber: 1, ETag }] };
-    await this.s3.send(new CompleteMultipartUploadCommand({ ...place, UploadId, MultipartUpload }));
+    await this.s3.send(new CompleteMultipartUploadCommand({ ...location, UploadId, MultipartUpload }));
   }
 
-  async #read(place: Place): Promise<string> {
+  async #read(location: ObjectAddress): Promise<string> {
     try {
-      const { Body } = await this.s3.send(new GetObjectCommand(place));
+      const { Body } = await this.s3.send(new GetObjectCommand(location));
       return sha256(await Body!.transformToByteArray());
     } catch (error) {
       if (error instanceof NoSuchKey) return ABSENT;

@@ -6,7 +6,7 @@ import { CreateBucketCommand, DeleteObjectCommand, PutObjectCommand, S3Client } 
 import { describe, expect, it } from 'vitest';
 
 import { filesBelow } from '../store/heal/damage.js';
-import { content } from '../store/life.js';
+import { content } from '../store/test-set.js';
 import { isHealed, until } from './drive-states.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 

@@ -169,11 +169,11 @@ describe('on the drives of a MinIO deployment', () => {
     const faults: string[] = [];
     for (const [index, probe] of manifest.probes.entries()) {
       const { who, call, args } = probe;
-      const place = `${String(args['Bucket'] ?? '')}/${String(args['Key'] ?? args['Prefix'] ?? '')}`;
-      const [verdict, first, second] = manifest.answers[index]!;
+      const location = `${String(args['Bucket'] ?? '')}/${String(args['Key'] ?? args['Prefix'] ?? '')}`;
+      const [result, first, second] = manifest.answers[index]!;
       const given = await ask(probe);
       const isSame =
-        verdict === 'ok'
+        result === 'ok'
           ? given[0] === 'ok' && meaningOf(given[1]) === meaningOf(first)
           : given[0] === 'refused' &&
             // Answers to HEAD have no code; for a locked version ours is Amazon's.
@@ -181,7 +181,7 @@ describe('on the drives of a MinIO deployment', () => {
               (second === 'InvalidRequest' && given[2] === 'AccessDenied'));
       if (!isSame)
         faults.push(
-          `${who} ${call} ${place}: ${JSON.stringify(given)}, not ${JSON.stringify(manifest.answers[index])}`,
+          `${who} ${call} ${location}: ${JSON.stringify(given)}, not ${JSON.stringify(manifest.answers[index])}`,
         );
     }
     expect(faults).toEqual([]);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ofFixture, unpackFixture } from '../fixtures/fixture.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';
-import { disarray, restoreFormats } from '../offline/rescue-harness.js';
+import { scrambleDrives, restoreFormats } from '../offline/rescue-harness.js';
 import { serve } from './serve-fixture.js';
 import { MTS, ServerProcess, temporaryFolder } from './server-process.js';
 
@@ -24,7 +24,7 @@ function runMts(...words: readonly string[]): {
 describe('drives that all lost their format.json', () => {
   it('get a new one only after confirmation, and only once', { tags: ['long'] }, () => {
     using into = temporaryFolder('rescue-format');
-    const found = disarray(unpackFixture('2025-xl4', String(into)).drives, 23);
+    const found = scrambleDrives(unpackFixture('2025-xl4', String(into)).drives, 23);
 
     const refused = runMts('rescue', 'format', ...found);
     expect({ code: refused.code, stderr: refused.stderr }).toEqual({
@@ -42,7 +42,7 @@ describe('drives that all lost their format.json', () => {
 
   it('start with the printed command, even if the default set size would differ', { tags: ['soak'] }, async () => {
     using into = temporaryFolder('rescue-format');
-    const found = disarray(unpackFixture('2020-sets', String(into)).drives, 23);
+    const found = scrambleDrives(unpackFixture('2020-sets', String(into)).drives, 23);
     const { stdout } = runMts('rescue', 'format', '--yes', ...found);
     const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
     await using server = await ServerProcess.start(
@@ -68,7 +68,7 @@ describe('drives that all lost their format.json', () => {
       using into = temporaryFolder('rescue-format');
       const fixture = unpackFixture(name, String(into));
       const times = writeTimes(fixture);
-      const layout = restoreFormats(disarray(fixture.drives, 23), String(into));
+      const layout = restoreFormats(scrambleDrives(fixture.drives, 23), String(into));
       expect(layout).toHaveLength(pools);
       await using served = await serve({ ...fixture, layout });
       await expectEverything(served.s3, fixture, times);

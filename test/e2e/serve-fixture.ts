@@ -10,7 +10,7 @@ export async function serve(
   { readOnly = false } = {},
 ): Promise<{ readonly s3: S3Client } & AsyncDisposable> {
   const { accessKey, secretKey } = manifest.credentials;
-  // Keys of a KMS and sizes of sets are told by the environment.
+  // Keys of a KMS and sizes of sets are set in the environment.
   const server =
     Object.keys(manifest.env).length === 0
       ? await startServer({ drives: layout, accessKey, secretKey, readOnly })

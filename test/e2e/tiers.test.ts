@@ -7,7 +7,7 @@ import { SYSTEM_VOLUME } from '../../src/format/index.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';
 import { FixtureDeployment, storeOver } from '../store/deployment.js';
-import { body, judgeByMd5 } from '../store/life.js';
+import { body, finalizeWithMd5 } from '../store/test-set.js';
 import { serve } from './serve-fixture.js';
 import { temporaryFolder } from './server-process.js';
 
@@ -28,7 +28,10 @@ async function moveTier(fixture: FixtureDeployment, url: string): Promise<void> 
   const moved = text.replace(/http:\/\/127\.0\.0\.1:\d{5}/, url);
   expect(moved).not.toBe(text);
   expect(moved).toHaveLength(text.length);
-  await store.put(SYSTEM_VOLUME, TIERS, body(Buffer.from(moved, 'latin1')), { metaUser: new Map(), judge: judgeByMd5 });
+  await store.put(SYSTEM_VOLUME, TIERS, body(Buffer.from(moved, 'latin1')), {
+    metaUser: new Map(),
+    finalize: finalizeWithMd5,
+  });
   await store.idle();
 }
 

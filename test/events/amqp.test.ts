@@ -1,7 +1,7 @@
 // @module-tag system
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
+import { change, describeEventTarget, openTargets, testConnection } from '../contracts/event-target.js';
 import { one } from '../net/test-certificates.js';
 import { RabbitMq } from './services/rabbitmq.js';
 
@@ -28,23 +28,25 @@ describe('amqp', { tags: ['long'] }, () => {
       [{ internal: 'on' }, /set `internal` to off/],
     ];
     for (const [changes, reason] of wrong)
-      await expect(trial('amqp', { ...settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
+      await expect(testConnection('amqp', { ...settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(
+        reason,
+      );
   });
 
   it('verifies the TLS certificate', async () => {
     const url = `amqps://ada:ada-secret@127.0.0.1:${broker.tlsPort}`;
-    await expect(trial('amqp', { ...broker.settings, url })).rejects.toThrow(/certificate is not trusted/);
-    await trial('amqp', { ...broker.settings, url }, [one.cert]);
-    await trial('amqp', { ...broker.settings, url: `${url}?cacertfile=${broker.folder}/public.crt` });
+    await expect(testConnection('amqp', { ...broker.settings, url })).rejects.toThrow(/certificate is not trusted/);
+    await testConnection('amqp', { ...broker.settings, url }, [one.cert]);
+    await testConnection('amqp', { ...broker.settings, url: `${url}?cacertfile=${broker.folder}/public.crt` });
   });
 
   it('resends a message until a queue accepts it, if so configured', async () => {
     const changes = { exchange: 'made', exchange_type: 'direct', mandatory: 'on' };
     const targets = await openTargets('amqp', { ...broker.settings, ...changes });
-    await targets.tell(targets.names, change('a b', 1));
+    await targets.publish(targets.names, change('a b', 1));
     await expect.poll(() => targets.states().get('primary:amqp')?.fault).toMatch(/^the message was not routed/);
     await broker.bind('made');
-    await expect.poll(() => broker.heard(), { timeout: 20_000 }).toHaveLength(1);
+    await expect.poll(() => broker.received(), { timeout: 20_000 }).toHaveLength(1);
     const [message] = broker.messages.splice(0);
     expect(message?.text).toMatch(/^{"EventName":"s3:ObjectCreated:Put","Key":"photos\/a b","Records":\[{/);
     expect(message?.headers).toEqual({ 'minio-bucket': 'photos', 'minio-event': 's3:ObjectCreated:Put' });

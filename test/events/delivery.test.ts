@@ -41,7 +41,7 @@ async function start(failureOf: (record: string) => Error | undefined, limit = 1
     { clock: new SystemClock(), log: silentLog },
   );
   const add = async (added: readonly string[], waitMs: number): Promise<void> => {
-    for (const record of added) await delivery.tell(eventOf(record));
+    for (const record of added) await delivery.publish(eventOf(record));
     await vi.advanceTimersByTimeAsync(waitMs);
   };
   return { delivery, seen, add };

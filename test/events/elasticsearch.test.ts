@@ -3,8 +3,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { describeEventTarget, trial } from '../contracts/event-target.js';
-import { describeKeptObjects } from '../contracts/kept-objects.js';
+import { describeEventTarget, testConnection } from '../contracts/event-target.js';
+import { describeNamespaceFormat } from '../contracts/namespace-format.js';
 import { OpenSearch } from './services/opensearch.js';
 
 describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
@@ -14,7 +14,7 @@ describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
   });
   afterAll(() => server[Symbol.asyncDispose]());
 
-  describeKeptObjects(
+  describeNamespaceFormat(
     'elasticsearch',
     () => ({ ...server.settings, format: 'namespace', index: 'objects' }),
     () => server.objects('objects'),
@@ -27,7 +27,7 @@ describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
   });
 
   it('reports invalid settings', async () => {
-    await server.ask('PUT', '/other', { mappings: { properties: { Records: { type: 'keyword' } } } });
+    await server.query('PUT', '/other', { mappings: { properties: { Records: { type: 'keyword' } } } });
     const guarded = createServer((_, response) => response.writeHead(401).end());
     await new Promise<void>((resolve) => guarded.listen(0, '127.0.0.1', resolve));
     const { port } = guarded.address() as AddressInfo;
@@ -51,7 +51,9 @@ describe.runIf(OpenSearch.isThere)('elasticsearch', { tags: ['long'] }, () => {
       [{ index: 'a,b' }, '`index` is "a,b": it must be the name of one index, such as events'],
     ];
     for (const [settings, sentence] of wrong)
-      await expect(trial('elasticsearch', { ...server.settings, ...settings })).rejects.toThrow(new Error(sentence));
+      await expect(testConnection('elasticsearch', { ...server.settings, ...settings })).rejects.toThrow(
+        new Error(sentence),
+      );
     guarded.close();
   });
 

@@ -1,4 +1,4 @@
-/** The folder of what a target has yet to be told. */
+/** The folder of a target's undelivered events. */
 import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -19,10 +19,10 @@ async function allOf(queue: EventQueue<QueueRecord>): Promise<(string | undefine
 it('keeps all events and their order over restarts, though the clock was set back meanwhile', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
-  const told = ['put', 'changed', 'deleted', 'put again'];
-  for (const [turn, record] of told.entries())
+  const reported = ['put', 'changed', 'deleted', 'put again'];
+  for (const [turn, record] of reported.entries())
     expect(await (await open(path)).add(event(record), 1_800_000_000_000 - turn * 1000)).toBe(true);
-  expect(await allOf(await open(path))).toEqual(told);
+  expect(await allOf(await open(path))).toEqual(reported);
 });
 
 it('continues a queue that MinIO left', async () => {

@@ -1,7 +1,7 @@
 // @module-tag system
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
+import { change, describeEventTarget, openTargets, testConnection } from '../contracts/event-target.js';
 import { one } from '../net/test-certificates.js';
 import { KafkaServer } from './services/kafka-server.js';
 
@@ -26,29 +26,31 @@ describe.runIf(KafkaServer.isThere)('kafka', { tags: ['long'] }, () => {
       [{ client_tls_cert: '/nowhere' }, /set `tls` to on/],
     ];
     for (const [changes, reason] of wrong)
-      await expect(trial('kafka', { ...settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
+      await expect(testConnection('kafka', { ...settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(
+        reason,
+      );
   });
 
   it('authenticates with each SASL mechanism', async () => {
     for (const sasl_mechanism of ['plain', 'sha256', 'sha512'])
-      await trial('kafka', { ...server.settings, sasl_mechanism });
+      await testConnection('kafka', { ...server.settings, sasl_mechanism });
   });
 
   it('verifies the TLS certificate', async () => {
     const settings = { brokers: `127.0.0.1:${server.ports.tls}`, topic: 'events', tls: 'on' };
-    await expect(trial('kafka', settings)).rejects.toThrow(/certificate is not trusted/);
-    await trial('kafka', settings, [one.cert]);
-    await trial('kafka', { ...settings, tls_skip_verify: 'on' });
+    await expect(testConnection('kafka', settings)).rejects.toThrow(/certificate is not trusted/);
+    await testConnection('kafka', settings, [one.cert]);
+    await testConnection('kafka', { ...settings, tls_skip_verify: 'on' });
   });
 
   it.each(['none', 'gzip', 'snappy', 'lz4'])('compresses by %s, and has the path as key', async (compression_codec) => {
     const targets = await openTargets('kafka', { ...server.settings, compression_codec });
     // As MinIO’s client spreads them over three partitions.
-    for (const key of ['a b', 'é', 'c']) await targets.tell(targets.names, change(key, 1));
-    await expect.poll(() => server.heard(), { timeout: 30_000 }).toHaveLength(3);
+    for (const key of ['a b', 'é', 'c']) await targets.publish(targets.names, change(key, 1));
+    await expect.poll(() => server.received(), { timeout: 30_000 }).toHaveLength(3);
     await targets.close();
-    const places = server.messages.splice(0).map(({ key, partition }) => [key, partition]);
-    expect(Object.fromEntries(places)).toEqual({ 'photos/a b': 1, 'photos/é': 2, 'photos/c': 2 });
+    const locations = server.messages.splice(0).map(({ key, partition }) => [key, partition]);
+    expect(Object.fromEntries(locations)).toEqual({ 'photos/a b': 1, 'photos/é': 2, 'photos/c': 2 });
   });
 
   describeEventTarget('kafka', () => Promise.resolve(server));

@@ -38,7 +38,7 @@ it('does not retain events that the MQTT broker has acknowledged', async () => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const memoryAfter = async (count: number): Promise<number> => {
-    for (let n = 0; n < count; n++) await targets.tell(targets.names, change('k'.repeat(50_000), n));
+    for (let n = 0; n < count; n++) await targets.publish(targets.names, change('k'.repeat(50_000), n));
     await expect.poll(() => targets.states().get('primary:mqtt')?.waiting, { timeout: 20_000 }).toBe(0);
     collect();
     collect();

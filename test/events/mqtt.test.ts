@@ -1,7 +1,7 @@
 // @module-tag system
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
+import { change, describeEventTarget, openTargets, testConnection } from '../contracts/event-target.js';
 import { one } from '../net/test-certificates.js';
 import { Mosquitto } from './services/mosquitto.js';
 
@@ -21,24 +21,26 @@ it('reports invalid settings', async () => {
     [{ topic: 'events/#' }, /must not contain the wildcards/],
   ];
   for (const [changes, reason] of wrong)
-    await expect(trial('mqtt', { ...broker.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
+    await expect(testConnection('mqtt', { ...broker.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(
+      reason,
+    );
 });
 
 it('reports a missing permission to publish', async () => {
   const eve = { username: 'eve', password: 'eve-secret', qos: '0' };
   const targets = await openTargets('mqtt', { ...broker.settings, ...eve });
-  await targets.tell(targets.names, change('a', 1));
-  const isTold = expect.poll(() => targets.states().get('primary:mqtt')?.fault);
-  await isTold.toMatch(/refused the message.*: allow the user to publish/);
+  await targets.publish(targets.names, change('a', 1));
+  const hasReceived = expect.poll(() => targets.states().get('primary:mqtt')?.fault);
+  await hasReceived.toMatch(/refused the message.*: allow the user to publish/);
   await targets.close();
 });
 
 it('connects with TLS and with WebSockets', async () => {
   const { settings, tlsPort, webPort } = broker;
   const secure = { ...settings, broker: `ssl://127.0.0.1:${tlsPort}` };
-  await expect(trial('mqtt', secure)).rejects.toThrow(/certificate is not trusted/);
-  await trial('mqtt', secure, [one.cert]);
-  await trial('mqtt', { ...settings, broker: `ws://127.0.0.1:${webPort}/mqtt` });
+  await expect(testConnection('mqtt', secure)).rejects.toThrow(/certificate is not trusted/);
+  await testConnection('mqtt', secure, [one.cert]);
+  await testConnection('mqtt', { ...settings, broker: `ws://127.0.0.1:${webPort}/mqtt` });
 });
 
 describeEventTarget('mqtt', () => Promise.resolve(broker));

@@ -6,8 +6,8 @@
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { change, describeEventTarget, trial } from '../contracts/event-target.js';
-import { describeKeptObjects, tellAll } from '../contracts/kept-objects.js';
+import { change, describeEventTarget, testConnection } from '../contracts/event-target.js';
+import { describeNamespaceFormat, publishAll } from '../contracts/namespace-format.js';
 import { one } from '../net/test-certificates.js';
 import { MariadbServer } from './services/mariadb-server.js';
 
@@ -17,14 +17,14 @@ beforeAll(async () => {
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
-describeKeptObjects(
+describeNamespaceFormat(
   'mysql',
   () => ({ ...server.settings, format: 'namespace', table: '`the objects; --`' }),
   () => server.objects('`the objects; --`'),
 );
 
 const tried = (settings: Record<string, string>, authorities: readonly string[] = []): Promise<void> =>
-  trial('mysql', { ...server.settings, ...settings }, authorities);
+  testConnection('mysql', { ...server.settings, ...settings }, authorities);
 
 it('applies the TLS mode and variables in the DSN', async () => {
   await tried({ dsn_string: `${server.address}?tls=true&parseTime=true&time_zone=%27%2B00%3A00%27` }, [one.cert]);
@@ -35,9 +35,9 @@ it('applies the TLS mode and variables in the DSN', async () => {
 
 it('uses a table that MinIO created before 2022, whose key is the name', async () => {
   const table = 'old_objects';
-  await server.ask(`CREATE TABLE ${table} (key_name VARCHAR(768), value JSON, PRIMARY KEY (key_name))`);
+  await server.query(`CREATE TABLE ${table} (key_name VARCHAR(768), value JSON, PRIMARY KEY (key_name))`);
   const settings = { ...server.settings, format: 'namespace', table };
-  await tellAll('mysql', settings, [
+  await publishAll('mysql', settings, [
     ...[change('stays', 1), change('stays', 2), change('goes', 1)],
     { ...change('goes', 2), eventName: 's3:ObjectRemoved:Delete' },
   ]);
@@ -45,8 +45,8 @@ it('uses a table that MinIO created before 2022, whose key is the name', async (
 });
 
 it('reports invalid settings', async () => {
-  await server.ask('CREATE TABLE other (name TEXT)');
-  await server.ask('CREATE TABLE keyless (key_name VARCHAR(100), value JSON)');
+  await server.query('CREATE TABLE other (name TEXT)');
+  await server.query('CREATE TABLE keyless (key_name VARCHAR(100), value JSON)');
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [
     [
       { dsn_string: server.address.replace('mts:', 'mts:x') },

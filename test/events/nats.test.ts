@@ -7,7 +7,7 @@ import { nkeys } from '@nats-io/transport-node';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 import type { EventTargets } from '../../src/events/index.js';
-import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
+import { change, describeEventTarget, openTargets, testConnection } from '../contracts/event-target.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { ipOnly, nameOnly, one } from '../net/test-certificates.js';
 import { NatsServer } from './services/nats-server.js';
@@ -33,23 +33,25 @@ it('reports invalid settings', async () => {
     [{ cert_authority: '/nowhere' }, /^\/nowhere contains no readable certificate/],
   ];
   for (const [changes, reason] of wrong)
-    await expect(trial('nats', { ...server.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
+    await expect(testConnection('nats', { ...server.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(
+      reason,
+    );
 });
 
 it.each(['on', 'off'])('reports a missing permission to publish, with JetStream %s', async (jetstream) => {
   const targets = await opened({ ...eve, jetstream });
-  await targets.tell(targets.names, change('a', 1));
-  const isTold = expect.poll(() => targets.states().get('primary:nats')?.fault);
-  await isTold.toMatch(/Permissions Violation for Publish to "events": allow the user to publish/);
+  await targets.publish(targets.names, change('a', 1));
+  const hasReceived = expect.poll(() => targets.states().get('primary:nats')?.fault);
+  await hasReceived.toMatch(/Permissions Violation for Publish to "events": allow the user to publish/);
   await targets.close();
 });
 
 it('publishes to subscribers without JetStream', async () => {
-  await server.ask(async (connection) => {
+  await server.query(async (connection) => {
     const heard = connection.subscribe('other', { max: 1 });
     await connection.flush();
     const targets = await opened({ ...eve, jetstream: 'off', subject: 'other' });
-    await targets.tell(targets.names, change('a b', 1));
+    await targets.publish(targets.names, change('a b', 1));
     for await (const message of heard)
       expect(message.json()).toMatchObject({ EventName: 's3:ObjectCreated:Put', Key: 'photos/a b', Records: [{}] });
     await targets.close();
@@ -59,10 +61,10 @@ it('publishes to subscribers without JetStream', async () => {
 it('verifies the TLS certificate', async () => {
   await using other = await NatsServer.start(true);
   const settings = { ...other.settings, jetstream: 'off', tls: 'on' };
-  await expect(trial('nats', settings)).rejects.toThrow(/certificate is not trusted/);
-  await trial('nats', settings, [one.cert]);
-  await trial('nats', { ...settings, tls: 'off', cert_authority: `${other.folder}/public.crt` });
-  await trial('nats', { ...settings, tls_skip_verify: 'on' });
+  await expect(testConnection('nats', settings)).rejects.toThrow(/certificate is not trusted/);
+  await testConnection('nats', settings, [one.cert]);
+  await testConnection('nats', { ...settings, tls: 'off', cert_authority: `${other.folder}/public.crt` });
+  await testConnection('nats', { ...settings, tls_skip_verify: 'on' });
 });
 
 it('verifies the TLS certificate against an IP address', async () => {
@@ -71,7 +73,7 @@ it('verifies the TLS certificate against an IP address', async () => {
     const file = join(folder.toString(), 'server.pem');
     writeFileSync(file, cert + key);
     await using other = await NatsServer.startWith(`tls { cert_file: "${file}", key_file: "${file}" }`);
-    await trial('nats', { address: `127.0.0.1:${other.port}`, subject: 'events', tls: 'on' }, [cert]);
+    await testConnection('nats', { address: `127.0.0.1:${other.port}`, subject: 'events', tls: 'on' }, [cert]);
   };
   await tryWith(ipOnly);
   await expect(tryWith(nameOnly)).rejects.toThrow(/certificate is for another host/);
@@ -91,7 +93,7 @@ function jwt(issuer: KeyPair, subject: KeyPair, claims: object): string {
 
 function tryWithFile({ folder, port }: NatsServer, setting: string, text: string): Promise<void> {
   writeFileSync(join(folder, 'secret'), text);
-  return trial('nats', { address: `127.0.0.1:${port}`, subject: 'events', [setting]: join(folder, 'secret') });
+  return testConnection('nats', { address: `127.0.0.1:${port}`, subject: 'events', [setting]: join(folder, 'secret') });
 }
 
 it('authenticates with an NKey seed file', async () => {
@@ -130,8 +132,8 @@ it('starts with the TLS handshake if `tls_handshake_first` is on', async () => {
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
   const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   const settings = { ...server.settings, address, tls_handshake_first: 'on' };
-  await trial('nats', settings, [one.cert]);
-  await expect(trial('nats', settings)).rejects.toThrow(/certificate is not trusted/);
+  await testConnection('nats', settings, [one.cert]);
+  await expect(testConnection('nats', settings)).rejects.toThrow(/certificate is not trusted/);
 });
 
 describeEventTarget('nats', () => Promise.resolve(server));

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
-import { change, describeEventTarget, openTargets, trial } from '../contracts/event-target.js';
+import { change, describeEventTarget, openTargets, testConnection } from '../contracts/event-target.js';
 import { ipOnly, nameOnly, one } from '../net/test-certificates.js';
 import { Nsqd } from './services/nsqd.js';
 
@@ -29,7 +29,7 @@ async function tryUpgrade({ cert, key }: typeof one): Promise<void> {
   onTestFinished(() => void server.close());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  await trial('nsq', { nsqd_address: `127.0.0.1:${port}`, topic: 'events', tls: 'on' }, [cert]);
+  await testConnection('nsq', { nsqd_address: `127.0.0.1:${port}`, topic: 'events', tls: 'on' }, [cert]);
 }
 
 it('verifies the TLS certificate against an IP address', async () => {
@@ -52,18 +52,20 @@ describe.runIf(Nsqd.isThere)('nsq', () => {
       [{ tls: 'on' }, /TLS is not enabled on nsqd: set `tls` to off/],
     ];
     for (const [changes, reason] of wrong)
-      await expect(trial('nsq', { ...server.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(reason);
+      await expect(testConnection('nsq', { ...server.settings, ...changes }), JSON.stringify(changes)).rejects.toThrow(
+        reason,
+      );
   });
 
   it('verifies the TLS certificate', async () => {
     await using other = await Nsqd.start(true);
     const settings = { ...other.settings, tls: 'on' };
-    await expect(trial('nsq', settings)).rejects.toThrow(/certificate is not trusted/);
-    await trial('nsq', settings, [one.cert]);
-    await trial('nsq', { ...settings, tls_skip_verify: 'on' });
+    await expect(testConnection('nsq', settings)).rejects.toThrow(/certificate is not trusted/);
+    await testConnection('nsq', settings, [one.cert]);
+    await testConnection('nsq', { ...settings, tls_skip_verify: 'on' });
     // Only who publishes hears that it wants TLS.
     const targets = await openTargets('nsq', other.settings);
-    await targets.tell(targets.names, change('a', 1));
+    await targets.publish(targets.names, change('a', 1));
     await expect.poll(() => targets.states().get('primary:nsq')?.fault).toMatch(/TLS required\): set `tls` to on/);
     await targets.close();
   });

@@ -1,8 +1,8 @@
 // @module-tag system
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { describeEventTarget, trial } from '../contracts/event-target.js';
-import { describeKeptObjects } from '../contracts/kept-objects.js';
+import { describeEventTarget, testConnection } from '../contracts/event-target.js';
+import { describeNamespaceFormat } from '../contracts/namespace-format.js';
 import { PostgresServer } from './services/postgres-server.js';
 
 let server: PostgresServer;
@@ -11,17 +11,18 @@ beforeAll(async () => {
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
-describeKeptObjects(
+describeNamespaceFormat(
   'postgres',
   () => ({ ...server.settings, format: 'namespace', table: '"the objects; --"' }),
   () => server.objects('"the objects; --"'),
 );
 
-const tried = (change: Record<string, string>): Promise<void> => trial('postgres', { ...server.settings, ...change });
+const tried = (change: Record<string, string>): Promise<void> =>
+  testConnection('postgres', { ...server.settings, ...change });
 
 it('uses the tables that MinIO created', async () => {
-  await server.ask('CREATE TABLE minio_objects (key VARCHAR PRIMARY KEY, value JSONB)');
-  await server.ask('CREATE TABLE minio_events (event_time TIMESTAMP WITH TIME ZONE NOT NULL, event_data JSONB)');
+  await server.query('CREATE TABLE minio_objects (key VARCHAR PRIMARY KEY, value JSONB)');
+  await server.query('CREATE TABLE minio_events (event_time TIMESTAMP WITH TIME ZONE NOT NULL, event_data JSONB)');
   await tried({ format: 'namespace', table: 'MinIO_Objects' });
   await tried({ table: 'minio_events' });
 });
@@ -38,8 +39,8 @@ it('accepts a connection URL, and applies its TLS mode', async () => {
 });
 
 it('reports invalid settings', async () => {
-  await server.ask('CREATE TABLE other (name TEXT)');
-  await server.ask('CREATE TABLE keyless (key VARCHAR, value JSONB)');
+  await server.query('CREATE TABLE other (name TEXT)');
+  await server.query('CREATE TABLE keyless (key VARCHAR, value JSONB)');
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [
     [{ connection_string: '' }, '`connection_string` is not set: use the form host=HOST dbname=DATABASE'],
     [

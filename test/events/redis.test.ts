@@ -1,8 +1,8 @@
 // @module-tag system
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { describeEventTarget, trial } from '../contracts/event-target.js';
-import { describeKeptObjects } from '../contracts/kept-objects.js';
+import { describeEventTarget, testConnection } from '../contracts/event-target.js';
+import { describeNamespaceFormat } from '../contracts/namespace-format.js';
 import { RedisServer } from './services/redis-server.js';
 
 let server: RedisServer;
@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(() => server[Symbol.asyncDispose]());
 
-describeKeptObjects(
+describeNamespaceFormat(
   'redis',
   () => ({ ...server.settings, format: 'namespace', key: 'objects' }),
   () => server.objects('objects'),
@@ -19,7 +19,7 @@ describeKeptObjects(
 
 it('reports invalid settings', async () => {
   const { settings } = server;
-  await server.ask((client) => client.set('other', 'text'));
+  await server.query((client) => client.set('other', 'text'));
   const wrong: readonly (readonly [change: Record<string, string>, sentence: string])[] = [
     [{ key: '' }, '`address` and `key` must both be set'],
     [{ password: 'other' }, 'authentication failed: check `user` and `password`'],
@@ -32,7 +32,7 @@ it('reports invalid settings', async () => {
     ],
   ];
   for (const [change, sentence] of wrong)
-    await expect(trial('redis', { ...settings, ...change })).rejects.toThrow(new Error(sentence));
+    await expect(testConnection('redis', { ...settings, ...change })).rejects.toThrow(new Error(sentence));
 });
 
 describeEventTarget('redis', () => Promise.resolve(server));

@@ -6,9 +6,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { RejectedError } from '../../src/events/receiver.js';
 import { openWebhook } from '../../src/events/targets/webhook.js';
 import { describeEventTarget } from '../contracts/event-target.js';
-import { WebAddress } from './services/web-address.js';
+import { WebhookReceiver } from './services/webhook-receiver.js';
 
-describeEventTarget('webhook', () => WebAddress.start());
+describeEventTarget('webhook', () => WebhookReceiver.start());
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 

@@ -169,9 +169,9 @@ describe('.healing.bin', () => {
   });
 
   it('can be created to request a heal', () => {
-    const place = { driveId: 'x', poolIndex: 1, setIndex: 2, slot: 3, path: '/d', endpoint: '/d', startedNs: 99n };
-    expect(decodeHealingTracker(encodeHealingTracker(newHealingTracker(place)))).toMatchObject({
-      ...place,
+    const remote = { driveId: 'x', poolIndex: 1, setIndex: 2, slot: 3, path: '/d', endpoint: '/d', startedNs: 99n };
+    expect(decodeHealingTracker(encodeHealingTracker(newHealingTracker(remote)))).toMatchObject({
+      ...remote,
       lastUpdateNs: 99n,
       isFinished: false,
     });

@@ -27,7 +27,7 @@ function shared(chunk: Uint8Array): Uint8Array {
 afterAll(closeDigestThreads);
 
 describe.each([false, true])('a digest (threaded: %s)', (threaded) => {
-  it('computes what was asked for over all chunks in order', async () => {
+  it('computes the requested digests over all chunks in order', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.subarray([...names]),
@@ -44,7 +44,7 @@ describe.each([false, true])('a digest (threaded: %s)', (threaded) => {
     );
   });
 
-  it('has its chunk back when the update is done', async () => {
+  it('releases its chunk when the update is done', async () => {
     const digest = createDigest(['sha256'], { threaded });
     const chunk = shared(new Uint8Array(100_000));
     for (let i = 0; i < 10; i++) {
@@ -55,7 +55,7 @@ describe.each([false, true])('a digest (threaded: %s)', (threaded) => {
     expect(inHex(await digest.finish())).toEqual(expected(['sha256'], whole));
   });
 
-  it('keeps many bodies apart', async () => {
+  it('keeps concurrent bodies separate', async () => {
     const bodies = Array.from({ length: 12 }, (_, i) => Buffer.alloc(50_000, `body ${i}`));
     const results = await Promise.all(
       bodies.map(async (body) => {
@@ -67,7 +67,7 @@ describe.each([false, true])('a digest (threaded: %s)', (threaded) => {
     expect(results).toEqual(bodies.map((body) => expected(['md5', 'crc32c'], body)));
   });
 
-  it('can be given up at any time, and again', async () => {
+  it('can be abandoned at any time, repeatedly', async () => {
     const digest = createDigest(['md5'], { threaded });
     const update = digest.update(shared(new Uint8Array(1000)));
     digest.close();
@@ -80,7 +80,7 @@ describe.each([false, true])('a digest (threaded: %s)', (threaded) => {
 });
 
 describe('digest threads', () => {
-  it('digest bodies that begin and end at different times, some of which are given up', async () => {
+  it('digest bodies that begin and end at different times, some of which are abandoned', async () => {
     const digestBody = async (i: number): Promise<void> => {
       const chunks = Array.from({ length: 2 + (i % 4) }, (_, k) =>
         Buffer.alloc(100_000 + ((i * 7919 + k * 104_729) % 100_000), `body ${i}, ${k}`),
@@ -116,7 +116,7 @@ describe('digest threads', () => {
     }
   });
 
-  it('leave a chunk outside shared memory to its owner', async () => {
+  it('do not detach a chunk outside shared memory', async () => {
     const digest = createDigest(['md5'], { threaded: true });
     const chunk = Buffer.from('kept');
     const update = digest.update(chunk);
@@ -125,7 +125,7 @@ describe('digest threads', () => {
     expect(inHex(await digest.finish())).toEqual(expected(['md5'], Buffer.from('kept')));
   });
 
-  it('fail the digests under way when they are ended, and start again for the next', async () => {
+  it('fail the digests in progress when terminated, and restart for the next', async () => {
     const digest = createDigest(['md5'], { threaded: true });
     await digest.update(shared(new Uint8Array(10)));
     await closeDigestThreads();

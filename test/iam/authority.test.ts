@@ -130,7 +130,8 @@ async function rightsOf(accessKey: string, sessionToken = ''): Promise<string> {
   const who = known.requester(accessKey, sessionToken);
   return Object.entries({ r: 's3:GetObject', w: 's3:PutObject', l: 's3:ListAllMyBuckets' })
     .filter(
-      ([, action]) => known.decide(who, { action, bucket: 'docs', key: 'a', facts: () => undefined }) === 'allowed',
+      ([, action]) =>
+        known.decide(who, { action, bucket: 'docs', key: 'a', conditionValues: () => undefined }) === 'allowed',
     )
     .map(([letter]) => letter)
     .join('');
@@ -150,7 +151,7 @@ describe('the identities of a deployment', () => {
         action: 's3:GetObject',
         bucket: 'docs',
         key: 'a',
-        facts: (name) => (name === 'SecureTransport' ? [isSecure] : undefined),
+        conditionValues: (name) => (name === 'SecureTransport' ? [isSecure] : undefined),
       });
     expect(decideFor('true')).toBe('allowed');
     expect(decideFor('false')).toBe('denied');

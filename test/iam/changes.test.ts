@@ -96,7 +96,8 @@ const importAs = ({ authority, change }: Server, archive: Parameters<typeof vali
 const mayRead = ({ authority }: Server, accessKey: string): boolean => {
   const who = authority.requester(accessKey, '');
   return (
-    authority.decide(who, { action: 's3:GetObject', bucket: 'docs', key: 'a', facts: () => undefined }) === 'allowed'
+    authority.decide(who, { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined }) ===
+    'allowed'
   );
 };
 
@@ -206,10 +207,12 @@ describe('a change of identities', () => {
         { ...FOR_EVER, user, policies: ['reads'] },
         { seconds: '', policy: '', revokeType: '' },
       );
-    const outsider = 'uid=bob,dc=example';
-    await change((draft) => attachPolicies(draft, { outsider }, ['reads']));
-    await expect(change((draft) => removePolicy(draft, 'reads'))).rejects.toThrow(`attached to ${outsider}; detach`);
-    await change((draft) => detachPolicies(draft, { outsider }, ['reads']));
+    const externalUser = 'uid=bob,dc=example';
+    await change((draft) => attachPolicies(draft, { externalUser }, ['reads']));
+    await expect(change((draft) => removePolicy(draft, 'reads'))).rejects.toThrow(
+      `attached to ${externalUser}; detach`,
+    );
+    await change((draft) => detachPolicies(draft, { externalUser }, ['reads']));
     await change((draft) => removePolicy(draft, 'reads'));
     expect(identities.directory().policy('reads')).toBeUndefined();
   });
@@ -298,7 +301,7 @@ describe('a change of identities', () => {
     await there.change((draft) => joinGroup(draft, 'away', []));
     await there.change((draft) => attachPolicies(draft, { group: 'away' }, ['readonly']));
     await there.change((draft) => setGroupStatus(draft, 'away', false));
-    await there.change((draft) => attachPolicies(draft, { outsideGroup: ofLdap }, ['readonly']));
+    await there.change((draft) => attachPolicies(draft, { externalGroup: ofLdap }, ['readonly']));
     const archive = exportIdentities(there.identities.directory());
     for (const time of ['first', 'again']) {
       const imported = await importAs(here, archive);

@@ -83,8 +83,9 @@ it(
       const { identity } = generatePolicies(seed + 1, isValid);
       const policy: Policy = parsePolicy(documentOf(...identity));
       const allowed = PROBES.map(({ action, bucket, key, context }) => {
-        const facts = (name: string): readonly string[] | undefined => context[`s3:${name}`] ?? context[`aws:${name}`];
-        return decide([policy], { action, bucket, key, facts }) === 'allowed';
+        const conditionValues = (name: string): readonly string[] | undefined =>
+          context[`s3:${name}`] ?? context[`aws:${name}`];
+        return decide([policy], { action, bucket, key, conditionValues }) === 'allowed';
       });
       return { identity, policy, allowed };
     });

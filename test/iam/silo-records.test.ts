@@ -79,7 +79,7 @@ const contentsOf = (directory: Directory) => ({
   users: [...directory.users.keys()].sort(),
   keys: [...directory.accessKeys.keys(), ...directory.temporary.keys()],
   groups: Object.fromEntries([...directory.groups].map(([name, { members }]) => [name, members])),
-  attachments: [directory.userAttachments, directory.outsiderAttachments, directory.groupAttachments].flatMap((all) => [
+  attachments: [directory.userAttachments, directory.externalAttachments, directory.groupAttachments].flatMap((all) => [
     ...all.keys(),
   ]),
   policies: [...directory.storedPolicies.keys()],

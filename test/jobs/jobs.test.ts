@@ -5,24 +5,24 @@ import type { LockHandle, Locker } from '../../src/cluster/index.js';
 import type { JobKind, JobStatus } from '../../src/jobs/index.js';
 import type { StoreContext } from '../../src/store/context.js';
 import { createStore, walkSet, type Store } from '../../src/store/index.js';
-import { NaughtyDrive } from '../doubles/naughty-drive.js';
+import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { poolOf } from '../store/deployment.js';
-import { hurry, until } from '../store/heal/healing-life.js';
-import { BUCKET, Life, content } from '../store/life.js';
+import { fastPause, until } from '../store/heal/healing-setup.js';
+import { BUCKET, TestSet, content } from '../store/test-set.js';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `key-${String(i).padStart(2, '0')}`);
 const REQUEST = { kind: 'test', params: { bucket: BUCKET }, description: 'all keys' };
 
 /** A bucket with KEYS, and a kind of job that visits them one by one. */
 async function setUp() {
-  const life = await Life.begin(4);
-  await Promise.all(KEYS.map((key) => life.put(key, content(10))));
-  await life.idle();
+  const scope = await TestSet.begin(4);
+  await Promise.all(KEYS.map((key) => scope.put(key, content(10))));
+  await scope.idle();
   const stores: Store[] = [];
   onTestFinished(async () => {
     for (const store of stores) await store.jobs.close();
     for (const store of stores) await store.idle();
-    await life[Symbol.asyncDispose]();
+    await scope[Symbol.asyncDispose]();
   });
   const seen = {
     visited: [] as string[],
@@ -47,14 +47,14 @@ async function setUp() {
     finish: (_job, { state }) => Promise.resolve(void seen.finished.push(state)),
   };
   const node = (own: Partial<Pick<StoreContext, 'deployment' | 'locker'>> = {}): Store => {
-    const { deployment, locker, clock, random } = { ...life.context, ...own };
-    const store = createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry });
+    const { deployment, locker, clock, random } = { ...scope.context, ...own };
+    const store = createStore({ deployment, locker, clock, random, log: silentLog, schedule: fastPause });
     store.jobs.register('test', () => Promise.resolve(kind));
     store.jobs.open();
     stores.push(store);
     return store;
   };
-  return { life, seen, node };
+  return { scope, seen, node };
 }
 
 async function ended({ jobs }: Store, id: string): Promise<JobStatus> {
@@ -126,12 +126,12 @@ function mortal(locker: Locker): Locker & { readonly die: () => void } {
 }
 
 it("continues the task of a dead node at its checkpoint, on a node that has none of the set's drives", async () => {
-  const { life, seen, node } = await setUp();
-  const { id: deploymentId, pools } = life.context.deployment;
+  const { scope, seen, node } = await setUp();
+  const { id: deploymentId, pools } = scope.context.deployment;
   const remote = pools[0]!.sets[0]!.drives.map((drive) =>
-    Object.defineProperty(new NaughtyDrive(drive!), 'isLocal', { value: false }),
+    Object.defineProperty(new FaultyDrive(drive!), 'isLocal', { value: false }),
   );
-  const locker = mortal(life.context.locker);
+  const locker = mortal(scope.context.locker);
   const first = node({ locker });
   seen.blockAt = 'key-06';
   const { id } = await first.jobs.start(REQUEST);

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../src/base/index.js';
 import type { S3 } from '../../src/client/index.js';
-import { Session, type RemotePlace } from '../../src/operations/index.js';
+import { Session, type RemoteLocation } from '../../src/operations/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { ensureBucket } from '../../src/offline/content/bucket.js';
 import { contentKeys } from '../../src/offline/content/keys.js';
@@ -24,8 +24,8 @@ import { IS_SOAK } from '../soak.js';
 let root: string;
 let server: RunningServer;
 /** mts, and the same behind a name that promises nothing: another S3, to which versions come without ids and times. */
-let exactPlace: RemotePlace;
-let place: RemotePlace;
+let exactLocation: RemoteLocation;
+let location: RemoteLocation;
 let proxy: Server;
 
 beforeEach(async () => {
@@ -40,11 +40,11 @@ beforeEach(async () => {
     asked.pipe(passed);
   });
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
-  const placeAt = (url: string): RemotePlace => {
+  const locationAt = (url: string): RemoteLocation => {
     return { kind: 'remote', text: 'new', alias: 'new', s3: clientOf({ ...server, url }), bucket: '', key: '' };
   };
-  place = placeAt(`http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
-  exactPlace = placeAt(server.url);
+  location = locationAt(`http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  exactLocation = locationAt(server.url);
 });
 afterEach(async () => {
   proxy.closeAllConnections();
@@ -70,11 +70,11 @@ function run(
     readonly isDryRun?: boolean;
     readonly keys?: Parameters<typeof contentKeys>[0];
     readonly rootCredential?: string;
-    readonly target?: RemotePlace;
+    readonly target?: RemoteLocation;
     readonly onVersion?: () => void;
   } = {},
 ): ReturnType<typeof convertDrives> {
-  const { isDryRun = false, target = place, onVersion = () => undefined } = more;
+  const { isDryRun = false, target = location, onVersion = () => undefined } = more;
   const listener = { onVersion, onFailure: () => undefined, onDifference: () => undefined };
   return convertDrives({
     sources: fixture.layout,
@@ -90,7 +90,7 @@ function run(
 
 /** What the manifest promises, asked of the server; versions are found by their order. */
 async function expectAll({ manifest }: Fixture, withOtherEtag: readonly string[] = []): Promise<number> {
-  const { s3 } = place;
+  const { s3 } = location;
   let seen = 0;
   expect((await s3.listBuckets()).map(({ name }) => name)).toEqual(Object.keys(manifest.buckets).sort());
   for (const [bucket, { objects, versioning }] of Object.entries(manifest.buckets)) {
@@ -139,7 +139,7 @@ for (const { name, unknownParts } of [
       const fixture = unpackFixture(name, root);
       const before = fixture.drives.map(snapshotOf);
       expect(await run(fixture, { isDryRun: true })).toMatchObject({ isExact: false, doneCount: 0 });
-      expect(await place.s3.listBuckets()).toEqual([]);
+      expect(await location.s3.listBuckets()).toEqual([]);
       const report = await run(fixture);
       expect(report.failures).toEqual([]);
       expect(report).toMatchObject({
@@ -177,14 +177,14 @@ it('versions and delete markers are copied in order, even if a run stopped betwe
 
 it('existing objects on the server are not overwritten, and everything else is copied', async () => {
   const fixture = unpackFixture('2017-fs', root);
-  await place.s3.createBucket('lsdgys-photos');
-  await place.s3.put('lsdgys-photos', 'docs.txt', Buffer.from('somebody else wrote this'));
+  await location.s3.createBucket('lsdgys-photos');
+  await location.s3.put('lsdgys-photos', 'docs.txt', Buffer.from('somebody else wrote this'));
   const report = await run(fixture);
   expect(report.failures).toMatchObject([
     { bucket: 'lsdgys-photos', key: 'docs.txt', reason: expect.stringContaining('not overwritten') as string },
   ]);
   expect(report.doneCount).toBe(report.versionCount - 1);
-  const { body } = await place.s3.get('lsdgys-photos', 'docs.txt');
+  const { body } = await location.s3.get('lsdgys-photos', 'docs.txt');
   expect(Buffer.concat((await body.toArray()) as Buffer[]).toString()).toBe('somebody else wrote this');
 });
 
@@ -193,7 +193,7 @@ it.each([
   { source: 'enabled', present: 'Enabled', after: 'Enabled' },
   { source: 'suspended', present: undefined, after: 'Suspended' },
 ] as const)('versioning $source on the source and $present on the server ends $after', async (row) => {
-  const { s3 } = exactPlace;
+  const { s3 } = exactLocation;
   const excludedPrefixes = row.present === 'Enabled' ? ['cache/'] : [];
   await ensureBucket(s3, 'photos', false);
   if (row.present !== undefined) await s3.setVersioning('photos', row.present, { excludedPrefixes });
@@ -202,7 +202,7 @@ it.each([
     const [first] = await source.store.listBuckets();
     const settings = { ...(await source.store.bucketSettings(first!.name)), documents: new Map() };
     const options = { keysFor: contentKeys({}), signal: new AbortController().signal };
-    const target = await openServerTarget(source.store, exactPlace, options);
+    const target = await openServerTarget(source.store, exactLocation, options);
     const notes = await target.beginBucket('photos', { ...settings, versioning: row.source });
     expect(await s3.versioningOf('photos')).toBe('Enabled');
     await target.endBucket('photos');
@@ -220,7 +220,7 @@ it('a file added to an FS drive manually gets the ETag of its content, and is re
   expect(existsSync(join(fixture.drives[0]!, '.minio.sys/buckets/kryvf-empty/by-hand.txt'))).toBe(false);
   const report = await run(fixture);
   expect(report.differences).toEqual({ time: report.versionCount, etag: 2 });
-  expect((await place.s3.head('kryvf-empty', 'by-hand.txt')).etag).toBe('5d41402abc4b2a76b9719d911017c592');
+  expect((await location.s3.head('kryvf-empty', 'by-hand.txt')).etag).toBe('5d41402abc4b2a76b9719d911017c592');
 });
 
 for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
@@ -229,7 +229,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
     ofFixture(name),
     async () => {
       const fixture = unpackFixture(name, root);
-      const report = await run(fixture, { target: exactPlace });
+      const report = await run(fixture, { target: exactLocation });
       expect(report).toMatchObject({
         isExact: true,
         failures: [],
@@ -246,7 +246,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
             after: '',
             limit: 1000,
           });
-          const there = (await exactPlace.s3.listVersions(bucket, {})).entries;
+          const there = (await exactLocation.s3.listVersions(bucket, {})).entries;
           expect(
             there.map(({ key, versionId, isDeleteMarker, etag, modifiedAt }) => [
               key,
@@ -268,7 +268,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
       } finally {
         await source.close();
       }
-      const again = await run(fixture, { target: exactPlace });
+      const again = await run(fixture, { target: exactLocation });
       expect(again).toMatchObject({ foundCount: report.doneCount, doneCount: report.doneCount });
     },
   );
@@ -282,13 +282,13 @@ it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
       kms: env['MINIO_KMS_SECRET_KEY'],
       customer: customerKey === undefined ? [] : [`content/ssec=${customerKey}`],
     };
-    const without = await run(fixture, { target: exactPlace });
+    const without = await run(fixture, { target: exactLocation });
     const sealed = Object.values(buckets)
       .flatMap(({ objects }) => Object.values(objects).flat())
       .filter(({ sse }) => sse !== undefined);
     expect(without.failures).toHaveLength(sealed.length);
     for (const { reason } of without.failures) expect(reason).toMatch(/MINIO_KMS_SECRET_KEY|customer-provided key/);
-    expect(await run(fixture, { target: exactPlace, keys })).toMatchObject({
+    expect(await run(fixture, { target: exactLocation, keys })).toMatchObject({
       failures: [],
       doneCount: without.versionCount,
       foundCount: without.doneCount,
@@ -296,7 +296,7 @@ it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
     for (const [bucket, { objects }] of Object.entries(buckets)) {
       for (const [key, versions] of Object.entries(objects)) {
         const { size, sha256, etag, sse } = versions.at(-1)!;
-        const got = await exactPlace.s3.get(bucket, key);
+        const got = await exactLocation.s3.get(bucket, key);
         const hash = createHash('sha256');
         for await (const chunk of got.body) hash.update(chunk as Buffer);
         expect([hash.digest('hex'), got.sizeBytes], key).toEqual([sha256, size]);
@@ -316,12 +316,12 @@ it('metadata in any script is copied, and a failing object is reported without b
     await from.put('songs', key, Buffer.from(key), { headers: { 'x-amz-meta-artist': artist } });
   await from.put('songs', 'odd', Buffer.from('odd'), { headers: { 'content-type': 'text/plain' } });
   await source.close();
-  await exactPlace.s3.createBucket('songs');
-  await exactPlace.s3.put('songs', 'odd', Buffer.from('something else'));
+  await exactLocation.s3.createBucket('songs');
+  await exactLocation.s3.put('songs', 'odd', Buffer.from('something else'));
   const failures: string[] = [];
   const report = await convertDrives({
     sources: [drives],
-    target: exactPlace,
+    target: exactLocation,
     isDryRun: false,
     keysFor: contentKeys({}),
     rootCredential: undefined,
@@ -336,7 +336,7 @@ it('metadata in any script is copied, and a failing object is reported without b
   expect(failures).toEqual(['odd']);
   expect(report.doneCount).toBe(3);
   for (const [key, artist] of Object.entries(artists))
-    expect((await exactPlace.s3.head('songs', key)).headers['x-amz-meta-artist']).toBe(artist);
+    expect((await exactLocation.s3.head('songs', key)).headers['x-amz-meta-artist']).toBe(artist);
 });
 
 it('a bucket setting that the server already has is reported and not overwritten', async () => {
@@ -346,7 +346,7 @@ it('a bucket setting that the server already has is reported and not overwritten
     const body = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement }));
     (await s3.request({ method: 'PUT', bucket, query: { policy: '' }, body })).body.resume();
   };
-  const { s3 } = exactPlace;
+  const { s3 } = exactLocation;
   const policyOf = async (bucket: string): Promise<string> =>
     (await (await s3.request({ method: 'GET', bucket, query: { policy: '' } })).body.toArray()).join('');
   const drive = join(root, 'source');
@@ -359,7 +359,7 @@ it('a bucket setting that the server already has is reported and not overwritten
   await source.close();
   await setPolicy(s3, 'with-policy', 'new/');
   for (let i = 0; i < 2; i++) {
-    const { notes } = await run({ layout: [drive] }, { target: exactPlace });
+    const { notes } = await run({ layout: [drive] }, { target: exactLocation });
     expect(notes).toMatchObject([{ bucket: 'with-policy', document: 'PolicyConfigJSON' }]);
     expect(await policyOf('with-policy')).toContain('/new/*');
     expect(await policyOf('without-policy')).toContain('/old/*');

@@ -258,7 +258,7 @@ describe('target drives that are already in use', () => {
     const bytes = Buffer.from(text);
     const etag = createHash('md5').update(bytes).digest('hex');
     const body = { size: bytes.length, stream: Readable.from([bytes]), digests: [] };
-    return store.put('photos', key, body, { metaUser: new Map(), judge: () => ({ etag }) });
+    return store.put('photos', key, body, { metaUser: new Map(), finalize: () => ({ etag }) });
   };
   const tagged = (owner: string): Map<BucketDocumentName, Uint8Array> =>
     new Map([

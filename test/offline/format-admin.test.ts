@@ -11,7 +11,7 @@ import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../e2e/server-process.js'
 import { withServer, type Reply } from '../client/fake-server.js';
 import { emptyDrive, unpackFixture } from '../fixtures/fixture.js';
 import { reservePort } from '../ports.js';
-import { FIXTURES, formatFile, prepare, tagsOf, treeOf, type Wish } from './rebuild-harness.js';
+import { FIXTURES, formatFile, prepare, tagsOf, treeOf, type RebuildRequest } from './rebuild-harness.js';
 
 const NOW_MS = Date.UTC(2026, 10, 27, 3);
 
@@ -58,7 +58,7 @@ afterAll(() => machine[Symbol.asyncDispose]());
 beforeEach(() => emptyDrive(lost));
 afterEach(() => vi.unstubAllEnvs());
 
-const wish = (changes: Partial<Wish> = {}): Wish => ({
+const options = (changes: Partial<RebuildRequest> = {}): RebuildRequest => ({
   drives: [lost],
   from: [server.url],
   credentials: { accessKey: ACCESS_KEY, secretKey: SECRET_KEY },
@@ -66,7 +66,7 @@ const wish = (changes: Partial<Wish> = {}): Wish => ({
 });
 
 describe('format rebuild from the admin API of a running server', () => {
-  it.each<[string, () => Partial<Wish>]>([
+  it.each<[string, () => Partial<RebuildRequest>]>([
     ['a URL', () => ({})],
     ['a host with its port', () => ({ from: [`127.0.0.1:${server.port}`] })],
     [
@@ -79,7 +79,7 @@ describe('format rebuild from the admin API of a running server', () => {
     ['a URL, with the layout', () => ({ layout: machine.layout })],
     ['a URL, with --host', () => ({ host: '127.0.0.2' })],
   ])('%s restores the identity of an emptied drive, byte for byte', async (_, changes) => {
-    await applyRebuild(await prepare(wish(changes())), NOW_MS);
+    await applyRebuild(await prepare(options(changes())), NOW_MS);
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
@@ -87,14 +87,14 @@ describe('format rebuild from the admin API of a running server', () => {
   for (const name of FIXTURES.filter((one) => !['2025-xl4', '2025-pools'].includes(one)))
     it(`${name}: identifies the lost drive`, tagsOf(name), async () => {
       await using other = await loseMachine(name);
-      await applyRebuild(await prepare(wish({ drives: [other.lost], from: [other.server.url] })), NOW_MS);
+      await applyRebuild(await prepare(options({ drives: [other.lost], from: [other.server.url] })), NOW_MS);
       expect(decodeFormatJson(readFileSync(formatFile(other.lost))).driveId).toBe(
         decodeFormatJson(Buffer.from(other.formats.at(-1)!)).driveId,
       );
       expect((await inspectFormats(other.drives)).isWhole).toBe(true);
     });
 
-  it.each<[string, () => Promise<Partial<Wish>> | Partial<Wish>, RegExp]>([
+  it.each<[string, () => Promise<Partial<RebuildRequest>> | Partial<RebuildRequest>, RegExp]>([
     [
       'keys that the server does not know',
       () => ({ credentials: { accessKey: 'nobody', secretKey: 'nobody-secret' } }),
@@ -120,7 +120,7 @@ describe('format rebuild from the admin API of a running server', () => {
       /the only apparently free slot may belong to that peer/,
     ],
   ])('reports the error for %s, and writes nothing', async (_, arrange, message) => {
-    const asked = wish(await arrange());
+    const asked = options(await arrange());
     const before = treeOf(asked.drives[0]!);
     await expect(prepare(asked)).rejects.toMatchObject({
       name: 'UsageError',
@@ -170,7 +170,7 @@ describe('format rebuild from the admin API of a real MinIO', () => {
     const endpoints = [0, 1, 2].map((index) => `http://127.0.0.1:9000/mnt/d${index + 1}`);
     let result = '';
     await withServer([minioAnswers([...endpoints, `http://127.0.0.2:9000${lost}`], states)], async ({ alias }) => {
-      const plan = await prepare(wish({ from: [alias.url], ...(host !== undefined && { host }) }));
+      const plan = await prepare(options({ from: [alias.url], ...(host !== undefined && { host }) }));
       result = Buffer.from(plan.drives[0]!.bytes).toString();
     });
     return result;

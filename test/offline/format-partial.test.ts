@@ -62,7 +62,7 @@ test('user@host:PORT:/DIR is an SSH location', async () => {
     credentials: { accessKey: '', secretKey: '' },
     layout: [],
   });
-  expect(seen?.sightings[0]?.failure).toEqual({
+  expect(seen?.observations[0]?.failure).toEqual({
     condition: 'offline',
     remark: expect.stringContaining(`127.0.0.1:${port}`) as string,
   });

@@ -17,7 +17,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { decodeFormatJson, decodeHealingTracker, encodeFormatJson, type FormatJson } from '../../src/format/index.js';
 import { applyRebuild, inspectFormats } from '../../src/offline/index.js';
 import { planRebuild } from '../../src/offline/rebuild/plan.js';
-import type { FormatObservation } from '../../src/offline/format/sighting.js';
+import type { FormatObservation } from '../../src/offline/format/observation.js';
 import { emptyDrive, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, treeOf } from './rebuild-harness.js';
 
@@ -245,9 +245,9 @@ describe('format rebuild refuses, and writes nothing', () => {
     ],
   ])('%s', async (_, arrange, message) => {
     const fixture = _.includes('objects') ? unpack('2025-xl4') : identities();
-    const wish = await arrange(fixture);
+    const options = await arrange(fixture);
     const before = treeOf(join(fixture.drives[0]!, '..'));
-    await expect(prepare(wish)).rejects.toMatchObject({
+    await expect(prepare(options)).rejects.toMatchObject({
       name: 'UsageError',
       message: expect.stringMatching(message) as string,
     });
@@ -271,7 +271,7 @@ describe('the identity of a lost drive', () => {
   const uuid = (number: number): string => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
   const deployment = fc.record({ setCount: fc.integer({ min: 1, max: 4 }), setSize: fc.integer({ min: 2, max: 8 }) });
 
-  function sightings(
+  function observations(
     setCount: number,
     setSize: number,
   ): { readonly seen: FormatObservation[]; readonly names: string[] } {
@@ -299,12 +299,12 @@ describe('the identity of a lost drive', () => {
   it('is found for any drives lost, as long as one peer is left and the layout is known', { tags: ['long'] }, () => {
     fc.assert(
       fc.property(deployment, fc.infiniteStream(fc.boolean()), ({ setCount, setSize }, coins) => {
-        const { seen, names } = sightings(setCount, setSize);
+        const { seen, names } = observations(setCount, setSize);
         const isLost = seen.map((_, index) => index > 0 && coins.next().value === true);
         const lost = seen.filter((_, index) => isLost[index]).reverse();
         fc.pre(lost.length > 0);
         const plan = planRebuild({
-          lost: lost.map(({ path }) => ({ sighting: emptied(`/mnt${path}`), layoutName: path })),
+          lost: lost.map(({ path }) => ({ observation: emptied(`/mnt${path}`), layoutName: path })),
           peers: seen.filter((_, index) => !isLost[index]),
           layout: [names],
         });
@@ -316,11 +316,11 @@ describe('the identity of a lost drive', () => {
   it('is never guessed without a layout if more than one slot is free', () => {
     fc.assert(
       fc.property(deployment, fc.nat(), fc.nat(), ({ setCount, setSize }, one, other) => {
-        const { seen } = sightings(setCount, setSize);
+        const { seen } = observations(setCount, setSize);
         const gone = new Set([one % seen.length, other % seen.length]);
         fc.pre(seen.length > gone.size);
         const plan = planRebuild({
-          lost: [{ sighting: emptied('/mnt/lost') }],
+          lost: [{ observation: emptied('/mnt/lost') }],
           peers: seen.filter((_, index) => !gone.has(index)),
           layout: [],
         });
@@ -334,9 +334,9 @@ describe('the identity of a lost drive', () => {
   });
 
   it('is not taken from a layout that the peers contradict', () => {
-    const { seen, names } = sightings(1, 4);
+    const { seen, names } = observations(1, 4);
     const plan = planRebuild({
-      lost: [{ sighting: emptied('/a'), layoutName: names[0] }],
+      lost: [{ observation: emptied('/a'), layoutName: names[0] }],
       peers: seen.slice(2),
       layout: [[names[0]!, names[1]!, names[3]!, names[2]!]],
     });

@@ -114,7 +114,7 @@ describe('format inspect of synthetic drives', () => {
       drive(formatOf(3)),
     ]);
     expect(report.deploymentId).toBe(ID);
-    // It claims a place of the same table under another id.
+    // It claims a slot of the same table under another id.
     expect(report.drives[0]).toMatchObject({
       condition: 'different',
       remark: expect.stringContaining(OTHER) as string,
@@ -202,16 +202,16 @@ describe('format inspect of synthetic drives', () => {
 
   it('reports a heal in progress, but not a finished one', async () => {
     const paths = [1, 2, 3, 4].map((number) => drive(formatOf(number)));
-    const place = { driveId: uuid(1), poolIndex: 0, setIndex: 0, slot: 0, path: '', endpoint: '', startedNs: 5n };
+    const location = { driveId: uuid(1), poolIndex: 0, setIndex: 0, slot: 0, path: '', endpoint: '', startedNs: 5n };
     mkdirSync(join(paths[0]!, '.minio.sys', 'buckets'));
     writeFileSync(
       join(paths[0]!, '.minio.sys', 'buckets', '.healing.bin'),
-      encodeHealingTracker(newHealingTracker(place)),
+      encodeHealingTracker(newHealingTracker(location)),
     );
     mkdirSync(join(paths[1]!, '.minio.sys', 'buckets'));
     writeFileSync(
       join(paths[1]!, '.minio.sys', 'buckets', '.healing.bin'),
-      encodeHealingTracker({ ...newHealingTracker(place), isFinished: true }),
+      encodeHealingTracker({ ...newHealingTracker(location), isFinished: true }),
     );
     const report = await inspectFormats(paths);
     expect(report.drives.map(({ isHealing }) => isHealing)).toEqual([true, false, false, false]);

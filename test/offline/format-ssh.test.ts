@@ -22,7 +22,7 @@ let peers: readonly string[];
 
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'mts-test-ssh-'));
-  // The agent and the keys of whoever runs the tests would open the door as well.
+  // The agent and the keys of whoever runs the tests would also authenticate.
   vi.stubEnv('HOME', join(root, 'home'));
   vi.stubEnv('SSH_AUTH_SOCK', '');
   mkdirSync(join(root, 'home'));
@@ -108,10 +108,10 @@ describe('format rebuild over SSH, from a real sshd', () => {
   it('logs in with a password, and with a wrong one does not', async () => {
     await using other = await SshServer.start(join(root, 'sshd-password'), { password: 'correct horse' });
     const from = fixture.drives.slice(0, -1).map((drive) => `${other.url}${drive}`);
-    const wish = (password: string) =>
+    const options = (password: string) =>
       prepare({ drives: [lost], from, ssh: { knownHosts: other.knownHosts, password } });
-    expect(Buffer.from((await wish('correct horse')).drives[0]!.bytes).toString()).toBe(identity);
-    await expect(wish('wrong horse')).rejects.toMatchObject({
+    expect(Buffer.from((await options('correct horse')).drives[0]!.bytes).toString()).toBe(identity);
+    await expect(options('wrong horse')).rejects.toMatchObject({
       name: 'UsageError',
       message: expect.stringMatching(/SSH authentication to .* failed: .*MTS_SSH_PASSWORD/) as string,
     });

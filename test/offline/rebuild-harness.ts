@@ -23,7 +23,7 @@ export const FIXTURES = [
 /** For ways on which a format.json comes: which one it is matters little to them. */
 export const tagsOf = (name: string): { readonly tags: string[] } => ({ tags: name === '2017-xl4' ? [] : ['soak'] });
 
-export interface Wish {
+export interface RebuildRequest {
   readonly drives: readonly string[];
   readonly from: readonly string[];
   readonly slots?: readonly string[];
@@ -39,12 +39,12 @@ export async function prepare({
   layout = [],
   ssh = {},
   credentials = { accessKey: 'minioadmin', secretKey: 'minioadmin' },
-  ...wish
-}: Wish): Promise<RebuildPlan> {
+  ...options
+}: RebuildRequest): Promise<RebuildPlan> {
   const session = new Session({ configDir: '/nonexistent' });
   try {
     return await prepareRebuild({
-      ...wish,
+      ...options,
       slots,
       layout,
       environment: {},

@@ -9,7 +9,7 @@ import { contentKeys } from '../../src/offline/rescue/index.js';
 import { flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { MTS } from '../e2e/server-process.js';
 import { IS_SOAK } from '../soak.js';
-import { disarray, saveAll, sha256Of, witness } from './rescue-harness.js';
+import { scrambleDrives, saveAll, sha256Of, driveSnapshot } from './rescue-harness.js';
 
 let root: string;
 beforeAll(() => (root = mkdtempSync(join(tmpdir(), 'mts-test-rescue-content-'))));
@@ -51,8 +51,8 @@ describe('encrypted and compressed objects', () => {
     async (name) => {
       const into = join(root, name);
       const fixture = unpackFixture(name, into);
-      const paths = disarray(fixture.drives, 11);
-      const before = witness(join(into, name, 'drives'));
+      const paths = scrambleDrives(fixture.drives, 11);
+      const before = driveSnapshot(join(into, name, 'drives'));
       expectSaved(fixture, await saveAll(paths, join(into, 'saved'), { keys: keysOf(fixture) }));
       // Run again, it finds all of them there.
       expect(
@@ -60,7 +60,7 @@ describe('encrypted and compressed objects', () => {
           ({ outcome }) => outcome === 'present',
         ),
       ).toBe(true);
-      expect(witness(join(into, name, 'drives'))).toEqual(before);
+      expect(driveSnapshot(join(into, name, 'drives'))).toEqual(before);
     },
   );
 

@@ -59,7 +59,7 @@ export function sha256Of(path: string): string {
 }
 
 /** Every file and folder with its bytes and the times that a write would change. */
-export function witness(folder: string): string[] {
+export function driveSnapshot(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .sort()
     .map((name) => {
@@ -70,7 +70,7 @@ export function witness(folder: string): string[] {
 }
 
 /** Takes every format.json away and gives the folders names that say nothing; gives the new paths, in no order. */
-export function disarray(drives: readonly string[], seed: number): string[] {
+export function scrambleDrives(drives: readonly string[], seed: number): string[] {
   const random = randomOf(seed);
   return shuffled(
     drives.map((drive, i) => {

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../src/client/index.js';
-import { Session, type RemotePlace } from '../../src/operations/index.js';
+import { Session, type RemoteLocation } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
 import { bucketsOf, contentKeys, copyBucket, openRescue, serverSink } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { disarray } from './rescue-harness.js';
+import { scrambleDrives } from './rescue-harness.js';
 
 let root: string;
 let server: Awaited<ReturnType<typeof startServer>>;
@@ -36,7 +36,7 @@ afterAll(async () => {
 async function copyTo(
   { manifest }: Fixture,
   drives: readonly string[],
-  place: Pick<RemotePlace, 'bucket' | 'key'>,
+  location: Pick<RemoteLocation, 'bucket' | 'key'>,
 ): Promise<string[]> {
   const rescue = await openRescue(drives);
   const { MINIO_KMS_SECRET_KEY: kms } = manifest.env;
@@ -44,7 +44,7 @@ async function copyTo(
     kms,
     customer: manifest.customerKey === undefined ? [] : [`/=${manifest.customerKey}`],
   });
-  const sink = serverSink({ kind: 'remote', text: 'new', alias: 'new', s3, ...place });
+  const sink = serverSink({ kind: 'remote', text: 'new', alias: 'new', s3, ...location });
   const outcomes: string[] = [];
   try {
     for (const bucket of await bucketsOf(rescue))
@@ -66,7 +66,7 @@ it.each(['2018-xl4', '2025-content'])(
   '%s, with half of its drives and no drive names, is copied with bytes, ETags and metadata',
   async (name) => {
     const fixture = unpackFixture(name, root);
-    const outcomes = await copyTo(fixture, disarray(fixture.drives, 5).slice(0, 2), { bucket: '', key: '' });
+    const outcomes = await copyTo(fixture, scrambleDrives(fixture.drives, 5).slice(0, 2), { bucket: '', key: '' });
     expect(new Set(outcomes)).toEqual(new Set(['copied']));
     for (const [bucket, { objects }] of Object.entries(fixture.manifest.buckets)) {
       for (const [key, versions] of Object.entries(objects)) {
@@ -98,8 +98,8 @@ describe('rescue cp --versions to a server', () => {
     (await s3.listVersions(bucket, {})).entries.map(({ isDeleteMarker, sizeBytes }) => isDeleteMarker || sizeBytes);
   const rescueTo = async (bucket: string): Promise<string[]> => {
     const rescue = await openRescue([join(root, 'versioned')]);
-    const place = { kind: 'remote', text: 'new', alias: 'new', s3, bucket, key: '' } as const;
-    const sink = serverSink(place, { keepsVersions: true });
+    const location = { kind: 'remote', text: 'new', alias: 'new', s3, bucket, key: '' } as const;
+    const sink = serverSink(location, { keepsVersions: true });
     const options = { prefix: '', allVersions: true, isPartial: false, sink, keysFor: contentKeys({}) };
     const outcomes: string[] = [];
     try {

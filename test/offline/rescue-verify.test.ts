@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openRescue, verifyDrives, type VerifySummary, type ShardMismatch } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { saveAll, sha256Of, witness } from './rescue-harness.js';
+import { saveAll, sha256Of, driveSnapshot } from './rescue-harness.js';
 
 let root: string;
 let fixture: Fixture;
@@ -34,10 +34,10 @@ async function verify(
   }
 }
 
-/** The part file of an object on the drive in this place of the set that holds it. */
-function partOf(key: string, place: number): { readonly drive: string; readonly file: string } {
+/** The part file of an object on the drive in this slot of the set that holds it. */
+function partOf(key: string, keyInSet: number): { readonly drive: string; readonly file: string } {
   const holders = fixture.drives.filter((drive) => readdirSync(join(drive, bucket)).includes(key));
-  const drive = holders[place]!;
+  const drive = holders[keyInSet]!;
   const folder = join(drive, bucket, key);
   const dataDir = readdirSync(folder).find((name) => name !== 'xl.meta')!;
   return { drive, file: join(folder, dataDir, 'part.1') };
@@ -45,13 +45,13 @@ function partOf(key: string, place: number): { readonly drive: string; readonly 
 
 describe('verify', () => {
   it('finds nothing wrong with healthy drives, and changes nothing', async () => {
-    const before = witness(join(root, '2025-sets/drives'));
+    const before = driveSnapshot(join(root, '2025-sets/drives'));
     const { summary, wrong } = await verify(fixture.drives);
     expect(wrong).toEqual([]);
     expect(summary).toMatchObject({ wrongVersions: 0, unproven: 0, missing: [] });
     expect(summary.versions).toBeGreaterThan(20);
     expect(summary.drives.every((drive) => drive.wrong === 0)).toBe(true);
-    expect(witness(join(root, '2025-sets/drives'))).toEqual(before);
+    expect(driveSnapshot(join(root, '2025-sets/drives'))).toEqual(before);
   });
 
   it('names the drive with a flipped bit, a missing file, or a shard with a valid hash from another object', async () => {

@@ -17,8 +17,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openRescue, prepareFormats, scanDrives, type CopyResult } from '../../src/offline/rescue/index.js';
 import { ofFixture, unpackFixture, type Fixture, type FixtureVersion } from '../fixtures/fixture.js';
 import { updateMetadata } from '../../src/store/write/update-metadata.js';
-import { BUCKET, content, Life } from '../store/life.js';
-import { disarray, saveAll, sha256Of, shuffled, randomOf, witness } from './rescue-harness.js';
+import { BUCKET, content, TestSet } from '../store/test-set.js';
+import { scrambleDrives, saveAll, sha256Of, shuffled, randomOf, driveSnapshot } from './rescue-harness.js';
 
 let root: string;
 beforeAll(() => (root = mkdtempSync(join(tmpdir(), 'mts-test-rescue-'))));
@@ -44,7 +44,7 @@ function resultOf(
 }
 
 /** What does not depend on the folder that a version was saved into. */
-function factsOf({ bucket, key, versionId, outcome, modTime, etag }: CopyResult): unknown {
+function infoOf({ bucket, key, versionId, outcome, modTime, etag }: CopyResult): unknown {
   return { bucket, key, versionId, outcome, modTime, etag };
 }
 
@@ -82,8 +82,8 @@ describe('drives without names and format.json', () => {
       async () => {
         const into = join(root, `nameless-${name}`);
         const fixture = unpackFixture(name, into, { isWhole: true });
-        const paths = disarray(fixture.drives, 7);
-        const before = witness(join(into, name, 'drives'));
+        const paths = scrambleDrives(fixture.drives, 7);
+        const before = driveSnapshot(join(into, name, 'drives'));
         const rescue = await openRescue(paths);
         const setSize =
           { '2025-xl1': 1, '2025-xl16': 16, '2017-xl16': 16, '2017-xl6': 6, 'life-xl6': 6, '2018-xl8-sets': 16 }[
@@ -105,7 +105,7 @@ describe('drives without names and format.json', () => {
         expect(report.objects).toMatchObject({ degraded: 0, lost: 0, leftover: name === '2025-pools' ? 1 : 0 });
         expect(report.system).toMatchObject({ degraded: 0, lost: 0 });
         expectAll(fixture, await saveAll(paths, join(into, 'saved')));
-        expect(witness(join(into, name, 'drives'))).toEqual(before);
+        expect(driveSnapshot(join(into, name, 'drives'))).toEqual(before);
         rmSync(into, { recursive: true });
       },
     );
@@ -241,7 +241,7 @@ describe('a drive of another deployment among the drives', () => {
     const ofStranger = all.filter((result) => result.bucket === bucket && result.outcome === 'failed');
     expect(ofStranger.length).toBeGreaterThan(5);
     for (const { why } of ofStranger) expect(why).toContain(`a different deployment than the majority of the drives`);
-    expect(all.map(factsOf)).toEqual(expect.arrayContaining(own.map(factsOf)));
+    expect(all.map(infoOf)).toEqual(expect.arrayContaining(own.map(infoOf)));
     const rescue = await openRescue([stranger, ...fixture.drives]);
     const report = await scanDrives(rescue, { scan: 'normal', onProblem: () => undefined, onFailure: () => undefined });
     await rescue.close();
@@ -251,21 +251,21 @@ describe('a drive of another deployment among the drives', () => {
 });
 
 it('a small object whose metadata changed while a drive was offline is read from that drive too', async () => {
-  await using life = await Life.begin(4);
+  await using testSet = await TestSet.begin(4);
   const bytes = content(5000);
-  await life.put('small', bytes);
+  await testSet.put('small', bytes);
   // Tells that the drives are of one set.
-  await life.put('untouched', bytes);
-  await life.idle();
-  const [kept = '', , old = ''] = life.paths;
+  await testSet.put('untouched', bytes);
+  await testSet.idle();
+  const [kept = '', , old = ''] = testSet.paths;
   const before = readFileSync(join(old, BUCKET, 'small/xl.meta'));
   // As MinIO does for a copy onto itself.
-  await updateMetadata(life.context, BUCKET, 'small', {}, ({ modTimeNs, metaSys }) => ({
+  await updateMetadata(testSet.context, BUCKET, 'small', {}, ({ modTimeNs, metaSys }) => ({
     metaUser: new Map([['x-amz-meta-new', '1']]),
     metaSys,
     modTimeNs: modTimeNs + 1_000_000_000n,
   }));
-  await life.idle();
+  await testSet.idle();
   writeFileSync(join(old, BUCKET, 'small/xl.meta'), before);
   const into = join(root, 'old-record');
   const [saved, ...others] = await saveAll([kept, old], into);
@@ -305,8 +305,8 @@ describe('more drives lost than there is parity', () => {
       async () => {
         const into = join(root, `lost-${fixtureName}`);
         const fixture = unpackFixture(fixtureName, into);
-        const left = disarray(fixture.drives, 11).slice(lost);
-        const before = left.map(witness);
+        const left = scrambleDrives(fixture.drives, 11).slice(lost);
+        const before = left.map(driveSnapshot);
         const results = await saveAll(left, join(into, 'saved'), { isPartial: true });
         const all = versionsOf(fixture);
         let saved = 0;
@@ -357,7 +357,7 @@ describe('more drives lost than there is parity', () => {
         expect(report.objects).toMatchObject({ whole: 0, degraded: saved, lost: all.length - saved });
         // Server's own objects are kept with eight parity shards of sixteen.
         if (fixtureName === '2025-xl16') expect(report.system).toMatchObject({ lost: 0 });
-        expect(left.map(witness)).toEqual(before);
+        expect(left.map(driveSnapshot)).toEqual(before);
         rmSync(into, { recursive: true });
       },
     );

@@ -5,9 +5,9 @@ import { scanBacklog, type ScanOptions } from '../../src/replication/send/backlo
 import { Backlog } from '../../src/replication/send/backlog.js';
 
 const arn = 'arn:minio:replication::id:papers';
-const owed = { count: 1, bytes: 10, sinceMs: 5 };
-const sent = { done: owed, remaining: { count: 0, bytes: 0, sinceMs: Infinity }, failure: undefined };
-const rejected = { done: owed, remaining: owed, failure: { message: 'AccessDenied', isRejection: true } };
+const pending = { count: 1, bytes: 10, sinceMs: 5 };
+const sent = { done: pending, remaining: { count: 0, bytes: 0, sinceMs: Infinity }, failure: undefined };
+const rejected = { done: pending, remaining: pending, failure: { message: 'AccessDenied', isRejection: true } };
 
 function drain(backlog: Backlog, result: Parameters<Backlog['finish']>[1]): string[] {
   const keys: string[] = [];
@@ -20,20 +20,20 @@ function drain(backlog: Backlog, result: Parameters<Backlog['finish']>[1]): stri
 
 it('keeps a bounded number of keys, and counts all changes', () => {
   const backlog = new Backlog();
-  for (let i = 0; i < 25_000; i++) backlog.add(`key-${i}`, owed);
+  for (let i = 0; i < 25_000; i++) backlog.add(`key-${i}`, pending);
   expect(backlog.totals().all).toMatchObject({ count: 25_000, bytes: 250_000, sinceMs: 5 });
   expect(drain(backlog, rejected)).toHaveLength(10_000);
   expect(backlog.failedKeys()).toHaveLength(1000);
   expect(backlog.totals()).toMatchObject({ all: { count: 25_000 }, failing: { count: 10_000 } });
-  backlog.add('new', owed);
+  backlog.add('new', pending);
   expect(drain(backlog, sent)).toEqual(['new']);
 });
 
 it('does not hand out a key again while it is being sent', () => {
   const backlog = new Backlog();
-  backlog.add('note', owed);
+  backlog.add('note', pending);
   const first = backlog.take()!;
-  backlog.add('note', owed);
+  backlog.add('note', pending);
   expect(backlog.take()).toBeUndefined();
   backlog.finish(first, sent, 0);
   expect(drain(backlog, sent)).toEqual(['note']);

@@ -64,8 +64,8 @@ it(
         else await tagging.catch(() => undefined);
       } else if (action === 'network') {
         let count = 0;
-        const fate = (['pass', 'pass', 'cut', 'lose-response', 503] as const)[choice % 5]!;
-        links[side].fate = () => (fate === 'cut' || ++count % 3 === 0 ? fate : 'pass');
+        const disposition = (['pass', 'pass', 'cut', 'lose-response', 503] as const)[choice % 5]!;
+        links[side].disposition = () => (disposition === 'cut' || ++count % 3 === 0 ? disposition : 'pass');
       }
       if (index % KILL_EVERY === KILL_EVERY - 1) {
         const victim = servers[(index / KILL_EVERY) & 1]!;

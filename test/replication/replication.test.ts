@@ -8,7 +8,7 @@ import { loadAdmin, md5Header } from '../../src/client/index.js';
 import { inspectVersion } from '../../src/replication/transfer/inspect.js';
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { Link, Site, WAIT, type Fate } from './site.js';
+import { Link, Site, WAIT, type Disposition } from './site.js';
 
 const TARGET_SECRET = 'secret-of-the-target';
 const logged: string[] = [];
@@ -193,7 +193,7 @@ describe('the backlog', () => {
 
   it('passes an object that the target rejects, and sends it once it is accepted', async () => {
     await a.replicate(bucket, link.address);
-    link.fate = ({ method, url = '' }) => (method === 'PUT' && url.includes('/bad') ? 403 : 'pass');
+    link.disposition = ({ method, url = '' }) => (method === 'PUT' && url.includes('/bad') ? 403 : 'pass');
     for (const key of ['bad', 'good']) await a.put(bucket, key);
     await expect.poll(() => a.statusOf(bucket, 'bad'), WAIT).toBe('FAILED');
     await expect
@@ -214,13 +214,13 @@ describe('the backlog', () => {
   it('does not mistake a refusal of all HEAD requests for a version that the target has', async () => {
     await a.replicate(bucket, link.address, { replicationSync: true });
     const versionId = await a.put(bucket, 'note');
-    link.fate = ({ method }) => (method === 'HEAD' ? 400 : 'pass');
+    link.disposition = ({ method }) => (method === 'HEAD' ? 400 : 'pass');
     const { signal } = new AbortController();
     const through = new Site(link.address);
     onTestFinished(() => through.close());
     const destination = { s3: through.s3, bucket, protocol: 'replica', signal } as const;
     await expect.soft(inspectVersion(destination, 'note', versionId)).rejects.toMatchObject({ status: 400 });
-    link.fate = ({ method }) => (method === 'HEAD' ? 405 : 'pass');
+    link.disposition = ({ method }) => (method === 'HEAD' ? 405 : 'pass');
     await a.mark(bucket, 'note');
     link.isDown = false;
     await converged();
@@ -231,7 +231,7 @@ describe('the backlog', () => {
     let release = (): void => undefined;
     const stall = new Promise<void>((resolve) => (release = resolve));
     let isStalled = false;
-    link.fate = ({ method }) => (method === 'PUT' && (isStalled = true) ? stall : 'pass');
+    link.disposition = ({ method }) => (method === 'PUT' && (isStalled = true) ? stall : 'pass');
     const first = await a.put(bucket, 'note', 'first');
     await expect.poll(() => isStalled, WAIT).toBe(true);
     await a.tag(bucket, 'note', first, { changed: 'meanwhile' });
@@ -254,7 +254,7 @@ describe('the backlog', () => {
 
   it('forgets the failures of a removed rule when a new rule has sent the version', async () => {
     await a.replicate(bucket, link.address);
-    link.fate = ({ method }) => (method === 'PUT' ? 403 : 'pass');
+    link.disposition = ({ method }) => (method === 'PUT' ? 403 : 'pass');
     await a.put(bucket, 'note');
     await expect.poll(() => a.statusOf(bucket, 'note'), WAIT).toBe('FAILED');
     await a.call({ method: 'DELETE', bucket, query: { replication: '' } });
@@ -288,7 +288,7 @@ it('a read of an object that only the target has is proxied to it, unless that i
 it('an object that the target cannot serve does not stop reads of its other objects', async () => {
   await a.replicate(bucket, link.address);
   for (const key of ['bad', 'good']) await b.put(bucket, key, key);
-  link.fate = ({ url = '' }) => (url.includes('/bad') ? 507 : 'pass');
+  link.disposition = ({ url = '' }) => (url.includes('/bad') ? 507 : 'pass');
   await expect(a.s3.head(bucket, 'bad')).rejects.toMatchObject({ status: 404 });
   expect(await text((await a.s3.get(bucket, 'good')).body)).toBe('good');
 });
@@ -326,12 +326,12 @@ it('a resync repopulates a target that lost its bucket, within the bandwidth lim
 });
 
 it('a plain S3 service gets each version once, in order, with its changes', async () => {
-  const plain = (url = ''): Fate => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
+  const plain = (url = ''): Disposition => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
   const extensions: string[] = [];
-  link.fate = ({ url }) => plain(url);
+  link.disposition = ({ url }) => plain(url);
   await a.replicate(bucket, link.address);
   let hasLostOne = false;
-  link.fate = ({ url, method, headers }) => {
+  link.disposition = ({ url, method, headers }) => {
     extensions.push(...Object.keys(headers).filter((name) => /minio|replication/.test(name)));
     return method === 'PUT' && !hasLostOne && (hasLostOne = true) ? 'lose-response' : plain(url);
   };
@@ -357,7 +357,7 @@ it('a plain S3 service gets each version once, in order, with its changes', asyn
 it('a plain S3 service gets a governance retention that was shortened', async () => {
   const locked = `${bucket}-locked`;
   await Promise.all([a.makeBucket(locked, true), b.makeBucket(locked, true)]);
-  link.fate = ({ url = '' }) => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
+  link.disposition = ({ url = '' }) => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
   await a.replicate(locked, link.address, { replicationSync: true });
   onTestFinished(async () => void (await a.call({ method: 'DELETE', bucket: locked, query: { replication: '' } })));
   const untilMs = (Math.floor(Date.now() / 1000) + 3600) * 1000;

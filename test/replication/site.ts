@@ -172,23 +172,24 @@ export interface Contents {
 }
 
 /** What becomes of a request: a status to refuse it with, a broken connection before or after the server, or a wait. */
-export type Fate = 'pass' | 'cut' | 'lose-response' | number | Promise<unknown>;
+export type Disposition = 'pass' | 'cut' | 'lose-response' | number | Promise<unknown>;
 
 export class Link implements AsyncDisposable {
-  fate: (message: IncomingMessage) => Fate = () => 'pass';
+  disposition: (message: IncomingMessage) => Disposition = () => 'pass';
   /** `METHOD /path?query` of the requests that reached the server. */
   readonly passed: string[] = [];
 
   readonly #server = createServer((message, response) => {
-    const fate = this.fate(message);
-    if (fate === 'cut') return void message.socket.destroy();
-    if (typeof fate === 'number') return void message.resume().on('end', () => response.writeHead(fate).end());
-    void Promise.resolve(fate).then(() => {
+    const disposition = this.disposition(message);
+    if (disposition === 'cut') return void message.socket.destroy();
+    if (typeof disposition === 'number')
+      return void message.resume().on('end', () => response.writeHead(disposition).end());
+    void Promise.resolve(disposition).then(() => {
       const { method, url: path, headers } = message;
       this.passed.push(`${method} ${path}`);
       const forwarded = request(this.upstream.url, { method, path, headers, agent: false }, (answer) => {
         answer.on('error', () => response.destroy());
-        if (fate === 'lose-response') response.destroy();
+        if (disposition === 'lose-response') response.destroy();
         else answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
       });
       forwarded.on('error', () => response.destroy());
@@ -211,7 +212,7 @@ export class Link implements AsyncDisposable {
   }
 
   set isDown(isDown: boolean) {
-    this.fate = () => (isDown ? 'cut' : 'pass');
+    this.disposition = () => (isDown ? 'cut' : 'pass');
   }
 
   get writes(): string[] {

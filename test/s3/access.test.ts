@@ -17,7 +17,7 @@ import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { Directory } from '../../src/iam/index.js';
-import { openDoor, override, type DoorFixture } from './api-fixture.js';
+import { openApi, override, type DoorFixture } from './api-fixture.js';
 import { presign, rawRequest, request } from './requester.js';
 
 const statement = (Effect: string, Action: string | string[], Resource: string | string[]): object => ({
@@ -53,7 +53,7 @@ const CAREFUL = {
 
 it('does not serve an object that replaced the one whose tags allowed the read', async () => {
   let replace = (): Promise<unknown> => Promise.resolve();
-  const door = await openDoor({
+  const api = await openApi({
     realTime: true,
     wrap: (store) =>
       override(store, {
@@ -63,13 +63,13 @@ it('does not serve an object that replaced the one whose tags allowed the read',
         },
       }),
   });
-  onTestFinished(() => door.close());
-  const [root, Bucket] = [door.client(), 'photos'];
+  onTestFinished(() => api.close());
+  const [root, Bucket] = [api.client(), 'photos'];
   const Statement = [{ ...CAREFUL.Statement[0], Principal: '*' }];
   await root.send(new CreateBucketCommand({ Bucket }));
   await root.send(new PutBucketPolicyCommand({ Bucket, Policy: JSON.stringify({ ...CAREFUL, Statement }) }));
   await root.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'open', Tagging: 'level=open' }));
-  const read = async (): Promise<number> => (await fetch(`http://127.0.0.1:${door.port}/photos/a`)).status;
+  const read = async (): Promise<number> => (await fetch(`http://127.0.0.1:${api.port}/photos/a`)).status;
   expect(await read()).toBe(200);
   replace = () => root.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'private' }));
   expect(await read()).toBe(403);
@@ -98,7 +98,7 @@ describe('a change that depends on the tags of an object', () => {
     directory.learn('policies/tagged/policy.json', { Policy: { ...CAREFUL, Statement } });
     directory.learn('policydb/users/ada.json', { policy: 'tagged' });
     let replace = (): Promise<unknown> => Promise.resolve();
-    const door = await openDoor({
+    const api = await openApi({
       realTime: true,
       directory,
       wrap: (store) =>
@@ -107,9 +107,9 @@ describe('a change that depends on the tags of an object', () => {
           setLock: (...target) => replace().then(() => store.setLock(...target)),
         }),
     });
-    onTestFinished(() => door.close());
-    const root = door.client();
-    const ada = door.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
+    onTestFinished(() => api.close());
+    const root = api.client();
+    const ada = api.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
     const putOpen = (): Promise<unknown> =>
       root.send(new PutObjectCommand({ ...object, Body: 'open', Tagging: 'level=open' }));
     await root.send(new CreateBucketCommand({ Bucket: object.Bucket, ObjectLockEnabledForBucket: true }));
@@ -126,7 +126,7 @@ describe('a change that depends on the tags of an object', () => {
 });
 
 describe('a user with limited permissions', () => {
-  let door: DoorFixture;
+  let api: DoorFixture;
   let root: S3Client;
   let ada: S3Client;
   beforeAll(async () => {
@@ -146,9 +146,9 @@ describe('a user with limited permissions', () => {
       directory.learn(`policies/${user}/policy.json`, { Policy });
       directory.learn(`policydb/users/${user}.json`, { policy: user });
     }
-    door = await openDoor({ directory, realTime: true });
-    root = door.client();
-    ada = door.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
+    api = await openApi({ directory, realTime: true });
+    root = api.client();
+    ada = api.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
     for (const Bucket of ['photos', 'letters']) await root.send(new CreateBucketCommand({ Bucket }));
     for (const [Bucket, Key] of [
       ['photos', 'secret/1'],
@@ -156,7 +156,7 @@ describe('a user with limited permissions', () => {
     ])
       await root.send(new PutObjectCommand({ Bucket, Key, Body: 'hidden' }));
   });
-  afterAll(() => door.close());
+  afterAll(() => api.close());
 
   it('sets the tags that a policy lets it set', async () => {
     const tag = (Value: string): Promise<unknown> =>
@@ -212,10 +212,10 @@ describe('a user with limited permissions', () => {
       body: 'x',
       headers: { 'x-minio-source-mtime': '2001-01-01T00:00:00Z' },
     };
-    expect(await request(door.port, { ...asked, ...keys })).toMatchObject({ status: 403, code: 'AccessDenied' });
+    expect(await request(api.port, { ...asked, ...keys })).toMatchObject({ status: 403, code: 'AccessDenied' });
     const forced = { method: 'DELETE', headers: { 'x-minio-force-delete': 'true' } };
     for (const target of ['/photos', '/photos/cat'])
-      expect(await request(door.port, { ...forced, target, ...keys })).toMatchObject({
+      expect(await request(api.port, { ...forced, target, ...keys })).toMatchObject({
         status: 403,
         code: 'AccessDenied',
       });
@@ -228,7 +228,7 @@ describe('a user with limited permissions', () => {
     const codeOf = async (user: string, target: string): Promise<unknown> => {
       const keys = { accessKey: user, secretKey: `${user}-secret`, timeMs: Date.now() };
       const headers = { 'x-amz-object-attributes': 'ETag' };
-      return (await request(door.port, { method: 'GET', target, headers, ...keys })).status;
+      return (await request(api.port, { method: 'GET', target, headers, ...keys })).status;
     };
     const [current, version] = ['/letters/to-eve?attributes=', '/letters/to-eve?attributes=&versionId=null'];
     expect([await codeOf('now', current), await codeOf('now', version)]).toEqual([200, 403]);
@@ -238,7 +238,7 @@ describe('a user with limited permissions', () => {
   it('cannot read files in an archive without permission for it', async () => {
     const keys = { accessKey: 'ada', secretKey: 'ada-secret', timeMs: Date.now() };
     const asked = { method: 'GET', target: '/letters/a.zip/b', headers: { 'x-minio-extract': 'true' } };
-    expect(await request(door.port, { ...asked, ...keys })).toMatchObject({ status: 403, code: 'AccessDenied' });
+    expect(await request(api.port, { ...asked, ...keys })).toMatchObject({ status: 403, code: 'AccessDenied' });
   });
 
   it('signs with a non-ASCII access key, in either signature version', async () => {
@@ -246,17 +246,17 @@ describe('a user with limited permissions', () => {
     const accessKey = Buffer.from('名前').toString('latin1');
     const asked = { method: 'GET', target: '/photos/open' };
     const keys = { accessKey, secretKey: 'secret-of-名前', timeMs: Date.now() };
-    expect(await request(door.port, { ...asked, ...keys })).toMatchObject({ status: 200, body: 'seen' });
+    expect(await request(api.port, { ...asked, ...keys })).toMatchObject({ status: 200, body: 'seen' });
     const date = new Date().toUTCString();
     const signature = createHmac('sha1', keys.secretKey).update(`GET\n\n\n${date}\n${asked.target}`).digest('base64');
     const headers = { host: '127.0.0.1', date, authorization: `AWS ${accessKey}:${signature}` };
-    expect(await rawRequest(door.port, { ...asked, headers })).toMatchObject({ status: 200, body: 'seen' });
+    expect(await rawRequest(api.port, { ...asked, headers })).toMatchObject({ status: 200, body: 'seen' });
   });
 
   it('cannot discover which buckets exist if tags decide access', async () => {
     const keys = { accessKey: Buffer.from('名前').toString('latin1'), secretKey: 'secret-of-名前', timeMs: Date.now() };
     for (const target of ['/photos/secret/1', '/nowhere/1'])
-      expect(await request(door.port, { method: 'GET', target, ...keys })).toMatchObject({ code: 'AccessDenied' });
+      expect(await request(api.port, { method: 'GET', target, ...keys })).toMatchObject({ code: 'AccessDenied' });
   });
 
   it('uses a presigned URL only while a policy allows it', async () => {
@@ -268,7 +268,7 @@ describe('a user with limited permissions', () => {
         accessKey: '名前',
         secretKey: 'secret-of-名前',
       });
-    const ask = (target: string) => rawRequest(door.port, { method: 'GET', target, headers: { host: '127.0.0.1' } });
+    const ask = (target: string) => rawRequest(api.port, { method: 'GET', target, headers: { host: '127.0.0.1' } });
     expect(await ask(link(1000))).toMatchObject({ status: 200, body: 'hidden' });
     expect(await ask(link(61_000))).toMatchObject({ status: 403, code: 'AccessDenied' });
   });
@@ -278,12 +278,12 @@ describe('a user with limited permissions', () => {
       Version: '2012-10-17',
       Statement: [{ ...statement('Allow', 's3:GetObject', 'letters/*'), Principal: '*' }],
     });
-    const ask = (): Promise<Response> => fetch(`http://127.0.0.1:${door.port}/letters/to-eve`);
+    const ask = (): Promise<Response> => fetch(`http://127.0.0.1:${api.port}/letters/to-eve`);
     expect((await ask()).status).toBe(403);
     await root.send(new PutBucketPolicyCommand({ Bucket: 'letters', Policy }));
     expect(await (await ask()).text()).toBe('hidden');
-    expect((await fetch(`http://127.0.0.1:${door.port}/letters`)).status).toBe(403);
-    expect((await fetch(`http://127.0.0.1:${door.port}/`)).status).toBe(403);
+    expect((await fetch(`http://127.0.0.1:${api.port}/letters`)).status).toBe(403);
+    expect((await fetch(`http://127.0.0.1:${api.port}/`)).status).toBe(403);
   });
 
   it('gets the reason why a bucket policy is invalid', async () => {

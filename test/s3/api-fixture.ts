@@ -1,4 +1,4 @@
-/** A server with nothing behind it but the S3 door and a store in memory, for one test file. */
+/** A server with nothing behind it but the S3 API and a store in memory, for one test file. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { S3Client } from '@aws-sdk/client-s3';
@@ -27,7 +27,7 @@ export interface DoorFixture<S extends ObjectStore = MemoryStore> {
   close(): Promise<void>;
 }
 
-interface DoorOptions {
+interface ApiOptions {
   readonly kms?: Kms | undefined;
   readonly encryptsAll?: boolean;
   readonly compression?: () => CompressionRules | undefined;
@@ -44,8 +44,8 @@ interface DoorOptions {
 }
 
 /** @param wrap may put something around the store, e.g. to make it fail. */
-export function openDoor(
-  options: DoorOptions & { wrap?: (store: MemoryStore) => ObjectStore } = {},
+export function openApi(
+  options: ApiOptions & { wrap?: (store: MemoryStore) => ObjectStore } = {},
 ): Promise<DoorFixture> {
   const store = new MemoryStore();
   return open(store, options.wrap?.(store) ?? store, options, () => Promise.resolve());
@@ -59,8 +59,8 @@ export function onEachStore(tests: (backend: Backend) => void): void {
   describe('on drives:', { tags: ['long'] }, () => tests('drives'));
 }
 
-/** A door before a store of either kind; with the real clock. */
-export async function openDoorOn(backend: Backend, options: DoorOptions = {}): Promise<DoorFixture<ObjectStore>> {
+/** The S3 API over a store of either kind; with the real clock. */
+export async function openDoorOn(backend: Backend, options: ApiOptions = {}): Promise<DoorFixture<ObjectStore>> {
   const { store, close } =
     backend === 'drives' ? await openDriveStore() : { store: new MemoryStore(), close: () => Promise.resolve() };
   return open(store, store, { realTime: true, ...options }, close);
@@ -69,7 +69,7 @@ export async function openDoorOn(backend: Backend, options: DoorOptions = {}): P
 async function open<S extends ObjectStore>(
   store: S,
   served: ObjectStore,
-  options: DoorOptions,
+  options: ApiOptions,
   closeStore: () => Promise<void>,
 ): Promise<DoorFixture<S>> {
   const errors: string[] = [];

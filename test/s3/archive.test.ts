@@ -6,13 +6,13 @@ import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { encodeChunk, STREAM_BEGIN } from '../../src/content/write/s2/chunk.js';
-import { openDoor, type DoorFixture } from './api-fixture.js';
+import { openApi, type DoorFixture } from './api-fixture.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor({ realTime: true });
+  api = await openApi({ realTime: true });
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 async function archiveOf(files: Readonly<Record<string, string>>, pax?: object): Promise<Buffer> {
   const archive = pack();
@@ -27,7 +27,7 @@ async function archiveOf(files: Readonly<Record<string, string>>, pax?: object):
 
 /** What is in a new bucket after an archive was sent to it. */
 async function keysAfter(bucket: string, Body: Buffer, more: Record<string, string> = {}): Promise<unknown> {
-  const s3 = door.client();
+  const s3 = api.client();
   await s3.send(new CreateBucketCommand({ Bucket: bucket }));
   const Metadata = { 'snowball-auto-extract': 'true', colour: 'red', ...more };
   await s3.send(new PutObjectCommand({ Bucket: bucket, Key: 'files.tar', Body, Metadata }));
@@ -38,7 +38,7 @@ it('files of an archive become objects with the metadata of the request', async 
   const large = 'x'.repeat(300_000);
   const archive = await archiveOf({ './a.txt': 'first', 'folder/b.txt': large, 'folder/empty': '' });
   expect(await keysAfter('plain', archive)).toEqual(['a.txt', 'folder/', 'folder/b.txt', 'folder/empty']);
-  const { Body, Metadata } = await door.client().send(new GetObjectCommand({ Bucket: 'plain', Key: 'folder/b.txt' }));
+  const { Body, Metadata } = await api.client().send(new GetObjectCommand({ Bucket: 'plain', Key: 'folder/b.txt' }));
   expect([await Body?.transformToString(), Metadata]).toEqual([large, { colour: 'red' }]);
   const options = { 'minio-snowball-prefix': 'in/here', 'minio-snowball-ignore-dirs': 'true' };
   expect(await keysAfter('packed', gzipSync(archive), options)).toEqual([
@@ -58,7 +58,7 @@ it('reports entries that cannot be stored or read, unless errors are ignored', a
 it('a file keeps the headers in its PAX records', async () => {
   const pax = { 'minio.metadata.Content-Type': 'text/plain', 'minio.metadata.X-Amz-Meta-Owner': 'anna' };
   await keysAfter('pax', await archiveOf({ a: 'x' }, { ...pax, 'minio.metadata.X-Amz-Tagging': 'k=v' }));
-  expect(await door.client().send(new GetObjectCommand({ Bucket: 'pax', Key: 'a' }))).toMatchObject({
+  expect(await api.client().send(new GetObjectCommand({ Bucket: 'pax', Key: 'a' }))).toMatchObject({
     ContentType: 'text/plain',
     Metadata: { colour: 'red', owner: 'anna' },
     TagCount: 1,

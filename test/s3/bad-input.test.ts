@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from './api-fixture.js';
+import { openApi, type DoorFixture } from './api-fixture.js';
 import { exchange, rawRequest, request, sign } from './requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor();
-  await door.store.makeBucket('photos', {});
+  api = await openApi();
+  await api.store.makeBucket('photos', {});
 });
 afterAll(async () => {
-  expect(door.errors, 'nothing that a client sends is an internal error').toEqual([]);
-  await door.close();
+  expect(api.errors, 'nothing that a client sends is an internal error').toEqual([]);
+  await api.close();
 });
 
 const encode = (key: string) =>
@@ -57,11 +57,11 @@ describe('keys that no drive can store', () => {
             },
           ]),
     ]) {
-      const answer = await request(door.port, spec);
+      const answer = await request(api.port, spec);
       expect(answer.status, `${spec.method} ${spec.target.slice(0, 60)}`).toBe(400);
       expect(answer.code).toBe(code);
     }
-    expect(door.store.buckets.get('photos')?.keys.size).toBe(0);
+    expect(api.store.buckets.get('photos')?.keys.size).toBe(0);
   });
 });
 
@@ -77,29 +77,29 @@ describe('unusual but valid keys', () => {
     ['the names of JavaScript', '__proto__/constructor'],
   ])('with %s are stored under exactly that name', async (_, key) => {
     const target = `/photos/${encode(key)}`;
-    expect((await request(door.port, { method: 'PUT', target, body: key })).status).toBe(200);
-    expect(await request(door.port, { method: 'GET', target })).toMatchObject({ status: 200, body: key });
-    expect(door.store.buckets.get('photos')?.keys.has(key)).toBe(true);
-    await request(door.port, { method: 'DELETE', target });
+    expect((await request(api.port, { method: 'PUT', target, body: key })).status).toBe(200);
+    expect(await request(api.port, { method: 'GET', target })).toMatchObject({ status: 200, body: key });
+    expect(api.store.buckets.get('photos')?.keys.has(key)).toBe(true);
+    await request(api.port, { method: 'DELETE', target });
   });
 
   it('lose their leading slashes', async () => {
-    await request(door.port, { method: 'PUT', target: '/photos//slash', body: 'x' });
-    expect((await request(door.port, { method: 'GET', target: '/photos/slash' })).body).toBe('x');
-    expect((await request(door.port, { method: 'GET', target: '/photos?prefix=%2Fslash' })).body).toContain(
+    await request(api.port, { method: 'PUT', target: '/photos//slash', body: 'x' });
+    expect((await request(api.port, { method: 'GET', target: '/photos/slash' })).body).toBe('x');
+    expect((await request(api.port, { method: 'GET', target: '/photos?prefix=%2Fslash' })).body).toContain(
       '<Key>/slash</Key>',
     );
     for (const query of ['prefix=%2Fsla', 'versions&prefix=%2Fslash', 'prefix=%2Fsla&delimiter=%2F'])
-      expect((await request(door.port, { method: 'GET', target: `/photos?${query}` })).body).not.toContain('<Key>');
-    expect((await request(door.port, { method: 'GET', target: '/photos?prefix=%2F' })).body).not.toContain('<Key>');
-    await request(door.port, { method: 'DELETE', target: '/photos//slash' });
+      expect((await request(api.port, { method: 'GET', target: `/photos?${query}` })).body).not.toContain('<Key>');
+    expect((await request(api.port, { method: 'GET', target: '/photos?prefix=%2F' })).body).not.toContain('<Key>');
+    await request(api.port, { method: 'DELETE', target: '/photos//slash' });
   });
 
   it('may be prefix and object at once', async () => {
     for (const key of ['p', 'p/q', 'p/q/r'])
-      expect((await request(door.port, { method: 'PUT', target: `/photos/${key}`, body: key })).status).toBe(200);
+      expect((await request(api.port, { method: 'PUT', target: `/photos/${key}`, body: key })).status).toBe(200);
     for (const key of ['p', 'p/q', 'p/q/r'])
-      expect((await request(door.port, { method: 'GET', target: `/photos/${key}` })).body).toBe(key);
+      expect((await request(api.port, { method: 'GET', target: `/photos/${key}` })).body).toBe(key);
   });
 });
 
@@ -107,9 +107,9 @@ describe('bucket names', () => {
   it.each(['..', '.minio.sys', 'minio', 'a', '%00ab', 'a..b', '-ab', 'a%2Fb%2F..%2Fc'])(
     '"%s" is never served',
     async (bucket) => {
-      expect((await request(door.port, { method: 'PUT', target: `/${bucket}`, body: '' })).status).toBe(400);
-      expect((await request(door.port, { method: 'GET', target: `/${bucket}/` })).status).toBe(400);
-      expect((await request(door.port, { method: 'GET', target: `/${bucket}/format.json` })).status).toBe(400);
+      expect((await request(api.port, { method: 'PUT', target: `/${bucket}`, body: '' })).status).toBe(400);
+      expect((await request(api.port, { method: 'GET', target: `/${bucket}/` })).status).toBe(400);
+      expect((await request(api.port, { method: 'GET', target: `/${bucket}/format.json` })).status).toBe(400);
     },
   );
 });
@@ -117,16 +117,16 @@ describe('bucket names', () => {
 describe('request lines and headers', () => {
   it('with encodings that are not UTF-8 are refused', async () => {
     for (const target of ['/photos/%ff', '/photos/%', '/photos/%zz', '/photos/?prefix=%ff']) {
-      expect(await request(door.port, { method: 'GET', target })).toMatchObject({ status: 400, code: 'BadRequest' });
+      expect(await request(api.port, { method: 'GET', target })).toMatchObject({ status: 400, code: 'BadRequest' });
     }
   });
 
   it('with methods that S3 does not define are refused', async () => {
-    expect(await request(door.port, { method: 'PATCH', target: '/photos/a' })).toMatchObject({
+    expect(await request(api.port, { method: 'PATCH', target: '/photos/a' })).toMatchObject({
       status: 405,
       code: 'MethodNotAllowed',
     });
-    expect(await request(door.port, { method: 'PUT', target: '/', body: '' })).toMatchObject({
+    expect(await request(api.port, { method: 'PUT', target: '/', body: '' })).toMatchObject({
       status: 405,
       code: 'MethodNotAllowed',
     });
@@ -134,7 +134,7 @@ describe('request lines and headers', () => {
 
   it('of more than 32 KiB are refused before they are processed', async () => {
     const answer = await exchange(
-      door.port,
+      api.port,
       Buffer.from(`GET / HTTP/1.1\r\nhost: a\r\nx-big: ${'x'.repeat(33 * 1024)}\r\n\r\n`),
     ).catch(() => ({ status: 431 }));
     expect(answer.status).toBe(431);
@@ -149,7 +149,7 @@ describe('request lines and headers', () => {
     ]) {
       const sent = [...Object.entries(headers).map(([name, value]) => `${name}: ${value}`), ...lines];
       expect(
-        (await rawRequest(door.port, { method: 'PUT', target: '/photos/a', headers: sent, body: 'x' })).status,
+        (await rawRequest(api.port, { method: 'PUT', target: '/photos/a', headers: sent, body: 'x' })).status,
       ).toBe(400);
     }
   });
@@ -161,34 +161,34 @@ describe('request lines and headers', () => {
       ['DELETE', 'website'],
       ['DELETE', 'analytics'],
     ] as const) {
-      expect(await request(door.port, { method, target: `/photos?${query}`, body: '' })).toMatchObject({
+      expect(await request(api.port, { method, target: `/photos?${query}`, body: '' })).toMatchObject({
         status: 501,
         code: 'NotImplemented',
       });
     }
-    expect(await request(door.port, { method: 'PUT', target: '/photos/p?restore', body: 'x' })).toMatchObject({
+    expect(await request(api.port, { method: 'PUT', target: '/photos/p?restore', body: 'x' })).toMatchObject({
       status: 501,
       code: 'NotImplemented',
     });
-    expect(await request(door.port, { method: 'DELETE', target: '/photos/p?torrent' })).toMatchObject({
+    expect(await request(api.port, { method: 'DELETE', target: '/photos/p?torrent' })).toMatchObject({
       status: 501,
       code: 'NotImplemented',
     });
-    expect(await request(door.port, { method: 'POST', target: '/photos/p?torrent', body: '' })).toMatchObject({
+    expect(await request(api.port, { method: 'POST', target: '/photos/p?torrent', body: '' })).toMatchObject({
       status: 501,
       code: 'NotImplemented',
     });
-    expect(await request(door.port, { method: 'POST', target: '/photos', body: '' })).toMatchObject({
+    expect(await request(api.port, { method: 'POST', target: '/photos', body: '' })).toMatchObject({
       status: 412,
       code: 'PreconditionFailed',
     });
-    expect((await request(door.port, { method: 'GET', target: '/photos/p' })).body).toBe('p');
+    expect((await request(api.port, { method: 'GET', target: '/photos/p' })).body).toBe('p');
   });
 });
 
 describe('the error document', () => {
   it('names the error, the resource and the request', async () => {
-    const answer = await request(door.port, { method: 'GET', target: '/photos/no%3Cpe' });
+    const answer = await request(api.port, { method: 'GET', target: '/photos/no%3Cpe' });
     expect(answer.headers).toMatchObject({ 'content-type': 'application/xml', server: 'mts/test' });
     expect(answer.body).toContain('<Error><Code>NoSuchKey</Code>');
     expect(answer.body).toContain(
@@ -200,7 +200,7 @@ describe('the error document', () => {
   });
 
   it('of a HEAD is in the headers', async () => {
-    const answer = await request(door.port, { method: 'HEAD', target: '/photos/nope' });
+    const answer = await request(api.port, { method: 'HEAD', target: '/photos/nope' });
     expect(answer).toMatchObject({
       status: 404,
       headers: { 'x-minio-error-code': 'NoSuchKey', 'x-minio-error-desc': '"The specified key does not exist."' },
@@ -210,7 +210,7 @@ describe('the error document', () => {
 
 describe('CORS requests', () => {
   it('may send a preflight request, and read the response', async () => {
-    const asked = await rawRequest(door.port, {
+    const asked = await rawRequest(api.port, {
       method: 'OPTIONS',
       target: '/photos/p',
       headers: {
@@ -224,20 +224,20 @@ describe('CORS requests', () => {
       status: 204,
       headers: { 'access-control-allow-origin': 'http://page', 'access-control-allow-headers': 'x-amz-date' },
     });
-    const answer = await request(door.port, { method: 'GET', target: '/photos/p', headers: { origin: 'http://page' } });
+    const answer = await request(api.port, { method: 'GET', target: '/photos/p', headers: { origin: 'http://page' } });
     expect(answer.headers['access-control-allow-origin']).toBe('http://page');
   });
 
   it('must name their origin in a preflight request', async () => {
     const text = 'OPTIONS /photos/p HTTP/1.1\r\nhost: x\r\n\r\n';
-    const answer = await exchange(door.port, Buffer.from(text));
+    const answer = await exchange(api.port, Buffer.from(text));
     expect(answer).toMatchObject({ status: 400, body: expect.stringContaining('<Code>BadRequest</Code>') as string });
   });
 
   it.each(['OPTIONS / HTTP/1.0\r\n\r\n', 'OPTIONS * HTTP/1.0\r\n\r\n'])(
     "are not the only OPTIONS requests: a load balancer's probe gets a response (%j)",
     async (text) => {
-      expect(await exchange(door.port, Buffer.from(text))).toMatchObject({ status: 200, body: '' });
+      expect(await exchange(api.port, Buffer.from(text))).toMatchObject({ status: 200, body: '' });
     },
   );
 });

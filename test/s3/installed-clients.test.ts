@@ -1,7 +1,7 @@
 /** Requests of installed clients that MinIO accepts, and the checks that still apply to them. */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from './api-fixture.js';
+import { openApi, type DoorFixture } from './api-fixture.js';
 import { md5, presign, rawRequest, request, sign, type RawAnswer } from './requester.js';
 
 let api: DoorFixture;
@@ -11,7 +11,7 @@ const follow = (method: string, target: string, headers: Record<string, string> 
   rawRequest(api.port, { method, target, headers: { host: '127.0.0.1', ...headers }, body });
 
 beforeAll(async () => {
-  api = await openDoor({ domains: ['example.test'] });
+  api = await openApi({ domains: ['example.test'] });
   await send('PUT', '/photos');
   await send('PUT', '/photos/cat', 'meow');
 });

@@ -128,8 +128,8 @@ export interface ChunkPlan {
   readonly trailers?: readonly string[];
   readonly isSigned: boolean;
   /** Spoils the signature of the chunk with this index. */
-  readonly spoil?: number;
-  readonly spoilTrailer?: boolean;
+  readonly corruptChunk?: number;
+  readonly corruptTrailer?: boolean;
 }
 
 /** An aws-chunked body that goes on from a signed request. */
@@ -139,7 +139,8 @@ export function encodeChunks(seed: Signed, plan: ChunkPlan): Buffer {
   [...plan.chunks, Buffer.alloc(0)].forEach((chunk, index) => {
     const text = `AWS4-HMAC-SHA256-PAYLOAD\n${seed.amzDate}\n${seed.scope}\n${previous}\n${sha256('')}\n${sha256(chunk)}`;
     previous = hmac(seed.key, text).toString('hex');
-    const signature = index === plan.spoil ? previous.replace(/^./, (digit) => (digit === '0' ? '1' : '0')) : previous;
+    const signature =
+      index === plan.corruptChunk ? previous.replace(/^./, (digit) => (digit === '0' ? '1' : '0')) : previous;
     out.push(Buffer.from(`${chunk.length.toString(16)}${plan.isSigned ? `;chunk-signature=${signature}` : ''}\r\n`));
     if (chunk.length > 0) out.push(chunk, Buffer.from('\r\n'));
   });
@@ -150,7 +151,7 @@ export function encodeChunks(seed: Signed, plan: ChunkPlan): Buffer {
       seed.key,
       `AWS4-HMAC-SHA256-TRAILER\n${seed.amzDate}\n${seed.scope}\n${previous}\n${sha256(joined)}`,
     ).toString('hex');
-    out.push(Buffer.from(`x-amz-trailer-signature:${plan.spoilTrailer ? '0'.repeat(64) : signature}\r\n`));
+    out.push(Buffer.from(`x-amz-trailer-signature:${plan.corruptTrailer ? '0'.repeat(64) : signature}\r\n`));
   }
   out.push(Buffer.from('\r\n'));
   return Buffer.concat(out);

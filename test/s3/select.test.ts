@@ -8,24 +8,24 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { openDoor, type DoorFixture } from './api-fixture.js';
+import { openApi, type DoorFixture } from './api-fixture.js';
 
 const TABLE = ['id,name', ...Array.from({ length: 20_000 }, (_, index) => `${index},name ${index}`)].join('\n');
 const WIDE = 'é😀'.repeat(150_000);
 const CSV = { FileHeaderInfo: 'USE' } as const;
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor({ realTime: true });
-  const s3 = door.client();
+  api = await openApi({ realTime: true });
+  const s3 = api.client();
   await s3.send(new CreateBucketCommand({ Bucket: 'tables' }));
   for (const [Key, Body] of Object.entries({ 'a.csv': TABLE, 'a.csv.gz': gzipSync(TABLE), 'wide.csv': `a\n${WIDE}` }))
     await s3.send(new PutObjectCommand({ Bucket: 'tables', Key, Body }));
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 async function select(Expression: string, options: Partial<SelectObjectContentCommandInput> = {}) {
-  const { Payload } = await door.client().send(
+  const { Payload } = await api.client().send(
     new SelectObjectContentCommand({
       Bucket: 'tables',
       Key: 'a.csv',

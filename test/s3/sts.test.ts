@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Directory, type Values } from '../../src/iam/index.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
-import { openDoor, type DoorFixture } from './api-fixture.js';
+import { openApi, type DoorFixture } from './api-fixture.js';
 
 const PEOPLE = {
   ada: { policy: 'own-folder,deleted', preferred_username: 'ada-l' },
@@ -38,7 +38,7 @@ const POLICIES: Readonly<Record<string, object>> = {
 
 let provider: OpenIdProvider;
 let ldap: LdapServer;
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
   [provider, ldap] = await Promise.all([OpenIdProvider.start(PEOPLE, ['app', 'staff']), LdapServer.start()]);
   const directory = new Directory();
@@ -60,12 +60,12 @@ beforeAll(async () => {
     ['BROKEN', valuesOf({ client_id: 'broken' })],
   ]);
   const sources = { openId, ldap: valuesOf(ldap.settings), certificates: valuesOf({}) };
-  door = await openDoor({ directory, realTime: true, sources });
-  await door.client().send(new CreateBucketCommand({ Bucket: 'docs' }));
-  await door.client().send(new PutObjectCommand({ Bucket: 'docs', Key: 'a', Body: 'a' }));
+  api = await openApi({ directory, realTime: true, sources });
+  await api.client().send(new CreateBucketCommand({ Bucket: 'docs' }));
+  await api.client().send(new PutObjectCommand({ Bucket: 'docs', Key: 'a', Body: 'a' }));
 });
 afterAll(async () => {
-  await door.close();
+  await api.close();
   await provider[Symbol.asyncDispose]();
   await ldap[Symbol.asyncDispose]();
 });
@@ -75,7 +75,7 @@ const valueOf = (xml: string, name: string): string => new RegExp(`<${name}>([^<
 /** What the service answers to a form; its parameters can stand in the address too. */
 async function ask(parameters: Record<string, string>, isForm = true): Promise<{ status: number; xml: string }> {
   const text = new URLSearchParams({ Version: '2011-06-15', ...parameters }).toString();
-  const response = await fetch(`http://127.0.0.1:${door.port}/${isForm ? '' : `?${text}`}`, {
+  const response = await fetch(`http://127.0.0.1:${api.port}/${isForm ? '' : `?${text}`}`, {
     method: 'POST',
     ...(isForm && { body: text, headers: { 'content-type': 'application/x-www-form-urlencoded' } }),
   });
@@ -88,7 +88,7 @@ async function clientFor(parameters: Record<string, string>, isForm = true): Pro
   const [accessKeyId, secretAccessKey, sessionToken] = ['AccessKeyId', 'SecretAccessKey', 'SessionToken'].map((name) =>
     valueOf(xml, name),
   );
-  return door.client({
+  return api.client({
     credentials: { accessKeyId: accessKeyId!, secretAccessKey: secretAccessKey!, sessionToken: sessionToken! },
   });
 }
@@ -119,7 +119,7 @@ const login = (name: string, password = `${name}-secret`): Record<string, string
 describe('a user of an OpenID provider', () => {
   it('has the policies that the token names, which can refer to its claims', async () => {
     const { token } = await provider.signIn('ada', 'app');
-    const sts = new STSClient({ endpoint: `http://127.0.0.1:${door.port}`, region: 'us-east-1', maxAttempts: 1 });
+    const sts = new STSClient({ endpoint: `http://127.0.0.1:${api.port}`, region: 'us-east-1', maxAttempts: 1 });
     const answer = await sts.send(
       new AssumeRoleWithWebIdentityCommand({
         RoleArn: 'arn:aws:iam::1:role/any',
@@ -204,8 +204,8 @@ it('logs each refusal with the reason, and without secrets', async () => {
   await ask({ Action: 'AssumeRoleWithWebIdentity', WebIdentityToken: 'x.y.z' });
   await ask({ Action: 'AssumeRoleWithCertificate' });
   await ask(login('ada', 'eve-secret'));
-  const said = door.warnings.join('\n');
+  const said = api.warnings.join('\n');
   expect(said).toContain('the bind failed for uid=ada,ou=People,dc=example,dc=org');
   expect(said).not.toMatch(/eve-secret|x\.y\.z/);
-  expect(door.errors).toEqual([expect.stringContaining('identity_openid:BROKEN is misconfigured')]);
+  expect(api.errors).toEqual([expect.stringContaining('identity_openid:BROKEN is misconfigured')]);
 });

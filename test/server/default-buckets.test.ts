@@ -3,31 +3,31 @@ import { expect, it } from 'vitest';
 import { StorageError, silentLog } from '../../src/base/index.js';
 import { defaultBuckets } from '../../src/server/settings/index.js';
 import { createDefaultBuckets } from '../../src/server/upkeep/default-buckets.js';
-import { openDoorOn, override, openDoor } from '../s3/api-fixture.js';
+import { openDoorOn, override, openApi } from '../s3/api-fixture.js';
 
 it('creates the missing buckets with their anonymous access, and leaves existing ones private', async () => {
-  const door = await openDoorOn('drives');
-  await door.store.makeBucket('existing', {});
+  const api = await openDoorOn('drives');
+  await api.store.makeBucket('existing', {});
   const buckets = defaultBuckets({ MINIO_DEFAULT_BUCKETS: 'logs, assets:download;existing:public' });
-  const stop = await createDefaultBuckets(buckets, door.store, silentLog);
+  const stop = await createDefaultBuckets(buckets, api.store, silentLog);
   const statuses = [];
-  for (const { name } of await door.store.listBuckets())
-    statuses.push([name, (await fetch(`http://127.0.0.1:${door.port}/${name}`)).status]);
+  for (const { name } of await api.store.listBuckets())
+    statuses.push([name, (await fetch(`http://127.0.0.1:${api.port}/${name}`)).status]);
   await stop();
-  await door.close();
+  await api.close();
   expect(Object.fromEntries(statuses)).toEqual({ assets: 200, existing: 403, logs: 403 });
 });
 
 it('does not prevent startup if a bucket cannot be created yet', async () => {
-  const door = await openDoor();
-  const store = override(door.store, {
+  const api = await openApi();
+  const store = override(api.store, {
     makeBucket: () => Promise.reject(new StorageError('write-quorum', 'no quorum')),
   });
   const warnings: string[] = [];
   const log = { ...silentLog, warn: (message: string) => void warnings.push(message) };
   const stop = await createDefaultBuckets([{ name: 'logs', access: 'private' }], store, log);
   await stop();
-  await door.close();
+  await api.close();
   expect(warnings).toEqual(['creating the default bucket logs failed; retrying in 5 s']);
 });
 

@@ -1,10 +1,10 @@
 /** What becomes of MinIO's settings. */
 import { describe, expect, it } from 'vitest';
 
-import { validateEnvironment } from '../../src/server/settings/judge.js';
+import { validateEnvironment } from '../../src/server/settings/validate.js';
 
 const KEYS = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator123' };
-const judge = (environment: Record<string, string>, changes = true) =>
+const validate = (environment: Record<string, string>, changes = true) =>
   validateEnvironment({ ...KEYS, ...environment }, { changes });
 
 describe('settings of MinIO', () => {
@@ -15,7 +15,7 @@ describe('settings of MinIO', () => {
     ['keeps to one device', { MINIO_INTERFACE: 'eth1' }],
     ['is asked from elsewhere', { MINIO_REGION: 'env://127.0.0.1:1/region' }],
   ])('are refused if one %s', (_, environment) => {
-    expect(() => judge(environment)).toThrow(Object.keys(environment)[0]!);
+    expect(() => validate(environment)).toThrow(Object.keys(environment)[0]!);
   });
 
   it('that request what mts already does are not reported', () => {
@@ -31,16 +31,16 @@ describe('settings of MinIO', () => {
       MINIO_UPDATE: 'off',
       MINIO_SITE_REGION: 'eu-1',
     };
-    expect(judge(environment)).toEqual({ missed: [], idle: [] });
+    expect(validate(environment)).toEqual({ missed: [], idle: [] });
   });
 
   it('that affect only new objects are ignored in read-only mode', () => {
-    expect(judge({ MINIO_WORM: 'on' }, false)).toEqual({ missed: [], idle: [] });
+    expect(validate({ MINIO_WORM: 'on' }, false)).toEqual({ missed: [], idle: [] });
   });
 
   it('are reported once if unsupported, and in one list if they have no effect', () => {
     expect(
-      judge({
+      validate({
         MINIO_LAMBDA_WEBHOOK_ENABLE_a: 'on',
         MINIO_LAMBDA_WEBHOOK_ENDPOINT_a: 'http://127.0.0.1:1/',
         MINIO_HEAL_MAX_IO: '50',
@@ -61,18 +61,20 @@ describe('settings of MinIO', () => {
       MINIO_PORT: 'tcp://10.0.0.1:9000',
       MINIO_PORT_9000_TCP_ADDR: '10.0.0.1',
     };
-    expect(judge(environment)).toEqual({ missed: [], idle: [] });
+    expect(validate(environment)).toEqual({ missed: [], idle: [] });
   });
 
   it('are reported, without their value, if it includes literal quotes', () => {
     const quoted = { MINIO_ROOT_PASSWORD: '"operator123"', MINIO_VOLUMES: '"/mnt/my disk"', MINIO_DOMAIN: "it's" };
-    const { missed } = judge(quoted);
+    const { missed } = validate(quoted);
     expect(missed).toEqual([expect.stringMatching(/^the value of MINIO_ROOT_PASSWORD is enclosed in quotes/)]);
     expect(missed.join()).not.toContain('operator123');
   });
 
   it('are reported with a suggestion if mistyped, and never lead to the default credentials', () => {
-    expect(judge({ MINIO_API_ROOT_ACESS: 'off' }).missed).toEqual([expect.stringContaining('MINIO_API_ROOT_ACCESS')]);
+    expect(validate({ MINIO_API_ROOT_ACESS: 'off' }).missed).toEqual([
+      expect.stringContaining('MINIO_API_ROOT_ACCESS'),
+    ]);
     expect(() => validateEnvironment({ MINIO_ROOT_USR: 'operator' }, { changes: true })).toThrow(
       'the default credentials',
     );

@@ -35,7 +35,10 @@ async function store(drives: string[], files: Record<string, Uint8Array | object
   for (const [path, content] of Object.entries(files)) {
     const bytes = content instanceof Uint8Array ? content : Buffer.from(JSON.stringify(content));
     const body = { size: bytes.length, stream: Readable.from([bytes]), digests: [] };
-    await opened.store.put(SYSTEM_VOLUME, path, body, { metaUser: new Map(), judge: () => ({ etag: '0'.repeat(32) }) });
+    await opened.store.put(SYSTEM_VOLUME, path, body, {
+      metaUser: new Map(),
+      finalize: () => ({ etag: '0'.repeat(32) }),
+    });
   }
   await opened.close();
 }

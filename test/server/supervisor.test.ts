@@ -16,10 +16,10 @@ class FakeLink implements SupervisedLink {
   #end: (how: string) => void = () => undefined;
   readonly ended = new Promise<string>((resolve) => (this.#end = resolve));
 
-  readonly ask = ((name: string) => {
+  readonly call = ((name: string) => {
     if (name === 'close') this.kill('exit code 0');
     return this.isSuspended ? new Promise(() => undefined) : Promise.resolve({ ...this.status });
-  }) as SupervisedLink['ask'];
+  }) as SupervisedLink['call'];
 
   kill(how: string): void {
     this.#end((this.how ??= how));

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 
 import { isStorageError, PART_SIZE_MIN, StorageError } from '../../src/base/index.js';
-import type { Body, JudgeBody, PutOptions, Store } from '../../src/store/index.js';
+import type { Body, FinalizeBody, PutOptions, Store } from '../../src/store/index.js';
 import type { Cluster } from './cluster.js';
 import type { Effect, History } from './history.js';
 import type { NodeProcess } from './node.js';
@@ -41,7 +41,7 @@ export class Clients {
   /** Bytes by etag, of all that was ever sent. */
   readonly contents = new Map<string, Uint8Array>();
   /** Answers that are wrong whatever the order: bytes that nobody wrote, and errors that must not be. */
-  readonly wrongs: string[] = [];
+  readonly violations: string[] = [];
   readonly counts = new Map<string, number>();
   readonly #waiting = new Map<object, { readonly process: NodeProcess; readonly lose: () => void }>();
   /** Version ids that puts were answered with. */
@@ -82,7 +82,7 @@ export class Clients {
     this.#situation = undefined;
   }
 
-  /** Makes a request of a process. It goes on in no process's life. */
+  /** Makes a request of a process. It runs outside all simulated processes. */
   ask<T>(process: NodeProcess, work: (store: Store) => Promise<T>): Promise<Reply<T>> {
     const { world } = this.cluster;
     const id = {};
@@ -93,7 +93,7 @@ export class Clients {
         world.schedule(world.chance.between(0.1, 1), 'a client hears', () => resolve(reply), 'nobody');
       };
       const limit = world.schedule(ANSWER_LIMIT_MS, 'a client gives up', () => answer('lost'), 'nobody');
-      if (process.life.isDead) return answer('lost');
+      if (process.incarnation.isDead) return answer('lost');
       this.#waiting.set(id, { process, lose: () => answer('lost') });
       world.schedule(
         world.chance.between(0.1, 1),
@@ -106,7 +106,7 @@ export class Clients {
             (error: unknown) => answer({ error }),
           );
         },
-        process.life,
+        process.incarnation,
       );
     });
   }
@@ -231,7 +231,7 @@ export class Clients {
     this.#count('list', reply);
     if (reply === 'lost') return false;
     if ('error' in reply) {
-      this.#judge('list', bucket.name, reply.error, process);
+      this.#finalize('list', bucket.name, reply.error, process);
       return false;
     }
     for (const key of keys) {
@@ -240,11 +240,11 @@ export class Clients {
         effect: { kind: 'read', value: reply.value.get(key) },
         startMs,
         endMs: world.nowMs,
-        through: `${process.life.name} list`,
+        through: `${process.incarnation.name} list`,
       });
     }
     for (const key of reply.value.keys())
-      if (!keys.includes(key)) this.wrongs.push(`a listing of ${bucket.name} holds ${key}, which nobody wrote`);
+      if (!keys.includes(key)) this.violations.push(`a listing of ${bucket.name} holds ${key}, which nobody wrote`);
     return true;
   }
 
@@ -265,7 +265,7 @@ export class Clients {
       const reply = await this.ask(through, work);
       this.#count(what, reply);
       if (reply !== 'lost' && 'value' in reply) return reply.value;
-      if (reply !== 'lost') this.#judge(what, `${bucket.name}/${key}`, reply.error, through);
+      if (reply !== 'lost') this.#finalize(what, `${bucket.name}/${key}`, reply.error, through);
       return undefined;
     };
     const begun = await step('create-upload', (store) => store.createUpload(bucket.name, key, { metaUser: new Map() }));
@@ -276,15 +276,15 @@ export class Clients {
       await this.sleep(chance.between(0, 8));
       const listed = await step('list-parts', (store) => store.listParts(bucket.name, key, uploadId));
       if (this.#situation !== undefined && listed?.parts.some((part) => part.number === number) === false)
-        this.wrongs.push(`${this.#situation}, part ${number} of ${key} is not listed while it is replaced`);
+        this.violations.push(`${this.#situation}, part ${number} of ${key} is not listed while it is replaced`);
     };
     for (const number of chance.pick(PART_ORDERS)) {
       const replaced = parts[number - 1];
       const part = this.#content(replaced?.bytes.length ?? chance.pick(PART_SIZES));
       // Like compressed parts, these are stored in fewer bytes than the client sent, and so need not have 5 MiB.
-      const judge: JudgeBody = () => ({ etag: part.etag, clientSize: PART_SIZE_MIN });
+      const finalize: FinalizeBody = () => ({ etag: part.etag, clientSize: PART_SIZE_MIN });
       const [stored] = await Promise.all([
-        step('put-part', (store) => store.putPart(bucket.name, key, uploadId, number, body(part.bytes), { judge })),
+        step('put-part', (store) => store.putPart(bucket.name, key, uploadId, number, body(part.bytes), { finalize })),
         replaced && listParts(number),
       ]);
       // After a failed replacement, the client lists the part that was acknowledged.
@@ -301,7 +301,7 @@ export class Clients {
       key,
       { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder },
       async (store) =>
-        (await store.completeUpload(bucket.name, key, uploadId, listed, { judge: () => ({ etag }) })).versionId,
+        (await store.completeUpload(bucket.name, key, uploadId, listed, { finalize: () => ({ etag }) })).versionId,
     );
     if (versionId !== undefined && bucket.keepsOlder) this.#remember(bucket, key, versionId, etag);
   }
@@ -331,7 +331,7 @@ export class Clients {
       })),
     );
     this.#count('retag', reply);
-    if (reply !== 'lost' && 'error' in reply) this.#judge('retag', `${bucket.name}/${key}`, reply.error, process);
+    if (reply !== 'lost' && 'error' in reply) this.#finalize('retag', `${bucket.name}/${key}`, reply.error, process);
   }
 
   /** Gives what the work gave, undefined where the outcome is open or it was refused. */
@@ -346,7 +346,7 @@ export class Clients {
     const { world } = this.cluster;
     const name = `${bucket.name}/${key}`;
     const startMs = world.nowMs;
-    const through = process.life.name;
+    const through = process.incarnation.name;
     const reply = await this.ask(process, work);
     this.#count(effect.kind, reply);
     const endMs = world.nowMs;
@@ -362,7 +362,7 @@ export class Clients {
       return undefined;
     }
     this.history.add({ key: name, effect, startMs, endMs: Infinity, openMs: endMs, through });
-    if (reply !== 'lost') this.#judge(effect.kind, name, reply.error, process);
+    if (reply !== 'lost') this.#finalize(effect.kind, name, reply.error, process);
     world.note(
       `${effect.kind} of ${name} through ${through} is open: ${reply === 'lost' ? 'lost' : String(reply.error)}`,
     );
@@ -383,10 +383,10 @@ export class Clients {
     const reply = await this.ask(process, work);
     this.#count('read', reply);
     if (reply === 'lost') return;
-    const common = { key: name, startMs, endMs: world.nowMs, through: process.life.name };
+    const common = { key: name, startMs, endMs: world.nowMs, through: process.incarnation.name };
     if ('value' in reply) {
       if (version !== undefined && reply.value !== version)
-        this.wrongs.push(`${name}: asked for the version ${version}, got ${reply.value}`);
+        this.violations.push(`${name}: asked for the version ${version}, got ${reply.value}`);
       this.history.add({
         ...common,
         effect:
@@ -402,12 +402,12 @@ export class Clients {
             ? { kind: 'read', value: undefined }
             : { kind: 'read-version', value: version, isThere: false },
       });
-      world.note(`${name} is not there through ${process.life.name}`);
-    } else this.#judge('read', name, reply.error, process);
+      world.note(`${name} is not there through ${process.incarnation.name}`);
+    } else this.#finalize('read', name, reply.error, process);
   }
 
   /** Errors that a client may get while things are broken; any other is a mistake of the server's. */
-  #judge(what: string, name: string, error: unknown, process: NodeProcess): void {
+  #finalize(what: string, name: string, error: unknown, process: NodeProcess): void {
     if (error instanceof Error && error.message === 'not serving') return;
     if (
       this.#situation === undefined &&
@@ -424,8 +424,8 @@ export class Clients {
     )
       return;
     if (what === 'retag' && isStorageError(error, 'object-not-found', 'delete-marker')) return;
-    this.wrongs.push(
-      `${this.#situation ?? 'during the faults'}, ${what} of ${name} through ${process.life.name} at ${this.cluster.world.nowMs.toFixed(0)} ms failed: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
+    this.violations.push(
+      `${this.#situation ?? 'during the faults'}, ${what} of ${name} through ${process.incarnation.name} at ${this.cluster.world.nowMs.toFixed(0)} ms failed: ${error instanceof Error ? (error.stack ?? '') : String(error)}`,
     );
   }
 
@@ -458,7 +458,7 @@ export class Clients {
         ? undefined
         : md5(range === undefined ? wanted : wanted.subarray(range.start, range.start + range.length));
     if (hash.digest('hex') !== expected)
-      this.wrongs.push(`${bucket.name}/${key}: ${size} bytes that nobody wrote, etag ${etag}`);
+      this.violations.push(`${bucket.name}/${key}: ${size} bytes that nobody wrote, etag ${etag}`);
     return etag;
   }
 
@@ -501,8 +501,8 @@ function body(bytes: Uint8Array): Body {
 async function putOptions(store: Store, bucket: BucketUnderTest, etag: string, ifAbsent: boolean): Promise<PutOptions> {
   const { versioning } = await store.bucketSettings(bucket.name);
   if ((versioning === 'enabled') !== bucket.keepsOlder) throw new Error(`the bucket ${bucket.name} is ${versioning}`);
-  const judge: JudgeBody = () => ({ etag });
-  return { metaUser: new Map(), judge, ...(ifAbsent && { precondition: refuseIfThere }) };
+  const finalize: FinalizeBody = () => ({ etag });
+  return { metaUser: new Map(), finalize, ...(ifAbsent && { precondition: refuseIfThere }) };
 }
 
 function refuseIfThere(current: unknown): void {

@@ -3,7 +3,7 @@ import { Disk } from './disk.js';
 import { FileSystems, MOUNTS } from './file-systems.js';
 import { Network } from './network.js';
 import { NodeProcess, PORT } from './node.js';
-import { EPOCH_MS, Life, type World } from './world.js';
+import { EPOCH_MS, SimulatedProcess, type World } from './world.js';
 
 export interface ClusterShape {
   readonly nodes: number;
@@ -25,12 +25,12 @@ export class Cluster {
   readonly paths: readonly string[];
   readonly processes = new Map<string, NodeProcess>();
   /** What must never be logged. */
-  readonly complaints: string[] = [];
+  readonly forbiddenLogs: string[] = [];
   /** Told when a process ends, for whatever waits for its answers. */
   onEnd: (process: NodeProcess) => void = () => {};
   /** Why a node last failed to start. */
   startFailure = '';
-  #lifeCount = 0;
+  #incarnationCount = 0;
 
   constructor(
     readonly world: World,
@@ -66,7 +66,7 @@ export class Cluster {
 
   process(name: string): NodeProcess | undefined {
     const process = this.processes.get(name);
-    return process?.life.isDead === true ? undefined : process;
+    return process?.incarnation.isDead === true ? undefined : process;
   }
 
   get serving(): readonly NodeProcess[] {
@@ -75,12 +75,12 @@ export class Cluster {
 
   start(name: string): void {
     if (this.process(name) !== undefined) return;
-    const life = new Life(`${name.split(':')[0]}#${++this.#lifeCount}`);
-    const process = new NodeProcess(this, name, life);
+    const incarnation = new SimulatedProcess(`${name.split(':')[0]}#${++this.#incarnationCount}`);
+    const process = new NodeProcess(this, name, incarnation);
     this.processes.set(name, process);
     this.world.schedule(
       0,
-      `${life.name} starts`,
+      `${incarnation.name} starts`,
       () => {
         process.start().catch((error: unknown) => {
           this.startFailure = String(error);
@@ -89,7 +89,7 @@ export class Cluster {
           this.world.schedule(1000, 'start again', () => this.start(name), 'nobody');
         });
       },
-      life,
+      incarnation,
     );
   }
 
@@ -97,9 +97,9 @@ export class Cluster {
   kill(name: string, options: { readonly losesPower: boolean } = { losesPower: false }): void {
     const process = this.process(name);
     if (process !== undefined) {
-      this.world.note(`${process.life.name} ${options.losesPower ? 'loses its power' : 'is killed'}`);
-      this.world.kill(process.life);
-      this.network.ended(process.life, options.losesPower);
+      this.world.note(`${process.incarnation.name} ${options.losesPower ? 'loses its power' : 'is killed'}`);
+      this.world.kill(process.incarnation);
+      this.network.ended(process.incarnation, options.losesPower);
       this.onEnd(process);
     }
     for (const disk of this.disksOf(name)) {

@@ -5,7 +5,7 @@
  * either destroys data or makes drives miss writes.
  */
 import { defaultParity } from '../../src/cluster/index.js';
-import { damageFile } from './rot.js';
+import { damageFile } from './bitrot.js';
 import type { Cluster } from './cluster.js';
 import type { Decommission } from './decommission.js';
 import type { Disk, DiskFault } from './disk.js';
@@ -76,7 +76,7 @@ export class Faults {
     for (const disk of cluster.disks) this.#mend(disk);
     for (const name of cluster.names) {
       const process = cluster.process(name);
-      if (process?.life.isPaused === true) cluster.world.resume(process.life);
+      if (process?.incarnation.isPaused === true) cluster.world.resume(process.incarnation);
       cluster.start(name);
     }
   }
@@ -163,9 +163,9 @@ export class Faults {
         later(downMs, () => cluster.disks.forEach((disk) => (disk.capacityBlocks = undefined)));
         break;
       case 'pause':
-        if (process === undefined || process.life.isPaused) break;
-        world.pause(process.life);
-        later(downMs, () => world.resume(process.life));
+        if (process === undefined || process.incarnation.isPaused) break;
+        world.pause(process.incarnation);
+        later(downMs, () => world.resume(process.incarnation));
         break;
       case 'isolate':
         network.isolate(name, cluster.names);

@@ -28,7 +28,7 @@ function failure(code: string): Error {
 }
 
 /** Where a path leads: the folder that it is in, its name there, and what has that name. */
-interface Place {
+interface ResolvedPath {
   readonly disk: Disk;
   readonly folder: Inode;
   readonly name: string;
@@ -90,21 +90,21 @@ class SimulatedCalls {
   constructor(private readonly files: FileSystems) {}
 
   openSync(path: string, flags: string | number = 'r'): number {
-    const place = this.#place(path);
-    if (flags === 'r') return this.files.open(place.disk, this.#fileAt(place));
+    const location = this.#location(path);
+    if (flags === 'r') return this.files.open(location.disk, this.#fileAt(location));
     if (typeof flags === 'number') {
       const creates = (flags & fs.constants.O_CREAT) !== 0;
-      if (creates && place.inode === undefined) return this.#create(place);
-      if (!creates || place.inode !== undefined) {
+      if (creates && location.inode === undefined) return this.#create(location);
+      if (!creates || location.inode !== undefined) {
         if ((flags & fs.constants.O_EXCL) !== 0) throw failure('EEXIST');
-        return this.#openToWrite(place, (flags & fs.constants.O_TRUNC) !== 0);
+        return this.#openToWrite(location, (flags & fs.constants.O_TRUNC) !== 0);
       }
     }
-    if (flags === 'r+') return this.#openToWrite(place, false);
+    if (flags === 'r+') return this.#openToWrite(location, false);
     const mayExist = flags === 'w' || flags === 'a' || flags === 'w+' || flags === 'a+';
-    if (place.inode !== undefined && !mayExist) throw failure('EEXIST');
-    if (place.inode === undefined) return this.#create(place);
-    return this.#openToWrite(place, flags === 'w' || flags === 'w+');
+    if (location.inode !== undefined && !mayExist) throw failure('EEXIST');
+    if (location.inode === undefined) return this.#create(location);
+    return this.#openToWrite(location, flags === 'w' || flags === 'w+');
   }
 
   closeSync(descriptor: number): void {
@@ -163,7 +163,7 @@ class SimulatedCalls {
 
   statSync(path: string, options: { throwIfNoEntry?: boolean; bigint?: boolean } = {}): unknown {
     try {
-      const { disk, inode } = this.#place(path);
+      const { disk, inode } = this.#location(path);
       if (inode === undefined) throw failure('ENOENT');
       return statsOf(disk, inode, options.bigint === true);
     } catch (error) {
@@ -177,7 +177,7 @@ class SimulatedCalls {
   }
 
   readdirSync(path: string, options: { withFileTypes?: boolean } = {}): unknown {
-    const { inode } = this.#place(path);
+    const { inode } = this.#location(path);
     if (inode === undefined) throw failure('ENOENT');
     if (inode.entries === undefined) throw failure('ENOTDIR');
     if (options.withFileTypes !== true) return [...inode.entries.keys()];
@@ -203,7 +203,7 @@ class SimulatedCalls {
   }
 
   rmdirSync(path: string): void {
-    const { disk, folder, name, inode } = this.#place(path);
+    const { disk, folder, name, inode } = this.#location(path);
     if (inode === undefined) throw failure('ENOENT');
     if (inode.entries === undefined) throw failure('ENOTDIR');
     if (inode.entries.size > 0) throw failure('ENOTEMPTY');
@@ -212,7 +212,7 @@ class SimulatedCalls {
   }
 
   unlinkSync(path: string): void {
-    const { disk, folder, name, inode } = this.#place(path);
+    const { disk, folder, name, inode } = this.#location(path);
     if (inode === undefined) throw failure('ENOENT');
     if (inode.entries !== undefined) throw failure('EISDIR');
     this.#changing(disk, false);
@@ -220,32 +220,32 @@ class SimulatedCalls {
   }
 
   symlinkSync(target: string, path: string): void {
-    const { disk, folder, name, inode } = this.#place(path);
+    const { disk, folder, name, inode } = this.#location(path);
     if (inode !== undefined) throw failure('EEXIST');
     this.#changing(disk, true);
     this.#set(disk, folder, name, new Inode('link', target));
   }
 
   linkSync(path: string, name: string): void {
-    const { inode } = this.#place(path);
+    const { inode } = this.#location(path);
     if (inode === undefined) throw failure('ENOENT');
     if (inode.entries !== undefined) throw failure('EPERM');
-    const { disk, folder, name: entry, inode: taken } = this.#place(name);
+    const { disk, folder, name: entry, inode: taken } = this.#location(name);
     if (taken !== undefined) throw failure('EEXIST');
     this.#changing(disk, false);
     this.#set(disk, folder, entry, inode);
   }
 
   readlinkSync(path: string): string {
-    const { inode } = this.#place(path);
+    const { inode } = this.#location(path);
     if (inode === undefined) throw failure('ENOENT');
     if (inode.kind !== 'link') throw failure('EINVAL');
     return inode.target;
   }
 
   renameSync(from: string, to: string): void {
-    const source = this.#place(from);
-    const target = this.#place(to);
+    const source = this.#location(from);
+    const target = this.#location(to);
     if (source.inode === undefined) throw failure('ENOENT');
     if (source.inode === target.inode) return;
     if (target.inode?.entries !== undefined) {
@@ -266,13 +266,13 @@ class SimulatedCalls {
   }
 
   statfsSync(path: string): unknown {
-    const { disk } = this.#place(path);
+    const { disk } = this.#location(path);
     const free = Math.min(disk.freeBlocks, BLOCKS / 2);
     return { type: XFS, bsize: BLOCK_BYTES, blocks: BLOCKS, bfree: free, bavail: free, files: BLOCKS, ffree: free };
   }
 
   readFileSync(path: string, encoding?: string): Uint8Array | string {
-    const bytes = this.#fileAt(this.#place(path)).bytes.slice();
+    const bytes = this.#fileAt(this.#location(path)).bytes.slice();
     return encoding === undefined ? Buffer.from(bytes) : Buffer.from(bytes).toString('utf8');
   }
 
@@ -336,7 +336,7 @@ class SimulatedCalls {
   }
 
   #makeFolder(path: string, mayExist: boolean): void {
-    const { disk, folder, name, inode } = this.#place(path);
+    const { disk, folder, name, inode } = this.#location(path);
     if (inode !== undefined) {
       if (mayExist && inode.entries !== undefined) return;
       throw failure('EEXIST');
@@ -345,21 +345,21 @@ class SimulatedCalls {
     this.#set(disk, folder, name, new Inode('folder'));
   }
 
-  #create({ disk, folder, name }: Place): number {
+  #create({ disk, folder, name }: ResolvedPath): number {
     this.#changing(disk, true);
     const inode = new Inode('file');
     this.#set(disk, folder, name, inode);
     return this.files.open(disk, inode);
   }
 
-  #openToWrite(place: Place, truncates: boolean): number {
-    const inode = this.#fileAt(place);
+  #openToWrite(location: ResolvedPath, truncates: boolean): number {
+    const inode = this.#fileAt(location);
     if (inode.entries !== undefined) throw failure('EISDIR');
     if (truncates) {
-      this.#changing(place.disk, false);
-      place.disk.truncate(inode, 0);
+      this.#changing(location.disk, false);
+      location.disk.truncate(inode, 0);
     }
-    return this.files.open(place.disk, inode);
+    return this.files.open(location.disk, inode);
   }
 
   /** Puts a name into a folder or takes it out. */
@@ -375,7 +375,7 @@ class SimulatedCalls {
     });
   }
 
-  #fileAt({ inode }: Place): Inode {
+  #fileAt({ inode }: ResolvedPath): Inode {
     if (inode === undefined) throw failure('ENOENT');
     return inode;
   }
@@ -397,7 +397,7 @@ class SimulatedCalls {
     if (fuse.left-- <= 0) fuse.burn();
   }
 
-  #place(path: string): Place {
+  #location(path: string): ResolvedPath {
     const found = this.files.locate(path);
     if (found === undefined || found.disk.fault === 'gone') throw failure('ENOENT');
     const { disk, names } = found;

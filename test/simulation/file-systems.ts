@@ -1,11 +1,11 @@
 /** The disks of a simulation, and the files that its processes have open on them. */
 import type { Disk, Inode } from './disk.js';
-import type { Life, World } from './world.js';
+import type { SimulatedProcess, World } from './world.js';
 
 export interface OpenFile {
   readonly disk: Disk;
   readonly inode: Inode;
-  readonly life: Life | undefined;
+  readonly incarnation: SimulatedProcess | undefined;
   position: number;
 }
 
@@ -40,7 +40,7 @@ export class FileSystems {
 
   open(disk: Disk, inode: Inode): number {
     const descriptor = ++this.#lastDescriptor;
-    this.#open.set(descriptor, { disk, inode, life: this.world.current, position: 0 });
+    this.#open.set(descriptor, { disk, inode, incarnation: this.world.current, position: 0 });
     return descriptor;
   }
 
@@ -58,6 +58,6 @@ export class FileSystems {
 
   /** Descriptors that the living have open. */
   get openCount(): number {
-    return [...this.#open.values()].filter(({ life }) => life?.isDead !== true).length;
+    return [...this.#open.values()].filter(({ incarnation }) => incarnation?.isDead !== true).length;
   }
 }

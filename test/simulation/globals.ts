@@ -18,7 +18,7 @@ class Timer {
 }
 
 /** Puts them in place; the result takes them away. */
-export function inhabit(world: World, files: FileSystems): () => void {
+export function installGlobals(world: World, files: FileSystems): () => void {
   const start = (delayMs: number, label: string, callback: () => void): Timer => {
     const timer = new Timer();
     timer.scheduled = world.schedule(delayMs, label, callback);

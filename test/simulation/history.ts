@@ -1,5 +1,5 @@
 /**
- * What clients asked for and were told, and whether one order of it explains every answer: for each key, linearizability of a
+ * What clients requested and received, and whether one order of it explains every answer: for each key, linearizability of a
  * register whose versions may pile up.
  *
  * A change that was answered with an error, or not at all, is open: some drives may have it. From some time after its start it may be
@@ -44,11 +44,11 @@ export class History {
   contradictions(): string[] {
     return this.keys.flatMap((key) => {
       const operations = this.operations.filter((operation) => operation.key === key);
-      const verdict = isLinearizable(operations);
-      return verdict === 'yes'
+      const result = isLinearizable(operations);
+      return result === 'yes'
         ? []
         : [
-            `${key}: ${verdict === 'no' ? 'no order explains' : 'it takes too long to find an order for'}\n${describe(operations)}`,
+            `${key}: ${result === 'no' ? 'no order explains' : 'it takes too long to find an order for'}\n${describe(operations)}`,
           ];
     });
   }

@@ -42,8 +42,8 @@ export async function openIdentities({ store, service, isAlone, announce, ...too
   const caches = await CacheSync.open({ ...tools, documents: all, role: isAlone ? 'alone' : 'peer' });
   const identities = new Identities(documents, tools.log);
   // A peer that reconnects triggers no reload here, as it does in a server: polling alone must be enough.
-  const cluster: Pick<Peers, 'tell' | 'followIdentities'> = {
-    tell: announce,
+  const cluster: Pick<Peers, 'broadcast' | 'followIdentities'> = {
+    broadcast: announce,
     followIdentities: (learn) =>
       service.handle('identities.changed', ({ payload }) => learn(payload as readonly string[])),
   };

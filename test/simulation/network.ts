@@ -15,7 +15,7 @@ import type {
 import { DataResponse, PEER_TIMEOUTS, PeerError } from '../../src/net/index.js';
 import { isExpected } from '../../src/net/peer/errors.js';
 import { decodeFailure, decodeValue, encodeFailure, encodeValue } from '../../src/net/peer/wire/values.js';
-import type { Life, World } from './world.js';
+import type { SimulatedProcess, World } from './world.js';
 
 /** What one process of a node answers. */
 export class SimulatedService implements PeerService {
@@ -23,7 +23,7 @@ export class SimulatedService implements PeerService {
   readonly streams = new Map<string, StreamHandler>();
 
   constructor(
-    readonly life: Life,
+    readonly incarnation: SimulatedProcess,
     readonly processId: string,
   ) {}
 
@@ -69,8 +69,8 @@ export class Network {
   }
 
   /** A process ended: the machine says so to who is connected, unless it went with its power. */
-  ended(life: Life, isSilent: boolean): void {
-    for (const connection of [...this.connections]) connection.ended(life, isSilent);
+  ended(incarnation: SimulatedProcess, isSilent: boolean): void {
+    for (const connection of [...this.connections]) connection.ended(incarnation, isSilent);
   }
 
   latencyMs(): number {
@@ -79,7 +79,7 @@ export class Network {
   }
 }
 
-/** A message's way: those of one lane keep their order. */
+/** A message's way: those of one connection kind keep their order. */
 class Way {
   #lastMs = 0;
 
@@ -87,7 +87,7 @@ class Way {
     private readonly network: Network,
     private readonly from: string,
     private readonly to: string,
-    private readonly life: Life,
+    private readonly incarnation: SimulatedProcess,
   ) {}
 
   send(label: string, arrive: () => void): void {
@@ -95,7 +95,7 @@ class Way {
     const atMs = Math.max(world.nowMs + this.network.latencyMs(), this.#lastMs);
     this.#lastMs = atMs;
     const plan = (delayMs: number): void =>
-      void world.schedule(delayMs, `${this.from} to ${this.to}: ${label}`, knock, this.life);
+      void world.schedule(delayMs, `${this.from} to ${this.to}: ${label}`, knock, this.incarnation);
     const knock = (): void => {
       if (this.network.isCut(this.from, this.to)) this.network.park(this.from, this.to, () => plan(0));
       else arrive();
@@ -110,7 +110,7 @@ interface Pending {
   ) => void;
 }
 
-/** A connection with both its lanes. Each side has its own view of whether it is open. */
+/** A connection with both its kinds of calls. Each side has its own view of whether it is open. */
 class Connection {
   readonly caller: Caller;
   readonly #closed = new AbortController();
@@ -131,11 +131,11 @@ class Connection {
     readonly number: number,
   ) {
     const { world } = network;
-    const lane = (): { there: Way; back: Way } => ({
-      there: new Way(network, peer.self, peer.node, service.life),
-      back: new Way(network, peer.node, peer.self, peer.life),
+    const connectionKind = (): { there: Way; back: Way } => ({
+      there: new Way(network, peer.self, peer.node, service.incarnation),
+      back: new Way(network, peer.node, peer.self, peer.incarnation),
     });
-    this.ways = { control: lane(), data: lane() };
+    this.ways = { control: connectionKind(), data: connectionKind() };
     this.caller = { node: peer.self, processId: peer.processOfSelf, closed: this.#closed.signal };
     this.#dialerHeardMs = this.#answererHeardMs = world.nowMs;
     network.connections.add(this);
@@ -147,16 +147,16 @@ class Connection {
     return ++this.#lastId;
   }
 
-  toAnswerer(lane: 'control' | 'data', label: string, arrive: () => void): void {
-    this.ways[lane].there.send(label, () => {
+  toAnswerer(connectionKind: 'control' | 'data', label: string, arrive: () => void): void {
+    this.ways[connectionKind].there.send(label, () => {
       if (!this.isAnswererOpen) return;
       this.#answererHeardMs = this.network.world.nowMs;
       arrive();
     });
   }
 
-  toDialer(lane: 'control' | 'data', label: string, arrive: () => void): void {
-    this.ways[lane].back.send(label, () => {
+  toDialer(connectionKind: 'control' | 'data', label: string, arrive: () => void): void {
+    this.ways[connectionKind].back.send(label, () => {
       if (!this.isDialerOpen) return;
       this.#dialerHeardMs = this.network.world.nowMs;
       arrive();
@@ -187,15 +187,15 @@ class Connection {
     this.#forget();
   }
 
-  ended(life: Life, isSilent: boolean): void {
+  ended(incarnation: SimulatedProcess, isSilent: boolean): void {
     const { world } = this.network;
-    if (life === this.service.life) {
+    if (incarnation === this.service.incarnation) {
       this.isAnswererOpen = false;
       if (!isSilent) this.ways.data.back.send('reset', () => this.closeDialer('the connection was reset'));
-    } else if (life === this.peer.life) {
+    } else if (incarnation === this.peer.incarnation) {
       this.isDialerOpen = false;
       if (!isSilent) this.ways.data.there.send('reset', () => this.closeAnswerer());
-      else world.schedule(PEER_TIMEOUTS.deadMs, 'silence', () => this.closeAnswerer(), this.service.life);
+      else world.schedule(PEER_TIMEOUTS.deadMs, 'silence', () => this.closeAnswerer(), this.service.incarnation);
     }
     this.#forget();
   }
@@ -215,7 +215,7 @@ class Connection {
         this.toAnswerer('control', 'ping', () => this.toDialer('control', 'pong', () => {}));
         this.#ping();
       },
-      this.peer.life,
+      this.peer.incarnation,
     );
   }
 
@@ -229,7 +229,7 @@ class Connection {
         if (world.nowMs - this.#answererHeardMs >= PEER_TIMEOUTS.deadMs) this.closeAnswerer();
         else this.#watchDialer();
       },
-      this.service.life,
+      this.service.incarnation,
     );
   }
 
@@ -250,7 +250,7 @@ export class SimulatedPeer implements Peer {
 
   constructor(
     readonly network: Network,
-    readonly life: Life,
+    readonly incarnation: SimulatedProcess,
     readonly self: string,
     readonly processOfSelf: string,
     readonly node: string,
@@ -284,7 +284,7 @@ export class SimulatedPeer implements Peer {
     const connection = this.#open;
     if (connection === undefined || (options.connection !== undefined && options.connection !== connection.number))
       return Promise.reject(this.#away());
-    const { signal, lane = 'data', deadlineMs = PEER_TIMEOUTS.callMs, into } = options;
+    const { signal, connectionKind = 'data', deadlineMs = PEER_TIMEOUTS.callMs, into } = options;
     if (signal?.aborted === true) return Promise.reject(signal.reason as Error);
     const id = connection.nextId();
     const head = encodeValue(payload);
@@ -297,7 +297,7 @@ export class SimulatedPeer implements Peer {
       };
       const giveUp = (error: Error): void => {
         finish();
-        connection.toAnswerer(lane, 'cancel', () => connection.handling.get(id)?.abort());
+        connection.toAnswerer(connectionKind, 'cancel', () => connection.handling.get(id)?.abort());
         reject(error);
       };
       const onAbort = (): void => giveUp(signal?.reason as Error);
@@ -316,14 +316,16 @@ export class SimulatedPeer implements Peer {
           }
         },
       });
-      connection.toAnswerer(lane, operation, () => this.#handle(connection, lane, id, operation, head, sent));
+      connection.toAnswerer(connectionKind, operation, () =>
+        this.#handle(connection, connectionKind, id, operation, head, sent),
+      );
     });
   }
 
   open(
     operation: string,
     payload: unknown,
-    { signal, lane = 'data' }: Pick<CallOptions, 'signal' | 'lane'> = {},
+    { signal, connectionKind = 'data' }: Pick<CallOptions, 'signal' | 'connectionKind'> = {},
   ): PeerStream {
     const connection = this.#open;
     if (connection === undefined) {
@@ -338,7 +340,7 @@ export class SimulatedPeer implements Peer {
     const head = encodeValue(payload);
     const entry: { readonly dialer: SimulatedStream; answerer?: SimulatedStream } = {
       dialer: new SimulatedStream(
-        (kind, value) => connection.toAnswerer(lane, kind, () => entry.answerer?.receive(kind, value)),
+        (kind, value) => connection.toAnswerer(connectionKind, kind, () => entry.answerer?.receive(kind, value)),
         () => {
           connection.streams.delete(id);
           signal?.removeEventListener('abort', onAbort);
@@ -351,10 +353,10 @@ export class SimulatedPeer implements Peer {
     };
     connection.streams.set(id, entry);
     signal?.addEventListener('abort', onAbort, { once: true });
-    connection.toAnswerer(lane, operation, () => {
+    connection.toAnswerer(connectionKind, operation, () => {
       const controller = new AbortController();
       const answerer = new SimulatedStream(
-        (kind, value) => connection.toDialer(lane, kind, () => entry.dialer.receive(kind, value)),
+        (kind, value) => connection.toDialer(connectionKind, kind, () => entry.dialer.receive(kind, value)),
         () => controller.abort(),
       );
       entry.answerer = answerer;
@@ -366,7 +368,9 @@ export class SimulatedPeer implements Peer {
       run.then(
         () => answerer.end(),
         (error: unknown) =>
-          connection.toDialer(lane, 'failure', () => entry.dialer.fail(decodeFailure(encodeFailure(error), this.node))),
+          connection.toDialer(connectionKind, 'failure', () =>
+            entry.dialer.fail(decodeFailure(encodeFailure(error), this.node)),
+          ),
       );
     });
     return entry.dialer;
@@ -383,7 +387,7 @@ export class SimulatedPeer implements Peer {
   /** At the other end. */
   #handle(
     connection: Connection,
-    lane: 'control' | 'data',
+    connectionKind: 'control' | 'data',
     id: number,
     operation: string,
     head: Uint8Array,
@@ -401,7 +405,7 @@ export class SimulatedPeer implements Peer {
     }
     const answer = (settle: (pending: Pending) => void): void => {
       connection.handling.delete(id);
-      connection.toDialer(lane, `answer to ${operation}`, () => {
+      connection.toDialer(connectionKind, `answer to ${operation}`, () => {
         const pending = connection.calls.get(id);
         if (pending !== undefined) settle(pending);
       });
@@ -436,24 +440,24 @@ export class SimulatedPeer implements Peer {
         const isSilent =
           this.network.isCut(this.self, this.node) ||
           this.network.isCut(this.node, this.self) ||
-          service?.life.isPaused === true;
+          service?.incarnation.isPaused === true;
         if (isSilent) {
           world.schedule(PEER_TIMEOUTS.connectMs, 'no answer to dialing', () => {
             this.#set({ kind: 'unreachable', why: 'no answer' });
             this.#dial(world.chance.between(100, 2000));
           });
-        } else if (service === undefined || service.life.isDead) {
+        } else if (service === undefined || service.incarnation.isDead) {
           this.#set({ kind: 'unreachable', why: 'connection refused' });
           this.#dial(world.chance.between(100, 2000));
         } else {
           world.schedule(2 * this.network.latencyMs(), 'connected', () => {
-            if (service.life.isDead || this.#isClosed) return this.#dial(100);
+            if (service.incarnation.isDead || this.#isClosed) return this.#dial(100);
             this.#open = new Connection(this.network, this, service, ++this.#count);
             this.#set({ kind: 'connected', why: '' });
           });
         }
       },
-      this.life,
+      this.incarnation,
     );
   }
 

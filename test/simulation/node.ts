@@ -21,7 +21,7 @@ import type { Cluster } from './cluster.js';
 import { openIdentities, type NodeIdentities } from './identities.js';
 import { SimulatedPeer, SimulatedService } from './network.js';
 import { startThread } from './thread.js';
-import { EPOCH_MS, type Life, type World } from './world.js';
+import { EPOCH_MS, type SimulatedProcess, type World } from './world.js';
 
 export const PORT = 9000;
 export const LIFECYCLE_DAY_MS = 1000;
@@ -64,7 +64,7 @@ export class NodeProcess {
   constructor(
     readonly cluster: Cluster,
     readonly name: string,
-    readonly life: Life,
+    readonly incarnation: SimulatedProcess,
   ) {}
 
   get deployment(): Deployment | undefined {
@@ -72,10 +72,10 @@ export class NodeProcess {
   }
 
   get isServing(): boolean {
-    return this.store !== undefined && !this.life.isDead && !this.life.isPaused;
+    return this.store !== undefined && !this.incarnation.isDead && !this.incarnation.isPaused;
   }
 
-  /** Runs in the life of this process. */
+  /** Runs in this process. */
   async start(): Promise<void> {
     const { world, network, args } = this.cluster;
     const { chance } = world;
@@ -98,7 +98,7 @@ export class NodeProcess {
     const layout = { ...layouts[0]!, pools: layouts.flatMap(({ pools }) => pools) };
     const isAlone = layout.nodes.length === 0;
     const self = isAlone ? this.name : layout.nodes.find(({ isThisNode }) => isThisNode)!.name;
-    const service = new SimulatedService(this.life, random.uuid());
+    const service = new SimulatedService(this.incarnation, random.uuid());
     const table = new LockTable({
       node: self,
       peers: layout.nodes.filter(({ isThisNode }) => !isThisNode).map(({ name }) => name),
@@ -111,7 +111,7 @@ export class NodeProcess {
     const known = new Set<string>();
     for (const { name, isThisNode } of layout.nodes) {
       if (isThisNode) continue;
-      const peer = new SimulatedPeer(network, this.life, self, service.processId, name);
+      const peer = new SimulatedPeer(network, this.incarnation, self, service.processId, name);
       this.#peers.set(name, peer);
       peer.onChange(({ kind }) => {
         if (kind !== 'connecting') known.add(name);
@@ -132,8 +132,8 @@ export class NodeProcess {
       lifecycleDayMs: LIFECYCLE_DAY_MS,
       ...(layout.pools.length > 1 && { scannerCycleMs: () => 10_000 }),
       ...(!isAlone && {
-        announceBucket: (bucket: string) => this.#tell('bucket.changed', bucket),
-        announceDrives: () => this.#tell('drives.changed', undefined),
+        announceBucket: (bucket: string) => this.#broadcast('bucket.changed', bucket),
+        announceDrives: () => this.#broadcast('drives.changed', undefined),
         announcePools: () => this.#announcePools(),
       }),
     });
@@ -149,13 +149,13 @@ export class NodeProcess {
       while (known.size < this.#peers.size && world.nowMs < deadlineMs)
         await new Promise((resolve) => setTimeout(resolve, 50));
       await this.opened.checkDrives();
-      await this.#tell('drives.changed', undefined);
+      await this.#broadcast('drives.changed', undefined);
     }
     await store.recover();
     store.healing.start();
     if (layout.pools.length > 1) store.jobs.open();
     this.#stopHousekeeping = startHousekeeping(store, { staleUploadMs: () => 86_400_000, random, log });
-    const announce = (what: string, payload: unknown): Promise<void> => this.#tell(what, payload);
+    const announce = (what: string, payload: unknown): Promise<void> => this.#broadcast(what, payload);
     this.identities = await openIdentities({ store, service, isAlone, announce, locker, clock, random, log });
     this.store = store;
     world.note('serves');
@@ -164,12 +164,12 @@ export class NodeProcess {
   /** As SIGTERM does, with nothing in flight to wait for. */
   stop(): void {
     const { world } = this.cluster;
-    if (this.store === undefined || this.life.isDead) return;
+    if (this.store === undefined || this.incarnation.isDead) return;
     const { store } = this;
     this.store = undefined;
     world.schedule(
       0,
-      `${this.life.name} stops`,
+      `${this.incarnation.name} stops`,
       () => {
         const close = async (): Promise<void> => {
           await this.#stopHousekeeping?.();
@@ -192,7 +192,7 @@ export class NodeProcess {
           );
         });
       },
-      this.life,
+      this.incarnation,
     );
   }
 
@@ -235,7 +235,7 @@ export class NodeProcess {
       makeFolder: () => Promise.resolve(),
       removeFolder: () => Promise.resolve(),
       remakeFolder: () => Promise.resolve(false),
-      onFormatted: () => void this.#tell('drives.changed', undefined),
+      onFormatted: () => void this.#broadcast('drives.changed', undefined),
       allowRootDrive: true,
       clock,
       random,
@@ -258,9 +258,11 @@ export class NodeProcess {
     });
   }
 
-  async #tell(what: string, payload: unknown): Promise<void> {
+  async #broadcast(what: string, payload: unknown): Promise<void> {
     const connected = [...this.#peers.values()].filter(({ state }) => state.kind === 'connected');
-    await Promise.allSettled(connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: 1000 })));
+    await Promise.allSettled(
+      connected.map((peer) => peer.call(what, payload, { connectionKind: 'control', deadlineMs: 1000 })),
+    );
   }
 
   async #announcePools(): Promise<boolean> {
@@ -274,7 +276,7 @@ export class NodeProcess {
       world.note(
         `${level}: ${message} ${fields === undefined ? '' : JSON.stringify(fields, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value))}`,
       );
-      if (level === 'error') this.cluster.complaints.push(`${message} ${JSON.stringify(fields)}`);
+      if (level === 'error') this.cluster.forbiddenLogs.push(`${message} ${JSON.stringify(fields)}`);
     };
     return { info: say('info'), warn: say('warn'), error: say('error') };
   }

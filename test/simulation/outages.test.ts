@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { Clients } from './clients.js';
 import { Cluster } from './cluster.js';
-import { inhabit } from './globals.js';
+import { installGlobals } from './globals.js';
 import { History } from './history.js';
 import { World } from './world.js';
 
@@ -13,7 +13,7 @@ const BUCKET = { name: 'plain', keepsOlder: false };
 /** Requests go to the first node. */
 const OUTAGES: readonly { name: string; keepsQuorum: boolean; begin: (cluster: Cluster) => void }[] = [
   { name: 'a node is killed', keepsQuorum: true, begin: (cluster) => cluster.kill(cluster.names[3]!) },
-  { name: 'a node is paused', keepsQuorum: true, begin: ({ world, serving }) => world.pause(serving[3]!.life) },
+  { name: 'a node is paused', keepsQuorum: true, begin: ({ world, serving }) => world.pause(serving[3]!.incarnation) },
   { name: 'a node is cut off', keepsQuorum: true, begin: ({ network, names }) => network.isolate(names[3]!, names) },
   { name: 'a drive hangs', keepsQuorum: true, begin: ({ disks }) => void (disks[0]!.isHung = true) },
   {
@@ -54,7 +54,7 @@ it.each(OUTAGES)('a request gets its response within 10 s when $name', async ({ 
       );
     await (keepsQuorum ? clients.withoutFailures('with a quorum', send) : send());
   };
-  const leave = inhabit(world, cluster.files);
+  const leave = installGlobals(world, cluster.files);
   try {
     for (const name of cluster.names) cluster.start(name);
     await world.run(() => cluster.serving.length === cluster.names.length, 120_000);
@@ -65,6 +65,6 @@ it.each(OUTAGES)('a request gets its response within 10 s when $name', async ({ 
   } finally {
     leave();
   }
-  expect([...clients.wrongs, ...history.contradictions()]).toEqual([]);
+  expect([...clients.violations, ...history.contradictions()]).toEqual([]);
   expect(Object.entries(durationsMs).filter(([, ms]) => ms > RESPONSE_MS_MAX)).toEqual([]);
 });

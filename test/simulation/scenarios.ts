@@ -84,24 +84,25 @@ export async function revokeDuringPause({ clients }: Stage): Promise<string[]> {
   await required(clients.ask(other, () => other.identities!.changes.make((draft) => putUser(draft, 'alice', user))));
   await required(clients.ask(other, change('readwrite')));
   const before = await stateOn(absent);
-  if (before !== 'policies [readwrite], untagged') return [`before its pause, ${absent.life.name} has ${before}`];
+  if (before !== 'policies [readwrite], untagged')
+    return [`before its pause, ${absent.incarnation.name} has ${before}`];
 
   const isPaused = chance.is(0.6);
-  if (isPaused) world.pause(absent.life);
+  if (isPaused) world.pause(absent.incarnation);
   else network.isolate(absent.name, cluster.names);
   await clients.sleep(chance.between(0, 12_000));
   // The absent node may hold a lock, until its lease expires.
   for (const work of [change(''), (store: Store) => store.updateBucket(bucket, new Map([['TaggingConfigXML', tags]]))])
     if (!(await until(clients, 120_000, async () => isValue(await clients.ask(other, work)))))
-      return [`no change succeeds without ${absent.life.name}`];
+      return [`no change succeeds without ${absent.incarnation.name}`];
   await clients.sleep(chance.between(0, 3000));
-  if (isPaused) world.resume(absent.life);
+  if (isPaused) world.resume(absent.incarnation);
   else network.heal();
   await clients.sleep(CONVERGENCE_MS);
   const after = await stateOn(absent).catch(String);
   return after === 'policies [], tagged'
     ? []
-    : [`${CONVERGENCE_MS} ms after it was ${isPaused ? 'paused' : 'cut off'}, ${absent.life.name} has ${after}`];
+    : [`${CONVERGENCE_MS} ms after it was ${isPaused ? 'paused' : 'cut off'}, ${absent.incarnation.name} has ${after}`];
 }
 
 /** Noncurrent versions expire, whichever pools hold the versions of their key. */

@@ -1,10 +1,10 @@
-/** One life of a cluster from a seed: it is used, suffers, recovers, and is looked at. */
+/** One run of a cluster from a seed: it is used, suffers, recovers, and is looked at. */
 import { loadPoolJobs } from '../../src/store/pools/open-pools.js';
 import { Clients, type BucketUnderTest } from './clients.js';
 import { Cluster } from './cluster.js';
 import { Decommission } from './decommission.js';
 import { Faults } from './faults.js';
-import { inhabit } from './globals.js';
+import { installGlobals } from './globals.js';
 import { History } from './history.js';
 import { inspect } from './inspection.js';
 import { layoutOf } from './layouts.js';
@@ -45,7 +45,7 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   const { chance } = world;
   const shape = layoutOf(seed, chance);
   const cluster = new Cluster(world, shape);
-  const leave = inhabit(world, cluster.files);
+  const leave = installGlobals(world, cluster.files);
   const stray: string[] = [];
   const onDangling = (error: unknown): void =>
     void stray.push(`a promise nobody looked after: ${error instanceof Error ? (error.stack ?? '') : String(error)}`);
@@ -60,12 +60,12 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   );
   try {
     findings.push(...(await live(cluster, clients, faults)));
-    findings.push(...clients.wrongs, ...history.contradictions());
+    findings.push(...clients.violations, ...history.contradictions());
   } finally {
     process.off('unhandledRejection', onDangling);
     leave();
   }
-  findings.push(...stray, ...cluster.complaints.map((text) => `it was logged: ${text}`));
+  findings.push(...stray, ...cluster.forbiddenLogs.map((text) => `it was logged: ${text}`));
   return {
     seed,
     findings,
@@ -162,7 +162,7 @@ async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Pro
       const isWhole =
         (await clients.list(process, bucket, KEYS)) && clients.history.operations.length === before + 2 * KEYS.length;
       if (!isWhole && !hasDoubledDisks(cluster))
-        found.push(`${bucket.name} cannot be read or listed through ${process.life.name} after the faults`);
+        found.push(`${bucket.name} cannot be read or listed through ${process.incarnation.name} after the faults`);
     }
   }
   found.push(...((await faults.decommission?.finish()) ?? []));

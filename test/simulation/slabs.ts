@@ -1,13 +1,13 @@
 /** The arena is the process's; in a simulation, what a node's process holds of it goes with that process. */
 import { Arena, type Slab } from '../../src/erasure/arena.js';
-import type { Life, World } from './world.js';
+import type { SimulatedProcess, World } from './world.js';
 
 /** Replacements for the arena's methods, and what gives back all that is still held. */
 export function watchSlabs(world: World): {
   readonly methods: Pick<Arena, 'tryAcquire' | 'trySpare' | 'acquire'>;
   readonly giveBack: () => void;
 } {
-  const held = new Map<Slab, Life | undefined>();
+  const held = new Map<Slab, SimulatedProcess | undefined>();
   // eslint-disable-next-line @typescript-eslint/unbound-method -- called on the arena below
   const { tryAcquire, trySpare, acquire } = Arena.prototype;
   const watched = (slab: Slab): Slab => {
@@ -20,8 +20,8 @@ export function watchSlabs(world: World): {
       },
     };
   };
-  world.onKill((life) => {
-    for (const [slab, holder] of held) if (holder === life) slab.release();
+  world.onKill((incarnation) => {
+    for (const [slab, holder] of held) if (holder === incarnation) slab.release();
   });
   return {
     methods: {

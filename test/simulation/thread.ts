@@ -1,5 +1,5 @@
 /** The thread of a simulated drive: production's calls, each batch of which takes its time to get there and back. */
-import { Responder } from '../../src/drive/thread/answering.js';
+import { Responder } from '../../src/drive/thread/responder.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../../src/drive/messages.js';
 import type { DriveThread } from '../../src/drive/local/thread-link.js';
 import type { Disk } from './disk.js';

@@ -1,10 +1,10 @@
 /**
  * A world with its own time and its own chance: everything that happens in it happens in one order, which a seed decides.
- * What code of a node does is an event of that node's life; the promises that an event settles run to exhaustion before the next event.
+ * What code of a node does is an event of that node's process; the promises that an event settles run to exhaustion before the next event.
  */
 
 /** One process of a node. What belongs to a dead one never happens; what belongs to one that stands still waits. */
-export class Life {
+export class SimulatedProcess {
   isDead = false;
   isPaused = false;
   readonly deferred: Happening[] = [];
@@ -15,7 +15,7 @@ export class Life {
 interface Happening {
   atMs: number;
   readonly order: number;
-  readonly life: Life | undefined;
+  readonly incarnation: SimulatedProcess | undefined;
   readonly label: string;
   readonly run: () => void;
   isCancelled: boolean;
@@ -34,14 +34,14 @@ export const EPOCH_MS = 1_767_225_600_000;
 export class World {
   nowMs = 0;
   /** Whose code runs. */
-  current: Life | undefined;
+  current: SimulatedProcess | undefined;
   readonly chance: Chance;
   #traceA = 0x811c9dc5;
   #traceB = 0x9e3779b9;
   #eventCount = 0;
   #lastOrder = 0;
   readonly #queue: Happening[] = [];
-  readonly #killListeners: ((life: Life) => void)[] = [];
+  readonly #killListeners: ((incarnation: SimulatedProcess) => void)[] = [];
   /** The latest lines of what happened, for people. */
   readonly lines: string[] = [];
 
@@ -61,17 +61,17 @@ export class World {
     return `${(this.#traceA >>> 0).toString(16)}${(this.#traceB >>> 0).toString(16)}`;
   }
 
-  /** Has something happen later, in the life of whoever asks unless another, or nobody's, is named. */
+  /** Has something happen later, in the caller's process unless another, or none, is named. */
   schedule(
     delayMs: number,
     label: string,
     run: () => void,
-    life: Life | 'nobody' | undefined = this.current,
+    incarnation: SimulatedProcess | 'nobody' | undefined = this.current,
   ): Scheduled {
     const happening: Happening = {
       atMs: this.nowMs + Math.max(0, delayMs),
       order: ++this.#lastOrder,
-      life: life === 'nobody' ? undefined : life,
+      incarnation: incarnation === 'nobody' ? undefined : incarnation,
       label,
       run,
       isCancelled: false,
@@ -88,23 +88,23 @@ export class World {
     if (this.lines.length > this.linesMax) this.lines.shift();
   }
 
-  kill(life: Life): void {
-    life.isDead = true;
-    life.deferred.length = 0;
-    for (const listener of this.#killListeners) listener(life);
+  kill(incarnation: SimulatedProcess): void {
+    incarnation.isDead = true;
+    incarnation.deferred.length = 0;
+    for (const listener of this.#killListeners) listener(incarnation);
   }
 
-  onKill(listener: (life: Life) => void): void {
+  onKill(listener: (incarnation: SimulatedProcess) => void): void {
     this.#killListeners.push(listener);
   }
 
-  pause(life: Life): void {
-    life.isPaused = true;
+  pause(incarnation: SimulatedProcess): void {
+    incarnation.isPaused = true;
   }
 
-  resume(life: Life): void {
-    life.isPaused = false;
-    for (const happening of life.deferred.splice(0)) {
+  resume(incarnation: SimulatedProcess): void {
+    incarnation.isPaused = false;
+    for (const happening of incarnation.deferred.splice(0)) {
       happening.atMs = this.nowMs;
       this.#push(happening);
     }
@@ -120,16 +120,16 @@ export class World {
       }
       if (next === undefined || next.atMs > limitMs) return false;
       this.#pop();
-      const { life } = next;
-      if (next.isCancelled || life?.isDead === true) continue;
-      if (life?.isPaused === true) {
-        life.deferred.push(next);
+      const { incarnation } = next;
+      if (next.isCancelled || incarnation?.isDead === true) continue;
+      if (incarnation?.isPaused === true) {
+        incarnation.deferred.push(next);
         continue;
       }
       this.nowMs = Math.max(this.nowMs, next.atMs);
       this.#eventCount++;
       this.#mix(next.label);
-      this.current = life;
+      this.current = incarnation;
       next.run();
       // All promises that this settles, and those that they settle.
       await new Promise((resolve) => realSetImmediate(resolve));

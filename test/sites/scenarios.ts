@@ -7,8 +7,11 @@ import { allowing, BUCKET, keyOf, WAIT, type Key, type TestSite } from './site.j
 export const tagging = (value: string): string =>
   `<Tagging><TagSet><Tag><Key>owner</Key><Value>${value}</Value></Tag></TagSet></Tagging>`;
 
-export const expectRights = (site: TestSite, key: Key, rights: readonly string[]): Promise<void> =>
-  vi.waitFor(async () => expect(await site.rights(key), `${key.accessKey} on ${site.name}`).toEqual(rights), WAIT);
+export const expectPermissions = (site: TestSite, key: Key, permissions: readonly string[]): Promise<void> =>
+  vi.waitFor(
+    async () => expect(await site.permissions(key), `${key.accessKey} on ${site.name}`).toEqual(permissions),
+    WAIT,
+  );
 
 export async function expectSameVersions(
   one: TestSite,
@@ -34,9 +37,9 @@ export async function joinWithData(first: TestSite, second: TestSite): Promise<v
   const ofRoot = await first.addAccessKey(first.root.accessKey, 'key-of-root');
   await first.join(second);
   expect((await second.admin.sites()).sites?.map(({ name }) => name)).toEqual([first.name, second.name].sort());
-  await expectRights(second, early, ['list']);
-  await expectRights(second, key, ['list']);
-  expect(await second.rights(ofRoot)).toEqual([]);
+  await expectPermissions(second, early, ['list']);
+  await expectPermissions(second, key, ['list']);
+  expect(await second.permissions(ofRoot)).toEqual([]);
   expect(await second.setting('tagging')).toContain('before');
 }
 
@@ -89,25 +92,25 @@ export async function identitiesFollow(here: TestSite, there: TestSite): Promise
   const user = await here.addUser(name);
   await here.iam.groups.add(group, [name]);
   await here.iam.policies.attach([policy], { group });
-  await expectRights(there, user, ['list']);
+  await expectPermissions(there, user, ['list']);
   await here.iam.policies.create(policy, JSON.stringify(allowing('ListBucket', 'GetBucketTagging')));
-  await expectRights(there, user, ['list', 'tags']);
+  await expectPermissions(there, user, ['list', 'tags']);
 
   const key = await here.addAccessKey(name, `key-of-${here.name}`, allowing('ListBucket'));
-  await expectRights(there, key, ['list']);
+  await expectPermissions(there, key, ['list']);
   await here.iam.accessKeys.edit(key.accessKey, { newPolicy: allowing('GetBucketTagging') });
-  await expectRights(there, key, ['tags']);
+  await expectPermissions(there, key, ['tags']);
   await there.iam.accessKeys.remove(key.accessKey);
-  await expectRights(here, key, []);
+  await expectPermissions(here, key, []);
   const temporary = await here.temporaryKey(user, allowing('ListBucket'));
-  await expectRights(there, temporary, ['list']);
+  await expectPermissions(there, temporary, ['list']);
 
   await here.iam.users.setStatus(name, 'disabled');
-  await expectRights(there, user, []);
+  await expectPermissions(there, user, []);
   await here.iam.users.setStatus(name, 'enabled');
-  await expectRights(there, user, ['list', 'tags']);
+  await expectPermissions(there, user, ['list', 'tags']);
   await here.iam.groups.remove(group, [name]);
-  await expectRights(there, user, []);
+  await expectPermissions(there, user, []);
   await here.iam.groups.remove(group, []);
   await here.iam.users.remove(name);
   await here.iam.policies.remove(policy);
@@ -137,7 +140,7 @@ export async function revocationsSurviveOutage(here: TestSite, there: TestSite, 
   await here.iam.groups.add(team, [removed.accessKey, member.accessKey]);
   await here.iam.policies.attach(['listers'], { group: team });
   revoked.push(member);
-  for (const one of revoked) await expectRights(there, one, ['list']);
+  for (const one of revoked) await expectPermissions(there, one, ['list']);
   await there.server.end();
 
   await here.iam.groups.remove(team, [member.accessKey]);
@@ -153,9 +156,9 @@ export async function revocationsSurviveOutage(here: TestSite, there: TestSite, 
     await here.server.start();
   }
   await there.server.start();
-  await expectRights(there, isMts ? rotated : owner, ['list']);
-  for (const one of revoked) await expectRights(there, one, []);
-  for (const one of revoked) await expectRights(here, one, []);
+  await expectPermissions(there, isMts ? rotated : owner, ['list']);
+  for (const one of revoked) await expectPermissions(there, one, []);
+  for (const one of revoked) await expectPermissions(here, one, []);
 }
 
 /** `here` deletes two buckets that `there` does not see deleted; `there` writes to one of them in the meantime. */

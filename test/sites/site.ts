@@ -121,7 +121,7 @@ export class TestSite implements AsyncDisposable {
   }
 
   /** Which of `list` and `tags` (reading the bucket's tags) a key may do here. */
-  async rights(key: Key): Promise<string[]> {
+  async permissions(key: Key): Promise<string[]> {
     const s3 = this.client(key);
     const isAllowed = (query: Record<string, string>): Promise<boolean> =>
       s3.request({ method: 'GET', bucket: BUCKET, query }).then(

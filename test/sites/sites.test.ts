@@ -11,7 +11,7 @@ import { runMts } from '../../test/commands/mts.js';
 import {
   bucketsFollow,
   deletionSparesUnreplicated,
-  expectRights,
+  expectPermissions,
   expectSameVersions,
   identitiesFollow,
   joinWithData,
@@ -148,9 +148,9 @@ describe('calls of peers', () => {
       { type: 'sts-account', stsCredential: { ...temporary, parentUser: 'leaver', parentPolicyMapping: 'listers' } },
     ];
     for (const item of items) await peerCall(a.root, 'iam-item', { ...item, updatedAt }).catch(() => undefined);
-    expect.soft(await a.rights(temporary)).toEqual([]);
+    expect.soft(await a.permissions(temporary)).toEqual([]);
     await a.addUser('leaver', 'listers');
-    expect([await a.rights(key), await a.rights(temporary)]).toEqual([[], []]);
+    expect([await a.permissions(key), await a.permissions(temporary)]).toEqual([[], []]);
   });
 
   it('order the changes of a bucket setting by when they were made, not by when they arrived', async () => {
@@ -213,7 +213,7 @@ describe('over outages', () => {
   it('accepts changes while the peer stalls, and delivers them afterwards', async () => {
     process.kill(b.server.pid, 'SIGSTOP');
     const user = await a.addUser('during-stall', 'listers').finally(() => process.kill(b.server.pid, 'SIGCONT'));
-    await expectRights(b, user, ['list']);
+    await expectPermissions(b, user, ['list']);
   });
 
   it('delivers revocations', () => revocationsSurviveOutage(a, b, true));
@@ -246,7 +246,7 @@ describe('over outages', () => {
     await c.s3.deleteBucket('own');
     await a.join(b, c);
     await expectSameVersions(a, c, 1, 'older');
-    await expectRights(b, await c.addUser('user-of-c', 'listers'), ['list']);
+    await expectPermissions(b, await c.addUser('user-of-c', 'listers'), ['list']);
 
     // A site that missed a deletion returns while the deleting site is offline.
     await a.s3.createBucket('dropped');
@@ -270,13 +270,13 @@ describe('over outages', () => {
       expect(await site.admin.targets(BUCKET)).toHaveLength(1);
     }
     const temporary = await a.temporaryKey(user, allowing('ListBucket'));
-    await expectRights(c, temporary, ['list']);
+    await expectPermissions(c, temporary, ['list']);
 
     await a.admin.removeSites([], true);
     for (const site of [a, c]) {
       expect(await site.admin.sites()).toEqual({ enabled: false });
       expect(await site.setting('replication')).toBe('');
-      expect(await site.rights(temporary)).toEqual(['list']);
+      expect(await site.permissions(temporary)).toEqual(['list']);
       expect(await site.iam.accessKeys.serviceAccount('site-replicator-0')).toMatchObject({ accountStatus: 'off' });
       expect(site.server.output).not.toMatch(/secret-of-(?!root)/);
     }

@@ -3,20 +3,20 @@ import { isStorageError } from '../../src/base/index.js';
 import { deleteObject } from '../../src/store/write/delete.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { poolOf } from './deployment.js';
-import { Life, BUCKET, content, contextOver, litter } from './life.js';
+import { TestSet, BUCKET, content, contextOver, leftovers } from './test-set.js';
 
 describe('concurrent requests for one key', () => {
   it('see only complete objects, never an older one after a newer one, and the last writer wins', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     const sizes = [700, 300_000, 5000, 1_200_000];
     const bodies = Array.from({ length: 24 }, (_, i) => content(sizes[i % sizes.length]!, 100 + i));
     const numberOf = (bytes: Buffer): number => bodies.findIndex((bytesPut) => bytesPut.equals(bytes));
-    await life.put('k', bodies[0]!);
+    await testSet.put('k', bodies[0]!);
     let acknowledged = 0;
     let isWriting = true;
     const write = async (): Promise<void> => {
       for (let i = 1; i < bodies.length; i++) {
-        await life.put('k', bodies[i]!);
+        await testSet.put('k', bodies[i]!);
         acknowledged = i;
       }
       isWriting = false;
@@ -26,7 +26,7 @@ describe('concurrent requests for one key', () => {
       let last = 0;
       while (isWriting) {
         const atLeast = acknowledged;
-        const seen = numberOf(await life.get('k'));
+        const seen = numberOf(await testSet.get('k'));
         expect(seen, 'a torn object').toBeGreaterThanOrEqual(0);
         expect(seen, 'an acknowledged write was not seen').toBeGreaterThanOrEqual(atLeast);
         expect(seen, 'an older object after a newer one').toBeGreaterThanOrEqual(last);
@@ -37,18 +37,18 @@ describe('concurrent requests for one key', () => {
     };
     const [, ...counts] = await Promise.all([write(), read(), read(), read()]);
     expect(Math.min(...counts)).toBeGreaterThan(3);
-    expect(numberOf(await life.get('k'))).toBe(bodies.length - 1);
+    expect(numberOf(await testSet.get('k'))).toBe(bodies.length - 1);
 
     // Writers and removers against each other: what is left is one of them, the same on all drives.
     await Promise.all(
       bodies.map(async (bytes, i) =>
         i % 5 === 4
-          ? deleteObject(life.context, BUCKET, 'many', { versioning: 'unversioned' })
-          : life.put('many', bytes),
+          ? deleteObject(testSet.context, BUCKET, 'many', { versioning: 'unversioned' })
+          : testSet.put('many', bytes),
       ),
     );
-    await life.idle();
-    const outcome = await life
+    await testSet.idle();
+    const outcome = await testSet
       .get('many')
       .then(numberOf, (error: unknown) => (isStorageError(error, 'object-not-found') ? 'gone' : error));
     expect(outcome === 'gone' || Number(outcome) >= 0).toBe(true);
@@ -57,88 +57,90 @@ describe('concurrent requests for one key', () => {
       [1, 2],
       [2, 3],
     ]) {
-      for (const slot of pair) life.naughty[slot]!.pretend('offline');
+      for (const slot of pair) testSet.faulty[slot]!.pretend('offline');
       expect(
-        await life
+        await testSet
           .get('many')
           .then(numberOf, (error: unknown) => (isStorageError(error, 'object-not-found') ? 'gone' : error)),
       ).toBe(outcome);
-      for (const slot of pair) life.naughty[slot]!.behave();
+      for (const slot of pair) testSet.faulty[slot]!.behave();
     }
-    expect(litter(life)).toEqual([]);
+    expect(leftovers(testSet)).toEqual([]);
 
     // With versioning every one of them stays.
-    const versions = await Promise.all(bodies.map((bytes) => life.put('versions', bytes, { versioning: 'enabled' })));
+    const versions = await Promise.all(
+      bodies.map((bytes) => testSet.put('versions', bytes, { versioning: 'enabled' })),
+    );
     for (const [i, { versionId }] of versions.entries())
-      expect(numberOf(await life.get('versions', { versionId }))).toBe(i);
+      expect(numberOf(await testSet.get('versions', { versionId }))).toBe(i);
     expect(new Set(versions.map(({ modTimeNs }) => modTimeNs)).size).toBe(versions.length);
   });
 
   it('see a change in progress consistently through each node', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     const [old, next] = [content(1000, 1), content(1000, 2)];
     // On a busy machine any drive may be late, and others are asked then.
-    vi.spyOn(life.context.metaLatency, 'lateMs', 'get').mockReturnValue(30_000);
+    vi.spyOn(testSet.context.metaLatency, 'lateMs', 'get').mockReturnValue(30_000);
     const readThrough = async (own: readonly number[], key: string): Promise<boolean> => {
-      life.naughty.forEach((drive, slot) => vi.spyOn(drive, 'isLocal', 'get').mockReturnValue(own.includes(slot)));
-      return (await life.get(key)).equals(next);
+      testSet.faulty.forEach((drive, slot) => vi.spyOn(drive, 'isLocal', 'get').mockReturnValue(own.includes(slot)));
+      return (await testSet.get(key)).equals(next);
     };
     for (const key of ['a', 'b', 'c', 'd', 'e', 'f']) {
-      await life.put(key, old);
-      await life.idle();
-      const before = await life.drives[0]!.readXlMeta(BUCKET, key, { inline: false });
-      for (const slot of [2, 3]) life.naughty[slot]!.misbehave('commit', { hang: true });
-      const change = life.put(key, next);
+      await testSet.put(key, old);
+      await testSet.idle();
+      const before = await testSet.drives[0]!.readXlMeta(BUCKET, key, { inline: false });
+      for (const slot of [2, 3]) testSet.faulty[slot]!.misbehave('commit', { hang: true });
+      const change = testSet.put(key, next);
       await vi.waitFor(
         async () => {
           for (const slot of [0, 1])
-            expect(await life.drives[slot]!.readXlMeta(BUCKET, key, { inline: false })).not.toEqual(before);
+            expect(await testSet.drives[slot]!.readXlMeta(BUCKET, key, { inline: false })).not.toEqual(before);
         },
         { timeout: WAIT_MS },
       );
       expect(await readThrough([0, 1], key), key).toBe(await readThrough([2, 3], key));
-      for (const slot of [2, 3]) life.naughty[slot]!.behave();
+      for (const slot of [2, 3]) testSet.faulty[slot]!.behave();
       await change;
     }
   });
 
   it('leave nothing of a new object on drives that receive it after another server has deleted it', async () => {
-    await using life = await Life.begin(6);
-    const { id } = life.context.deployment;
-    const otherServer = contextOver({ id, pools: [poolOf([life.drives], id)] });
-    for (const slot of [4, 5]) life.naughty[slot]!.misbehave('stage', { hang: true });
-    await life.put('removed', content(1000));
-    await life.put('kept', content(1000));
+    await using testSet = await TestSet.begin(6);
+    const { id } = testSet.context.deployment;
+    const otherServer = contextOver({ id, pools: [poolOf([testSet.drives], id)] });
+    for (const slot of [4, 5]) testSet.faulty[slot]!.misbehave('stage', { hang: true });
+    await testSet.put('removed', content(1000));
+    await testSet.put('kept', content(1000));
     await deleteObject(otherServer, BUCKET, 'removed', { versioning: 'unversioned' });
-    await otherServer.lanes.idle(life.drives);
-    for (const slot of [4, 5]) life.naughty[slot]!.behave();
-    await life.idle();
+    await otherServer.driveQueues.idle(testSet.drives);
+    for (const slot of [4, 5]) testSet.faulty[slot]!.behave();
+    await testSet.idle();
     const holds = async (key: string): Promise<boolean[]> =>
       Promise.all(
-        life.drives.map((drive) =>
+        testSet.drives.map((drive) =>
           drive.readXlMeta(BUCKET, key, { inline: false }).then(
             () => true,
             () => false,
           ),
         ),
       );
-    expect(await holds('removed')).toEqual(life.drives.map(() => false));
-    expect(await holds('kept')).toEqual(life.drives.map(() => true));
+    expect(await holds('removed')).toEqual(testSet.drives.map(() => false));
+    expect(await holds('kept')).toEqual(testSet.drives.map(() => true));
   });
 
   it('give a write a newer modification time than the object it replaces, regardless of the clock', async () => {
-    await using life = await Life.begin(4);
-    const first = await life.put('clock', content(400_000, 1));
-    const late = { ...life.context.clock, now: () => 0, monotonicMs: () => 0, nextModTimeNs: () => 1_000_000_000n };
-    life.context = { ...life.context, clock: late };
+    await using testSet = await TestSet.begin(4);
+    const first = await testSet.put('clock', content(400_000, 1));
+    const late = { ...testSet.context.clock, now: () => 0, monotonicMs: () => 0, nextModTimeNs: () => 1_000_000_000n };
+    testSet.context = { ...testSet.context, clock: late };
     for (const bytes of [content(10, 2), content(500_000, 3)]) {
-      const info = await life.put('clock', bytes);
+      const info = await testSet.put('clock', bytes);
       expect(info.modTimeNs).toBeGreaterThan(first.modTimeNs);
-      expect((await life.get('clock')).equals(bytes)).toBe(true);
+      expect((await testSet.get('clock')).equals(bytes)).toBe(true);
     }
-    await deleteObject(life.context, BUCKET, 'clock', { versioning: 'enabled' });
-    await expect(life.get('clock')).rejects.toMatchObject({ code: 'delete-marker' });
-    await life.idle();
-    expect(litter(life)).toEqual([]);
+    await deleteObject(testSet.context, BUCKET, 'clock', { versioning: 'enabled' });
+    await expect(testSet.get('clock')).rejects.toMatchObject({ code: 'delete-marker' });
+    await testSet.idle();
+    expect(leftovers(testSet)).toEqual([]);
   });
 });

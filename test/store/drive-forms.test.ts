@@ -16,7 +16,7 @@ import { healObject } from '../../src/store/heal/heal-object.js';
 import { readSalvaged, salvagedKey, type HealScan } from '../../src/store/index.js';
 import { updateMetadata } from '../../src/store/write/update-metadata.js';
 import { ObjectFiles, choices } from './heal/damage.js';
-import { BUCKET, Life, content } from './life.js';
+import { BUCKET, TestSet, content } from './test-set.js';
 
 const SLOTS = [0, 1, 2, 3];
 /** Their shards begin at different drives. */
@@ -30,13 +30,13 @@ interface DriveRecord {
 }
 
 function rewrite(
-  life: Life,
+  testSet: TestSet,
   key: string,
   slots: readonly number[],
   change: (record: DriveRecord, folder: string, slot: number) => Partial<DriveRecord>,
 ): void {
   for (const slot of slots) {
-    const folder = join(life.paths[slot]!, BUCKET, key);
+    const folder = join(testSet.paths[slot]!, BUCKET, key);
     const meta = parseXlMeta(readFileSync(join(folder, 'xl.meta')));
     const entry = meta.versions[0]!;
     const before = {
@@ -53,37 +53,40 @@ function rewrite(
   }
 }
 
-const numberBySlot = (life: Life, key: string, slots: readonly number[]): void =>
-  rewrite(life, key, slots, (_, __, slot) => ({ shardIndex: slot + 1 }));
+const numberBySlot = (testSet: TestSet, key: string, slots: readonly number[]): void =>
+  rewrite(testSet, key, slots, (_, __, slot) => ({ shardIndex: slot + 1 }));
 
 /** MinIO's copy of a small object has the inline flag and part files; its heal then stores the shard inline. */
-function healInline(life: Life, key: string, slots: readonly number[]): void {
-  rewrite(life, key, SLOTS, ({ version }) => ({
+function healInline(testSet: TestSet, key: string, slots: readonly number[]): void {
+  rewrite(testSet, key, SLOTS, ({ version }) => ({
     version: { ...version, metaSys: new Map([...version.metaSys, [INLINE_DATA_KEY, Buffer.from('true')]]) },
   }));
-  rewrite(life, key, slots, ({ version }, folder) => {
+  rewrite(testSet, key, slots, ({ version }, folder) => {
     const inline = readFileSync(join(folder, version.dataDir, 'part.1'));
     rmSync(join(folder, version.dataDir), { recursive: true });
     return { inline };
   });
 }
 
-async function put(life: Life, key: string, bytes: Uint8Array, storageClass = 'STANDARD'): Promise<ObjectFiles> {
-  await life.put(key, bytes, { storageClass });
-  await life.idle();
-  return new ObjectFiles(life, BUCKET, key);
+async function put(testSet: TestSet, key: string, bytes: Uint8Array, storageClass = 'STANDARD'): Promise<ObjectFiles> {
+  await testSet.put(key, bytes, { storageClass });
+  await testSet.idle();
+  return new ObjectFiles(testSet, BUCKET, key);
 }
 
-async function heal(life: Life, key: string, scan: HealScan = 'normal'): Promise<string | undefined> {
-  const set = life.context.deployment.pools[0]!.sets[0]!;
-  const [item] = await healObject({ context: life.context, set, volume: BUCKET, path: key }, { isDryRun: false, scan });
+async function heal(testSet: TestSet, key: string, scan: HealScan = 'normal'): Promise<string | undefined> {
+  const set = testSet.context.deployment.pools[0]!.sets[0]!;
+  const [item] = await healObject(
+    { context: testSet.context, set, volume: BUCKET, path: key },
+    { isDryRun: false, scan },
+  );
   return item?.outcome;
 }
 
 /** Both the server and a rescue return the bytes. */
-async function expectReadable(life: Life, key: string, bytes: Buffer, label: string): Promise<void> {
-  expect((await life.get(key)).equals(bytes), label).toBe(true);
-  const sources = life.drives.map((drive, homeSlot) => ({ drive, homeSlot, isComplete: true }));
+async function expectReadable(testSet: TestSet, key: string, bytes: Buffer, label: string): Promise<void> {
+  expect((await testSet.get(key)).equals(bytes), label).toBe(true);
+  const sources = testSet.drives.map((drive, homeSlot) => ({ drive, homeSlot, isComplete: true }));
   const [salvaged] = (await salvagedKey({ sources, size: 4 }, BUCKET, key, 'deep')).versions;
   expect(salvaged?.verdict, label).toMatch(/whole|degraded/);
   const version = salvaged!.version as ObjectVersion;
@@ -93,12 +96,12 @@ async function expectReadable(life: Life, key: string, bytes: Buffer, label: str
   expect(Buffer.concat(chunks).equals(bytes), label).toBe(true);
 }
 
-async function changeMetadata(life: Life, key: string): Promise<void> {
-  await updateMetadata(life.context, BUCKET, key, {}, ({ metaUser, metaSys }) => ({
+async function changeMetadata(testSet: TestSet, key: string): Promise<void> {
+  await updateMetadata(testSet.context, BUCKET, key, {}, ({ metaUser, metaSys }) => ({
     metaUser: new Map([...metaUser, ['x-amz-meta-changed', 'yes']]),
     metaSys,
   }));
-  await life.idle();
+  await testSet.idle();
 }
 
 describe('a version that is inline on some drives and in part files on others', () => {
@@ -108,32 +111,32 @@ describe('a version that is inline on some drives and in part files on others', 
     ['STANDARD', 2],
     ['REDUCED_REDUNDANCY', 1],
   ])('is read, updated and healed with any drives lost that %s tolerates', async (storageClass, parity) => {
-    await using life = await Life.begin(4);
-    const files = await put(life, 'key', bytes, storageClass);
+    await using testSet = await TestSet.begin(4);
+    const files = await put(testSet, 'key', bytes, storageClass);
     for (const inline of [[0], [2], [1, 3], [0, 1, 2]]) {
       for (const lost of choices(4, parity)) {
         const label = `inline on ${inline.join()}, lost on ${lost.join()}`;
         files.restore();
-        healInline(life, 'key', inline);
-        expect(await heal(life, 'key', 'parity'), label).toBe('ok');
-        await changeMetadata(life, 'key');
+        healInline(testSet, 'key', inline);
+        expect(await heal(testSet, 'key', 'parity'), label).toBe('ok');
+        await changeMetadata(testSet, 'key');
         for (const slot of lost) files.damage(slot, 'no folder');
-        await expectReadable(life, 'key', bytes, label);
-        expect(await heal(life, 'key'), label).toBe('healed');
-        expect(await heal(life, 'key', 'parity'), label).toBe('ok');
+        await expectReadable(testSet, 'key', bytes, label);
+        expect(await heal(testSet, 'key'), label).toBe('healed');
+        expect(await heal(testSet, 'key', 'parity'), label).toBe('ok');
       }
     }
   });
 
   it('falls back to the inline shard where a part file turns out to be corrupt', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     const large = content(2_500_000);
-    const files = await put(life, 'key', large);
+    const files = await put(testSet, 'key', large);
     for (const inline of choices(4, 2)) {
       files.restore();
-      healInline(life, 'key', inline);
+      healInline(testSet, 'key', inline);
       for (const slot of SLOTS) if (!inline.includes(slot)) files.damage(slot, 'short part');
-      expect((await life.get('key')).equals(large), inline.join()).toBe(true);
+      expect((await testSet.get('key')).equals(large), inline.join()).toBe(true);
     }
   });
 });
@@ -145,31 +148,31 @@ describe.each([
   const bytes = content(size);
 
   it('are read and corrected without a spare shard', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
-      const files = await put(life, key, bytes);
+      const files = await put(testSet, key, bytes);
       for (const [bySlot, healed] of choices(4, 2) as [number, number][]) {
-        numberBySlot(life, key, [bySlot]);
+        numberBySlot(testSet, key, [bySlot]);
         for (const slot of SLOTS) if (slot !== bySlot && slot !== healed) files.damage(slot, 'no folder');
-        await expectReadable(life, key, bytes, `${key} ${bySlot} ${healed}`);
-        expect(await heal(life, key)).toBe('healed');
-        expect(await heal(life, key, 'parity')).toBe('ok');
+        await expectReadable(testSet, key, bytes, `${key} ${bySlot} ${healed}`);
+        expect(await heal(testSet, key)).toBe('healed');
+        expect(await heal(testSet, key, 'parity')).toBe('ok');
         files.restore();
       }
     }
   });
 
   it('are distinguished from swapped drives if the parity holds in any order', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
-      const files = await put(life, key, bytes, 'REDUCED_REDUNDANCY');
+      const files = await put(testSet, key, bytes, 'REDUCED_REDUNDANCY');
       for (const [a, b] of choices(4, 2) as [number, number][]) {
-        for (const mishap of [() => numberBySlot(life, key, [a, b]), () => files.swap(a, b)]) {
+        for (const mishap of [() => numberBySlot(testSet, key, [a, b]), () => files.swap(a, b)]) {
           const label = `${key} ${a} ${b} ${mishap.toString()}`;
           mishap();
-          await expectReadable(life, key, bytes, label);
-          expect(await heal(life, key), label).toMatch(/^(healed|ok)$/);
-          expect((await life.get(key)).equals(bytes), label).toBe(true);
+          await expectReadable(testSet, key, bytes, label);
+          expect(await heal(testSet, key), label).toMatch(/^(healed|ok)$/);
+          expect((await testSet.get(key)).equals(bytes), label).toBe(true);
           files.restore();
         }
       }
@@ -177,14 +180,14 @@ describe.each([
   });
 
   it("never accept a copy of another drive's shard", async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
-      const files = await put(life, key, bytes);
+      const files = await put(testSet, key, bytes);
       for (const to of [1, 2, 3]) {
         for (const slot of [1, 2, 3]) files.damage(slot, 'no folder');
         cpSync(files.folders[0]!, files.folders[to]!, { recursive: true });
-        await expect(life.get(key), `${key} ${to}`).rejects.toMatchObject({ code: 'read-quorum' });
-        expect(await heal(life, key)).not.toBe('healed');
+        await expect(testSet.get(key), `${key} ${to}`).rejects.toMatchObject({ code: 'read-quorum' });
+        expect(await heal(testSet, key)).not.toBe('healed');
         files.restore();
       }
     }
@@ -192,41 +195,41 @@ describe.each([
 });
 
 it('keeps the data directory that each record names when metadata changes', async () => {
-  await using life = await Life.begin(4);
+  await using testSet = await TestSet.begin(4);
   const bytes = content(420_000);
-  const files = await put(life, 'key', bytes);
-  rewrite(life, 'key', [3], ({ version }, folder) => {
+  const files = await put(testSet, 'key', bytes);
+  rewrite(testSet, 'key', [3], ({ version }, folder) => {
     renameSync(join(folder, version.dataDir), join(folder, OTHER_DATA_DIR));
     return { version: { ...version, dataDir: OTHER_DATA_DIR } };
   });
-  await changeMetadata(life, 'key');
+  await changeMetadata(testSet, 'key');
   expect(existsSync(join(files.folders[3]!, OTHER_DATA_DIR, 'part.1'))).toBe(true);
   for (const slot of [1, 2]) files.damage(slot, 'no folder');
-  await expectReadable(life, 'key', bytes, 'two data directories');
-  expect(await heal(life, 'key')).toBe('healed');
-  expect(await heal(life, 'key', 'parity')).toBe('ok');
+  await expectReadable(testSet, 'key', bytes, 'two data directories');
+  expect(await heal(testSet, 'key')).toBe('healed');
+  expect(await heal(testSet, 'key', 'parity')).toBe('ok');
 });
 
 it('heals shards that are all corrupt, each in another stripe', async () => {
-  await using life = await Life.begin(4);
-  const files = await put(life, 'key', content(4 * 1024 * 1024));
-  rewrite(life, 'key', SLOTS, ({ version }, folder, slot) => {
+  await using testSet = await TestSet.begin(4);
+  const files = await put(testSet, 'key', content(4 * 1024 * 1024));
+  rewrite(testSet, 'key', SLOTS, ({ version }, folder, slot) => {
     const file = join(folder, version.dataDir, 'part.1');
     const part = readFileSync(file);
     part[(slot * part.length) / 4 + 100]! ^= 1;
     writeFileSync(file, part);
     return {};
   });
-  expect(await heal(life, 'key', 'deep')).toBe('healed');
+  expect(await heal(testSet, 'key', 'deep')).toBe('healed');
   expect(files.changed()).toEqual([]);
 });
 
 it('does not call a version dangling whose data is left under the record from before a copy in place', async () => {
-  await using life = await Life.begin(4);
-  const files = await put(life, 'key', content(1000));
-  rewrite(life, 'key', [0], ({ version }) => ({ version: { ...version, modTimeNs: version.modTimeNs + 1n } }));
+  await using testSet = await TestSet.begin(4);
+  const files = await put(testSet, 'key', content(1000));
+  rewrite(testSet, 'key', [0], ({ version }) => ({ version: { ...version, modTimeNs: version.modTimeNs + 1n } }));
   for (const slot of [2, 3]) files.damage(slot, 'no folder');
-  expect(await heal(life, 'key')).toBe('failed');
+  expect(await heal(testSet, 'key')).toBe('failed');
   files.damage(1, 'no folder');
-  expect(await heal(life, 'key')).toBe('dangling');
+  expect(await heal(testSet, 'key')).toBe('dangling');
 });

@@ -11,10 +11,10 @@ import { NEW_VERSIONING_DOCUMENTS } from '../../src/bucket/index.js';
 import { LocalLocker, defaultParity } from '../../src/cluster/index.js';
 import { NULL_VERSION_ID } from '../../src/format/index.js';
 import { createStore, type Store } from '../../src/store/index.js';
-import { NaughtyDrive } from '../doubles/naughty-drive.js';
+import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { driveAt } from '../doubles/kept-threads.js';
 import { poolOf } from './deployment.js';
-import { body, content, judgeByMd5 } from './life.js';
+import { body, content, finalizeWithMd5 } from './test-set.js';
 
 const BUCKET = 'bucket';
 /** Smallest size of a part that is not the last. */
@@ -27,7 +27,7 @@ interface Stored {
 }
 
 interface SetUnderTest {
-  readonly drives: readonly NaughtyDrive[];
+  readonly drives: readonly FaultyDrive[];
   readonly store: Store;
   /** Cheap to read. */
   readonly small: readonly Stored[];
@@ -47,7 +47,7 @@ function* choices(size: number, count: number, from = 0): Generator<number[]> {
 
 async function fill(store: Store): Promise<Pick<SetUnderTest, 'small' | 'large'>> {
   const put = async (key: string, bytes: Buffer): Promise<Stored> => {
-    const { versionId } = await store.put(BUCKET, key, body(bytes), { metaUser: new Map(), judge: judgeByMd5 });
+    const { versionId } = await store.put(BUCKET, key, body(bytes), { metaUser: new Map(), finalize: finalizeWithMd5 });
     return { key, sha256: sha256(bytes), ...(versionId !== NULL_VERSION_ID && { versionId }) };
   };
   const small = [await put('inline', content(900, 1)), await put('block', content(300_000, 2))];
@@ -56,11 +56,13 @@ async function fill(store: Store): Promise<Pick<SetUnderTest, 'small' | 'large'>
   const bodies = [content(PART, 7), content(70_000, 8)];
   const parts: { readonly number: number; readonly etag: string }[] = [];
   for (const [index, bytes] of bodies.entries()) {
-    const { etag } = await store.putPart(BUCKET, 'parts', uploadId, index + 1, body(bytes), { judge: judgeByMd5 });
+    const { etag } = await store.putPart(BUCKET, 'parts', uploadId, index + 1, body(bytes), {
+      finalize: finalizeWithMd5,
+    });
     parts.push({ number: index + 1, etag });
   }
   await store.completeUpload(BUCKET, 'parts', uploadId, parts, {
-    judge: () => ({ etag: 'd41d8cd98f00b204e9800998ecf8427e-2' }),
+    finalize: () => ({ etag: 'd41d8cd98f00b204e9800998ecf8427e-2' }),
   });
   await store.updateBucket(BUCKET, new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled)]]));
   small.push(await put('versions', content(1200, 3)), await put('versions', content(280_000, 4)));
@@ -78,7 +80,7 @@ async function sha256Of(store: Store, { key, versionId }: Stored): Promise<strin
 }
 
 /** What is wrong with what is given out of these objects; empty where all is right. */
-async function wrongs(store: Store, stored: readonly Stored[], withLists: boolean): Promise<string[]> {
+async function violations(store: Store, stored: readonly Stored[], withLists: boolean): Promise<string[]> {
   const found = await Promise.all(
     stored.map(async (one) => {
       const given = await sha256Of(store, one).catch((error: unknown) => String(error));
@@ -97,7 +99,7 @@ async function listing(store: Store): Promise<string> {
   return `${objects.map(({ key }) => key).join()} and ${versions.map(({ kind }) => kind).join()}`;
 }
 
-/** What is not refused as something that cannot be told now; empty where all is. */
+/** What is not refused as temporarily unavailable; empty where all is. */
 async function unclear(store: Store, stored: readonly Stored[], withLists: boolean): Promise<string[]> {
   const found = await Promise.all(
     stored.map((one) =>
@@ -133,7 +135,7 @@ for (const { size, step, tags } of [
       root = mkdtempSync(join(tmpdir(), 'mts-test-loss-'));
       const paths = Array.from({ length: size }, (_, index) => join(root, `d${index + 1}`));
       for (const path of paths) mkdirSync(join(path, '.minio.sys', 'tmp'), { recursive: true });
-      const drives = paths.map((path) => new NaughtyDrive(driveAt(path)));
+      const drives = paths.map((path) => new FaultyDrive(driveAt(path)));
       const id = '7d3f4c63-373a-4d1b-a89c-e7e930f93cfc';
       const deployment = { id, pools: [poolOf([drives], id)] };
       expect(deployment.pools[0]!.sets[0]!.defaultParity).toBe(parity);
@@ -179,9 +181,10 @@ for (const { size, step, tags } of [
         for (const slots of choices(size, away)) {
           if (count++ % step !== 0) continue;
           const { stored, withLists } = turn(count);
-          expect(await without(slots, () => wrongs(set.store, stored, withLists)), `without ${slots.join()}`).toEqual(
-            [],
-          );
+          expect(
+            await without(slots, () => violations(set.store, stored, withLists)),
+            `without ${slots.join()}`,
+          ).toEqual([]);
         }
       }
       expect(count).toBe({ 4: 11, 6: 42, 8: 163, 12: 794, 16: 2517 }[size]);
@@ -197,11 +200,11 @@ for (const { size, step, tags } of [
         );
         if (count % 20 === 0)
           expect(
-            await without(slots.slice(1), () => wrongs(set.store, stored, true)),
+            await without(slots.slice(1), () => violations(set.store, stored, true)),
             `without ${slots.slice(1).join()}`,
           ).toEqual([]);
       }
       expect(count).toBe({ 4: 4, 6: 15, 8: 56, 12: 792, 16: 4368 }[size]);
-      expect(await wrongs(set.store, [...set.small, ...set.large], true)).toEqual([]);
+      expect(await violations(set.store, [...set.small, ...set.large], true)).toEqual([]);
     });
   });

@@ -4,7 +4,7 @@ import { findName } from '../../src/format/index.js';
 import type { StoreContext } from '../../src/store/context.js';
 import { statObject } from '../../src/store/read/get.js';
 import type { Fixture } from '../fixtures/fixture.js';
-import { readAll } from './life.js';
+import { readAll } from './test-set.js';
 
 /** Every object version of the manifest: the bytes, the etag, and what else clients see. Gives how many there were. */
 export async function checkAll(context: StoreContext, { manifest }: Fixture): Promise<number> {

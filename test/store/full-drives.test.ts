@@ -11,8 +11,8 @@ import type { Store } from '../../src/store/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../e2e/server-process.js';
 import { scaled } from '../soak.js';
 import { FreshDeployment, poolOf, storeOver } from './deployment.js';
-import { until } from './heal/healing-life.js';
-import { body, content, judgeByMd5 } from './life.js';
+import { until } from './heal/healing-setup.js';
+import { body, content, finalizeWithMd5 } from './test-set.js';
 
 type Shortage = 'bytes' | 'inodes';
 
@@ -53,7 +53,7 @@ const free = (paths: readonly string[]): void =>
   paths.forEach((path) => rmSync(join(path, 'lost+found'), { recursive: true }));
 
 const put = (store: Store, bucket: string, key: string, size: number): Promise<{ readonly versionId: string }> =>
-  store.put(bucket, key, body(content(size)), { metaUser: new Map(), judge: judgeByMd5 });
+  store.put(bucket, key, body(content(size)), { metaUser: new Map(), finalize: finalizeWithMd5 });
 
 /** A store over one pool of two drives, or two such pools. */
 function storeOf({ drives, deployment: { id } }: Pick<FreshDeployment, 'drives' | 'deployment'>): Store {

@@ -5,19 +5,19 @@ import { LocalLocker } from '../../src/cluster/index.js';
 import { createStore } from '../../src/store/index.js';
 import { Latency } from '../../src/store/read/latency.js';
 import { raceShards } from '../../src/store/read/shard-race.js';
-import { NaughtyDrive } from '../doubles/naughty-drive.js';
+import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { IS_SOAK } from '../soak.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { FreshDeployment, storeOver } from './deployment.js';
-import { body, content, judgeByMd5 } from './life.js';
+import { body, content, finalizeWithMd5 } from './test-set.js';
 
-const PUT = { metaUser: new Map<string, string>(), judge: judgeByMd5 } as const;
+const PUT = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 } as const;
 
 // The drive's calls never return, so an operation that ends has not waited for it.
 describe('with a drive that hangs', () => {
   function hung(driveCount: number) {
-    const drives: NaughtyDrive[] = [];
-    const fresh = new FreshDeployment(driveCount, (drive) => drives[drives.push(new NaughtyDrive(drive)) - 1]!);
+    const drives: FaultyDrive[] = [];
+    const fresh = new FreshDeployment(driveCount, (drive) => drives[drives.push(new FaultyDrive(drive)) - 1]!);
     const finish = async (): Promise<void> => {
       for (const drive of drives) drive.behave();
       await fresh[Symbol.asyncDispose]();
@@ -26,8 +26,8 @@ describe('with a drive that hangs', () => {
   }
 
   it('buckets are still listed, created and removed, and its missed changes are recorded', async () => {
-    await using life = hung(6);
-    const { drives, store } = life;
+    await using testSet = hung(6);
+    const { drives, store } = testSet;
     await store.makeBucket('before', {});
     drives[4]!.misbehave('every', { hang: true });
     await store.makeBucket('bucket', {});
@@ -57,8 +57,8 @@ describe('with a drive that hangs', () => {
   });
 
   it('only the first read of an object waits for it', async () => {
-    await using life = hung(4);
-    const { drives, store } = life;
+    await using testSet = hung(4);
+    const { drives, store } = testSet;
     await store.makeBucket('bucket', {});
     await store.put('bucket', 'key', body(content(1_500_000)), PUT);
     const read = async (): Promise<void> => {
@@ -82,8 +82,8 @@ describe('with a drive that hangs', () => {
   it('its late responses do not make the next reader wait', async () => {
     const latency = new Latency();
     const before = latency.lateMs;
-    await using life = hung(4);
-    const entrants = life.drives.map((drive) => ({ drive, isSlow: false, failure: undefined }));
+    await using testSet = hung(4);
+    const entrants = testSet.drives.map((drive) => ({ drive, isSlow: false, failure: undefined }));
     const [hanging] = entrants;
     const answers: (() => void)[] = [];
     const attempt = async ({ drive }: (typeof entrants)[number]): Promise<void> => {
@@ -100,8 +100,8 @@ describe('with a drive that hangs', () => {
   });
 
   it.each(IS_SOAK ? [0, 1, 2, 3] : [1])('every request still gets a response: drive %i of four', async (slot) => {
-    await using life = hung(4);
-    const { drives, store } = life;
+    await using testSet = hung(4);
+    const { drives, store } = testSet;
     const page = { prefix: '', delimiter: '', after: '', limit: 1000 };
     const part = content(5 * 1024 * 1024);
     await store.makeBucket('bucket', {});
@@ -111,7 +111,7 @@ describe('with a drive that hangs', () => {
     const begin = (key: string) => store.createUpload('bucket', key, PUT);
     const [whole, open, dropped] = [await begin('whole'), await begin('open'), await begin('dropped')];
     const send = ({ key, uploadId }: typeof whole, number: number) =>
-      store.putPart('bucket', key, uploadId, number, body(part), { judge: judgeByMd5 });
+      store.putPart('bucket', key, uploadId, number, body(part), { finalize: finalizeWithMd5 });
     const sent = [await send(whole, 1), await send(open, 1)] as const;
 
     drives[slot]!.misbehave('every', { hang: true });
@@ -131,7 +131,7 @@ describe('with a drive that hangs', () => {
           sent[1].etag,
         ),
       'complete an upload': () =>
-        store.completeUpload('bucket', 'whole', whole.uploadId, [sent[0]], { judge: () => ({ etag: 'whole' }) }),
+        store.completeUpload('bucket', 'whole', whole.uploadId, [sent[0]], { finalize: () => ({ etag: 'whole' }) }),
       'abort an upload': () => store.abortUpload('bucket', 'dropped', dropped.uploadId),
       'send a part': () => send(open, 2),
       'remove an object': () => store.delete('bucket', 'three', {}),

@@ -9,23 +9,23 @@ import { SYSTEM_VOLUME } from '../../src/format/index.js';
 import { healObject } from '../../src/store/heal/heal-object.js';
 import { putObject } from '../../src/store/write/put.js';
 import { ObjectFiles } from './heal/damage.js';
-import { BUCKET, Life, content, judgeByMd5 } from './life.js';
+import { BUCKET, TestSet, content, finalizeWithMd5 } from './test-set.js';
 
 const BYTES = content(1_500_000);
 
 /** Each drive takes the place of its neighbour, as a server finds them whose disks were swapped. */
-function swap(life: Life): void {
-  const slots = life.context.deployment.pools[0]!.sets[0]!.drives as (Drive | undefined)[];
+function swap(testSet: TestSet): void {
+  const slots = testSet.context.deployment.pools[0]!.sets[0]!.drives as (Drive | undefined)[];
   [slots[0], slots[1], slots[2], slots[3]] = [slots[1], slots[0], slots[3], slots[2]];
 }
 
 /** Swaps them once all drives were asked for their records, before any has answered. */
-function swapWhileAsked(life: Life): void {
+function swapWhileAsked(testSet: TestSet): void {
   let isSwapped = false;
-  for (const drive of life.drives) {
+  for (const drive of testSet.drives) {
     const ask = drive.readXlMeta.bind(drive);
     vi.spyOn(drive, 'readXlMeta').mockImplementation((...args) => {
-      if (!isSwapped) queueMicrotask(() => swap(life));
+      if (!isSwapped) queueMicrotask(() => swap(testSet));
       isSwapped = true;
       return ask(...args);
     });
@@ -44,10 +44,10 @@ function formatted(path: string): string {
 }
 
 /** Acts once, when all drives that were asked for their records have read them, and before anybody hears of it. */
-function onceAnswered(life: Life, act: () => void): void {
+function onceAnswered(testSet: TestSet, act: () => void): void {
   const calls: Promise<unknown>[] = [];
   let isDone = false;
-  for (const drive of life.drives) {
+  for (const drive of testSet.drives) {
     const ask = drive.readXlMeta.bind(drive);
     vi.spyOn(drive, 'readXlMeta').mockImplementation(async (...args) => {
       const call = ask(...args);
@@ -64,45 +64,51 @@ function onceAnswered(life: Life, act: () => void): void {
 
 describe('drives that are swapped during an operation on an object', () => {
   it('are read in the slots that they had at the start', async () => {
-    await using life = await Life.begin(4);
-    swap(life);
-    await life.put('key', BYTES);
-    await life.idle();
-    swapWhileAsked(life);
-    expect((await life.get('key')).equals(BYTES)).toBe(true);
+    await using testSet = await TestSet.begin(4);
+    swap(testSet);
+    await testSet.put('key', BYTES);
+    await testSet.idle();
+    swapWhileAsked(testSet);
+    expect((await testSet.get('key')).equals(BYTES)).toBe(true);
   });
 
   it('are not read if another disk has replaced them', async () => {
-    await using life = await Life.begin(4);
-    const ids = life.paths.map((path) => formatted(path));
-    life.drives.forEach((drive, slot) => drive.attach(ids[slot] ?? ''));
-    await life.put('key', BYTES);
-    await life.idle();
-    const [first = '', second = ''] = life.paths;
-    onceAnswered(life, () => {
+    await using testSet = await TestSet.begin(4);
+    const ids = testSet.paths.map((path) => formatted(path));
+    testSet.drives.forEach((drive, slot) => drive.attach(ids[slot] ?? ''));
+    await testSet.put('key', BYTES);
+    await testSet.idle();
+    const [first = '', second = ''] = testSet.paths;
+    onceAnswered(testSet, () => {
       renameSync(first, `${first}-away`);
       renameSync(second, first);
       renameSync(`${first}-away`, second);
     });
-    expect((await life.get('key')).equals(BYTES)).toBe(true);
+    expect((await testSet.get('key')).equals(BYTES)).toBe(true);
   });
 
   it('get the shards that were assigned at the start of the upload', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     async function* stream(): AsyncGenerator<Uint8Array, void> {
       yield await Promise.resolve(BYTES.subarray(0, 1_200_000));
-      swap(life);
+      swap(testSet);
       yield BYTES.subarray(1_200_000);
     }
-    const options = { versioning: 'unversioned', metaUser: new Map(), judge: judgeByMd5 } as const;
-    await putObject(life.context, BUCKET, 'key', { size: BYTES.length, stream: stream(), digests: ['md5'] }, options);
-    await life.idle();
-    swap(life);
-    expect((await life.get('key')).equals(BYTES)).toBe(true);
-    const files = new ObjectFiles(life, BUCKET, 'key');
-    const set = life.context.deployment.pools[0]!.sets[0]!;
+    const options = { versioning: 'unversioned', metaUser: new Map(), finalize: finalizeWithMd5 } as const;
+    await putObject(
+      testSet.context,
+      BUCKET,
+      'key',
+      { size: BYTES.length, stream: stream(), digests: ['md5'] },
+      options,
+    );
+    await testSet.idle();
+    swap(testSet);
+    expect((await testSet.get('key')).equals(BYTES)).toBe(true);
+    const files = new ObjectFiles(testSet, BUCKET, 'key');
+    const set = testSet.context.deployment.pools[0]!.sets[0]!;
     const [item] = await healObject(
-      { context: life.context, set, volume: BUCKET, path: 'key' },
+      { context: testSet.context, set, volume: BUCKET, path: 'key' },
       { isDryRun: false, scan: 'deep' },
     );
     expect(item?.outcome).toBe('ok');
@@ -110,16 +116,16 @@ describe('drives that are swapped during an operation on an object', () => {
   });
 
   it('are healed in the slots that they had at the start', async () => {
-    await using life = await Life.begin(4);
-    swap(life);
-    await life.put('key', BYTES);
-    await life.idle();
-    const files = new ObjectFiles(life, BUCKET, 'key');
+    await using testSet = await TestSet.begin(4);
+    swap(testSet);
+    await testSet.put('key', BYTES);
+    await testSet.idle();
+    const files = new ObjectFiles(testSet, BUCKET, 'key');
     files.damage(0, 'no part');
-    swapWhileAsked(life);
-    const set = life.context.deployment.pools[0]!.sets[0]!;
+    swapWhileAsked(testSet);
+    const set = testSet.context.deployment.pools[0]!.sets[0]!;
     const [item] = await healObject(
-      { context: life.context, set, volume: BUCKET, path: 'key' },
+      { context: testSet.context, set, volume: BUCKET, path: 'key' },
       { isDryRun: false, scan: 'deep', isLikely: true },
     );
     expect(item?.outcome).toBe('healed');

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 
 import { describeLocks } from '../contracts/object-lock.js';
-import { HandClock } from '../doubles/hand-clock.js';
+import { ManualClock } from '../doubles/manual-clock.js';
 import { MemoryStore } from '../doubles/memory-store.js';
 import { FreshDeployment, storeOver } from './deployment.js';
-import { body, content, judgeByMd5 } from './life.js';
+import { body, content, finalizeWithMd5 } from './test-set.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-function storeOnDrives(clock: HandClock) {
+function storeOnDrives(clock: ManualClock) {
   const fresh = new FreshDeployment(4);
   const store = storeOver(fresh, [], clock);
   return {
@@ -27,14 +27,14 @@ describeLocks('The store in memory', (clock) => ({
 }));
 
 it('a clock jump at run time neither ends a lock early nor shortens a new one', async () => {
-  const clock = new HandClock();
+  const clock = new ManualClock();
   const { store, close } = storeOnDrives(clock);
   try {
     await store.makeBucket('locked', { objectLock: true });
     const rule =
       '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>2</Days></DefaultRetention></Rule></ObjectLockConfiguration>';
     await store.updateBucket('locked', new Map([['ObjectLockConfigXML', Buffer.from(rule)]]));
-    const put = () => store.put('locked', 'key', body(content(5)), { metaUser: new Map(), judge: judgeByMd5 });
+    const put = () => store.put('locked', 'key', body(content(5)), { metaUser: new Map(), finalize: finalizeWithMd5 });
     const { versionId } = await put();
     clock.setOff(400 * DAY_MS);
     await expect(store.delete('locked', 'key', { versionId })).rejects.toMatchObject({ code: 'object-locked' });
@@ -52,12 +52,12 @@ it('a clock jump at run time neither ends a lock early nor shortens a new one', 
 });
 
 it('an import overwrites neither a locked version nor the lock configuration of a bucket', async () => {
-  const { store, close } = storeOnDrives(new HandClock());
+  const { store, close } = storeOnDrives(new ManualClock());
   try {
     await store.makeBucket('locked', { objectLock: true });
     const held = await store.put('locked', 'key', body(content(5)), {
       metaUser: new Map(),
-      judge: judgeByMd5,
+      finalize: finalizeWithMd5,
       lock: { legalHold: 'ON' },
     });
     const marker = {

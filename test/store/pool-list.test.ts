@@ -5,7 +5,7 @@ import { encodePoolBin } from '../../src/format/index.js';
 import { MsgpackWriter } from '../../src/format/msgpack/writer.js';
 import { systemObjects } from '../../src/store/system-objects.js';
 import { FreshDeployment, poolOf, storeOver } from './deployment.js';
-import { body, contextOver, judgeByMd5 } from './life.js';
+import { body, contextOver, finalizeWithMd5 } from './test-set.js';
 
 /** What MinIO keeps of a pool that it is emptying, with one more member that is true. */
 function decommission(member: string | undefined): Uint8Array {
@@ -50,7 +50,7 @@ it.each([
   await store.makeBucket('bucket', {});
   const keys = Array.from({ length: 20 }, (_, i) => `key${i}`);
   for (const key of keys)
-    await store.put('bucket', key, body(Buffer.from(key)), { metaUser: new Map(), judge: judgeByMd5 });
+    await store.put('bucket', key, body(Buffer.from(key)), { metaUser: new Map(), finalize: finalizeWithMd5 });
   const isIn = ({ paths }: FreshDeployment, path: string): boolean => existsSync(join(paths[0]!, path, 'xl.meta'));
   expect(keys.some((key) => isIn(first, `bucket/${key}`))).toBe(takes);
   const settings = '.minio.sys/buckets/bucket/.metadata.bin';
@@ -68,7 +68,7 @@ it('an upload in a pool that MinIO has decommissioned is not found, because its 
   const alone = storeOver({ deployment: { id, pools: pools.slice(0, 1) } });
   await alone.makeBucket('bucket', {});
   const { uploadId } = await alone.createUpload('bucket', 'key', { metaUser: new Map() });
-  await alone.put('bucket', 'left', body(Buffer.from('left')), { metaUser: new Map(), judge: judgeByMd5 });
+  await alone.put('bucket', 'left', body(Buffer.from('left')), { metaUser: new Map(), finalize: finalizeWithMd5 });
   const state = { startedNs: 5n, isComplete: true, isFailed: false, isCanceled: false };
   const list = encodePoolBin([
     { index: 0, commandLine: '/pool0', lastUpdateNs: 1n, decommission: { ...state, encoded: decommission('cmp') } },
@@ -85,7 +85,7 @@ it('an upload in a pool that MinIO has decommissioned is not found, because its 
   // What was left there by accident does not draw writes to it, but can be deleted.
   const again = await store.createUpload('bucket', 'left', { metaUser: new Map() });
   expect(await store.uploadInfo('bucket', 'left', again.uploadId)).toMatchObject({ key: 'left' });
-  await store.put('bucket', 'left', body(Buffer.from('new')), { metaUser: new Map(), judge: judgeByMd5 });
+  await store.put('bucket', 'left', body(Buffer.from('new')), { metaUser: new Map(), finalize: finalizeWithMd5 });
   const holders = [first, second].map(({ paths }) => existsSync(join(paths[0]!, 'bucket/left/xl.meta')));
   expect(holders).toEqual([false, true]);
 });

@@ -8,8 +8,8 @@ import { createStore, type Store } from '../../src/store/index.js';
 import { systemObjects } from '../../src/store/system-objects.js';
 import { TierJournal } from '../../src/store/tier/journal.js';
 import { WAIT_MS } from '../e2e/server-process.js';
-import { hurry, until } from './heal/healing-life.js';
-import { Life, content } from './life.js';
+import { fastPause, until } from './heal/healing-setup.js';
+import { TestSet, content } from './test-set.js';
 
 type Damage = (document: string) => string;
 
@@ -22,8 +22,8 @@ const REQUEST = { kind: 'test', params: { bucket: 'bucket' }, description: 'test
 const WAIT = { timeout: WAIT_MS, interval: 20 };
 
 async function setUp() {
-  const life = await Life.begin(2);
-  const objects = systemObjects(life.context);
+  const testSet = await TestSet.begin(2);
+  const objects = systemObjects(testSet.context);
   const stores: Store[] = [];
   const logged: string[] = [];
   const job = { runs: 0, isBlocked: false };
@@ -43,12 +43,12 @@ async function setUp() {
   };
   onTestFinished(async () => {
     await stop();
-    await life[Symbol.asyncDispose]();
+    await testSet[Symbol.asyncDispose]();
   });
   const start = (): Store => {
     const record = (_: string, fields?: Record<string, unknown>): void => void logged.push(String(fields?.['reason']));
     const log = { info: () => undefined, warn: record, error: record };
-    const store = createStore({ ...life.context, log, schedule: hurry, scannerCycleMs: () => 1000 });
+    const store = createStore({ ...testSet.context, log, schedule: fastPause, scannerCycleMs: () => 1000 });
     store.jobs.register('test', () => Promise.resolve(kind));
     store.jobs.open();
     stores.push(store);
@@ -60,7 +60,7 @@ async function setUp() {
     const original = await read(path);
     expect(JSON.parse(original)).toMatchObject({ version: 1 });
     await objects.write(path, Buffer.from(change(original)));
-    await life.idle();
+    await testSet.idle();
     return async () => {
       expect(await read(path)).toBe(change(original));
       await objects.write(path, Buffer.from(original));
@@ -77,7 +77,7 @@ async function setUp() {
     return { id, folder: `mts/jobs/${jobs[0].run}` };
   };
   const isLogged = (text: string): Promise<void> => until(() => logged.some((line) => line.includes(text)), 30_000);
-  return { life, job, start, stop, damage, interruptedJob, isLogged };
+  return { testSet, job, start, stop, damage, interruptedJob, isLogged };
 }
 
 describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
@@ -111,8 +111,8 @@ describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
   });
 
   it('stops the scanner', async () => {
-    const { life, start, stop, damage, isLogged } = await setUp();
-    await life.put('key', content(10));
+    const { testSet, start, stop, damage, isLogged } = await setUp();
+    await testSet.put('key', content(10));
     const first = start().healing;
     first.start();
     await until(() => first.scanner().cycle > 0, 30_000);
@@ -128,10 +128,10 @@ describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
   });
 
   it('is not acted on in the tier journal', async () => {
-    const { life, damage } = await setUp();
-    const journal = new TierJournal(life.context);
-    const place = { tier: 'COLD', object: 'remote', versionId: '' };
-    const entry = { kind: 'upload', bucket: 'bucket', key: 'key', size: 1, place } as const;
+    const { testSet, damage } = await setUp();
+    const journal = new TierJournal(testSet.context);
+    const location = { tier: 'COLD', object: 'remote', versionId: '' };
+    const entry = { kind: 'upload', bucket: 'bucket', key: 'key', size: 1, place: location } as const;
     const path = await journal.add(entry);
     const repair = await damage(path, change);
     await expect(journal.read(path)).rejects.toThrow(`${path} ${message}`);
@@ -140,9 +140,9 @@ describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
   });
 
   it('is listed in the quarantine, and neither restored nor deleted', async () => {
-    const { life, start } = await setUp();
+    const { testSet, start } = await setUp();
     const about = { bucket: 'bucket', object: 'key', versionId: 'null', size: 1, quarantinedMs: 1, reason: 'test' };
-    const folder = join(life.paths[0]!, '.minio.sys/mts/quarantine/abc');
+    const folder = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/abc');
     const damaged = change(JSON.stringify(about));
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'about.json'), damaged);

@@ -5,7 +5,7 @@ import type { Drive } from '../../src/drive/index.js';
 import { parseXlMeta } from '../../src/format/index.js';
 import { exportVersion, type ObjectInfo, type Store } from '../../src/store/index.js';
 import { FreshDeployment, storeOver } from './deployment.js';
-import { body, content, judgeByMd5 } from './life.js';
+import { body, content, finalizeWithMd5 } from './test-set.js';
 
 /** Drives of the target that damage each part file before it is verified. */
 let damagingDrives = 0;
@@ -42,7 +42,7 @@ const put = (store: Store, key: string, size: number): Promise<ObjectInfo> =>
     metaUser: new Map([['X-Amz-Tagging', 'a=b']]),
     metaSys: new Map([['x-minio-internal-unknown', Buffer.from('kept')]]),
     lock: { legalHold: 'ON' },
-    judge: judgeByMd5,
+    finalize: finalizeWithMd5,
   });
 
 async function bytesOf(store: Store, key: string): Promise<Buffer> {
@@ -110,7 +110,7 @@ it('a rewrite in place keeps the lock, takes the metadata of that moment and lea
 
 it('a version that was overwritten is neither exported nor rewritten in place', async () => {
   await source.makeBucket('plain', {});
-  const write = () => source.put('plain', 'key', body(content(10)), { metaUser: new Map(), judge: judgeByMd5 });
+  const write = () => source.put('plain', 'key', body(content(10)), { metaUser: new Map(), finalize: finalizeWithMd5 });
   const exported = exportVersion(source, 'plain', await write());
   await write();
   await expect(source.importVersion(exported)).rejects.toMatchObject({ code: 'precondition-failed' });

@@ -2,7 +2,7 @@
 import { buffer } from 'node:stream/consumers';
 import { S3, type VersionEntry } from '../../src/client/index.js';
 import { crc } from '../../src/hash/index.js';
-import { md5 } from '../store/life.js';
+import { md5 } from '../store/test-set.js';
 
 export const SOON = { timeout: 90_000, interval: 50 };
 

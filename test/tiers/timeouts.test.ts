@@ -7,9 +7,9 @@ import { LocalLocker } from '../../src/cluster/index.js';
 import { restoreState } from '../../src/format/index.js';
 import { createStore, type Store, type TierTarget } from '../../src/store/index.js';
 import type { StoreTiering } from '../../src/store/tier/tiering.js';
-import { HandClock } from '../doubles/hand-clock.js';
+import { ManualClock } from '../doubles/manual-clock.js';
 import { FreshDeployment } from '../store/deployment.js';
-import { body, content, judgeByMd5 } from '../store/life.js';
+import { body, content, finalizeWithMd5 } from '../store/test-set.js';
 import { SOON } from './clients.js';
 
 const BUCKET = 'bucket';
@@ -18,7 +18,7 @@ const KEYS = ['A1', 'A2', 'A3', 'B1'];
 
 let fresh: FreshDeployment;
 let store: Store;
-let clock: HandClock;
+let clock: ManualClock;
 let isStalled: boolean;
 let timeouts: number;
 /** By remote object, the key. */
@@ -48,7 +48,7 @@ function target(tier: string): TierTarget {
 beforeEach(async () => {
   [fresh, clock, remote, isStalled, timeouts] = [
     new FreshDeployment(1),
-    new HandClock(),
+    new ManualClock(),
     new Map<string, string>(),
     false,
     0,
@@ -74,7 +74,8 @@ beforeEach(async () => {
     },
   });
   await store.makeBucket(BUCKET, {});
-  for (const key of KEYS) await store.put(BUCKET, key, body(content(1)), { judge: judgeByMd5, metaUser: new Map() });
+  for (const key of KEYS)
+    await store.put(BUCKET, key, body(content(1)), { finalize: finalizeWithMd5, metaUser: new Map() });
   const rules = ['A', 'B'].map(
     (tier) =>
       `<Rule><ID>${tier}</ID><Status>Enabled</Status><Filter><Prefix>${tier}</Prefix></Filter>` +

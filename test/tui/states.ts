@@ -4,7 +4,7 @@ import { clusterState } from '../../src/operations/cluster/cluster-state.js';
 import type { DashboardValue, SeenRequest } from '../../src/operations/cluster/dashboard-feed.js';
 import type { TrafficRates } from '../../src/operations/cluster/prometheus.js';
 import { initialState, type State } from '../../src/tui/state.js';
-import { cluster, NOW_MS } from '../client/admin/answers.js';
+import { cluster, NOW_MS } from '../client/admin/responses.js';
 
 export { NOW_MS };
 

@@ -18,7 +18,7 @@ import { logText } from '../../src/view/admin/server-log.js';
 import { formatCallTime, formatRemaining, formatRoughDuration } from '../../src/view/output/short-time.js';
 import { loadPalette } from '../../src/view/output/terminal.js';
 import { traceObject, traceText, traceVerboseText } from '../../src/view/admin/trace.js';
-import { cluster, NOW_MS } from '../client/admin/answers.js';
+import { cluster, NOW_MS } from '../client/admin/responses.js';
 
 const paint = await loadPalette(false);
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { clusterState } from '../../src/operations/cluster/cluster-state.js';
 import { clusterText } from '../../src/view/admin/cluster-status.js';
 import { loadPalette } from '../../src/view/output/terminal.js';
-import { cluster, NOW_MS } from '../client/admin/answers.js';
+import { cluster, NOW_MS } from '../client/admin/responses.js';
 
 const plain = await loadPalette(false);
 const textOf = (width: number, ...args: Parameters<typeof cluster>): string[] =>

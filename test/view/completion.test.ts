@@ -28,7 +28,7 @@ describe('at TAB', () => {
     ['mts admin info lo', { kind: 'alias', begun: 'lo' }],
     ['mts alias remove lo', { kind: 'alias', begun: 'lo' }],
     ['mts admin user svcacct list lo', { kind: 'alias', begun: 'lo' }],
-  ])('%s completes a path', (line, place) => {
-    expect(at(line)).toEqual(place);
+  ])('%s completes a path', (line, location) => {
+    expect(at(line)).toEqual(location);
   });
 });

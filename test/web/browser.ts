@@ -6,7 +6,7 @@ import { chromium, type Browser, type BrowserContext, type CDPSession, type Page
 import { expect } from 'vitest';
 
 import { WAIT_MS } from '../e2e/server-process.js';
-import { mouse } from './hands.js';
+import { mouse } from './input-methods.js';
 import { ROOT } from './visitor.js';
 
 interface Keys {
@@ -27,8 +27,8 @@ interface Barrier {
 const ALONE = ['--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
 export function openBrowser(): Promise<Browser> {
-  const places = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, 'chromium'));
-  const executablePath = places.find((path) => {
+  const locations = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, 'chromium'));
+  const executablePath = locations.find((path) => {
     try {
       accessSync(path);
       return true;
@@ -55,13 +55,13 @@ export async function openConsole(
 }
 
 /** Confirms the topmost dialog. */
-export const confirm = (page: Page, hands = mouse): Promise<void> =>
-  hands.press(page.locator('dialog [type=submit]').first());
+export const confirm = (page: Page, input = mouse): Promise<void> =>
+  input.press(page.locator('dialog [type=submit]').first());
 
-export async function logIn(page: Page, { accessKey, secretKey }: Omit<Keys, 'url'>, hands = mouse): Promise<void> {
-  await hands.write(page.getByLabel('Access key'), accessKey);
-  await hands.write(page.getByLabel('Secret key'), secretKey);
-  await hands.press(page.getByRole('button', { name: 'Log in', exact: true }));
+export async function logIn(page: Page, { accessKey, secretKey }: Omit<Keys, 'url'>, input = mouse): Promise<void> {
+  await input.write(page.getByLabel('Access key'), accessKey);
+  await input.write(page.getByLabel('Secret key'), secretKey);
+  await input.press(page.getByRole('button', { name: 'Log in', exact: true }));
   await page.getByRole('navigation', { name: 'Main menu' }).waitFor();
 }
 

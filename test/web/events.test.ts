@@ -7,14 +7,14 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebAddress } from '../events/services/web-address.js';
+import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
-import { keys } from './hands.js';
+import { keys } from './input-methods.js';
 import { ROOT, Visitor } from './visitor.js';
 
 it('a rule sends the events of new objects to its target, and targets are edited in a form', async () => {
   using folder = temporaryFolder('console-events');
-  await using web = await WebAddress.start();
+  await using web = await WebhookReceiver.start();
   const { endpoint = '', auth_token: token = '' } = web.settings;
   await using server = await ServerProcess.start([join(folder.toString(), 'd')], {
     MINIO_NOTIFY_WEBHOOK_ENABLE_PRIMARY: 'on',

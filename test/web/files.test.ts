@@ -10,7 +10,7 @@ import { startServer, type RunningServer } from '../../src/server/index.js';
 import { IS_SOAK } from '../soak.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { barriers, firstLoadMs, logIn, openBrowser, openConsole, PHONE } from './browser.js';
-import { keys, mouse, type Hands } from './hands.js';
+import { keys, mouse, type InputMethod } from './input-methods.js';
 import { ROOT, Visitor } from './visitor.js';
 
 let server: RunningServer;
@@ -36,15 +36,15 @@ afterAll(async () => {
 const row = (page: Page, name: string) => page.getByRole('grid').getByRole('row').filter({ hasText: name });
 
 /** From the log-in to the last file deleted. */
-async function walk(page: Page, hands: Hands, bucket: string): Promise<void> {
-  const { press, write } = hands;
+async function walk(page: Page, input: InputMethod, bucket: string): Promise<void> {
+  const { press, write } = input;
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const choose = async (name: string, ...paths: readonly string[]): Promise<void> => {
     const chooser = page.waitForEvent('filechooser');
     await press(button(name));
     await (await chooser).setFiles(paths.map((path) => join(folder, path)));
   };
-  await logIn(page, server, hands);
+  await logIn(page, server, input);
   await press(button('Create bucket'));
   await write(page.getByLabel('Name', { exact: true }), bucket);
   await press(page.getByLabel('Enable versioning'));
@@ -99,9 +99,9 @@ describe('files are uploaded, shown, shared, replaced, restored, deleted and und
   it.each([
     ['by the keys alone, on a phone', keys, { viewport: PHONE }] as const,
     ...(IS_SOAK ? [['on a phone', mouse, { viewport: PHONE }] as const, ['by the keys alone', keys, {}] as const] : []),
-  ])('%s', { tags: ['long'] }, async (name, hands, screen) => {
+  ])('%s', { tags: ['long'] }, async (name, input, screen) => {
     const page = await openConsole(browser, server.url, { ...screen, colorScheme: 'dark' });
-    await walk(page, hands, name.replaceAll(/\W+/g, '-'));
+    await walk(page, input, name.replaceAll(/\W+/g, '-'));
     await page.context().close();
   });
 });

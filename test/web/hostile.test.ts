@@ -22,12 +22,12 @@ function redPage(script: string): string {
     `<</S/JavaScript/JS(${script})>>`,
   ];
   let file = '%PDF-1.4\n';
-  const places = objects.map((object, index) => {
-    const place = String(file.length).padStart(10, '0');
+  const locations = objects.map((object, index) => {
+    const location = String(file.length).padStart(10, '0');
     file += `${index + 1} 0 obj${object}endobj\n`;
-    return `${place} 00000 n \n`;
+    return `${location} 00000 n \n`;
   });
-  return `${file}xref\n0 6\n0000000000 65535 f \n${places.join('')}trailer<</Size 6/Root 1 0 R>>\nstartxref\n${file.length}\n%%EOF`;
+  return `${file}xref\n0 6\n0000000000 65535 f \n${locations.join('')}trailer<</Size 6/Root 1 0 R>>\nstartxref\n${file.length}\n%%EOF`;
 }
 
 let server: RunningServer;
@@ -132,8 +132,8 @@ it('a page in a bucket, opened by itself, does not reach the console', async () 
   await visitor.logIn(server.accessKey, server.secretKey);
   const body = `<script>fetch('${ROOT}api/session').then((answer) => answer.text()).then((text) => (document.title = text), () => (document.title = 'refused'))</script>`;
   await visitor.call('s3/hostile/thief.html', { method: 'PUT', body, headers: { 'content-type': 'text/html' } });
-  const wish = JSON.stringify({ bucket: 'hostile', key: 'thief.html', seconds: 60 });
-  const { url } = (await (await visitor.call('link', { method: 'POST', body: wish })).json()) as { url: string };
+  const options = JSON.stringify({ bucket: 'hostile', key: 'thief.html', seconds: 60 });
+  const { url } = (await (await visitor.call('link', { method: 'POST', body: options })).json()) as { url: string };
   await page.goto(url);
   await page.waitForFunction('document.title !== ""');
   expect(await page.title()).toBe('refused');

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { confirm, logIn, openBrowser, openConsole, PHONE } from './browser.js';
-import { keys, mouse } from './hands.js';
+import { keys, mouse } from './input-methods.js';
 import { ROOT, Visitor } from './visitor.js';
 
 const PAPERS = 30;
@@ -47,19 +47,19 @@ it('shows a not-found page for an unknown view', async () => {
 });
 
 const WAYS = [
-  { name: 'with a mouse', hands: mouse, screen: {}, tags: [] },
-  { name: 'on a phone', hands: mouse, screen: { viewport: PHONE }, tags: ['soak'] },
-  { name: 'by the keys alone', hands: keys, screen: {}, tags: ['soak'] },
-  { name: 'by the keys alone, on a phone', hands: keys, screen: { viewport: PHONE }, tags: ['soak'] },
+  { name: 'with a mouse', input: mouse, screen: {}, tags: [] },
+  { name: 'on a phone', input: mouse, screen: { viewport: PHONE }, tags: ['soak'] },
+  { name: 'by the keys alone', input: keys, screen: {}, tags: ['soak'] },
+  { name: 'by the keys alone, on a phone', input: keys, screen: { viewport: PHONE }, tags: ['soak'] },
 ];
 
-describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
-  const { press, write } = hands;
+describe.each(WAYS)('an operator $name', ({ input, screen, tags }) => {
+  const { press, write } = input;
   let page: Page;
 
   beforeAll(async () => {
     page = await openConsole(browser, server.url, screen);
-    await logIn(page, KEYS, hands);
+    await logIn(page, KEYS, input);
   });
   afterAll(() => page.context().close());
 
@@ -94,7 +94,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     await reader.waitFor();
 
     const his = await openConsole(browser, server.url, screen);
-    await logIn(his, { accessKey: 'reader', secretKey: 'reader-secret' }, hands);
+    await logIn(his, { accessKey: 'reader', secretKey: 'reader-secret' }, input);
     await press(his.getByRole('link', { name: 'papers', exact: true }));
     await his.getByRole('grid').getByText('1.txt', { exact: true }).waitFor();
     expect(await his.getByRole('button', { name: 'Upload files' }).count()).toBe(0);
@@ -103,7 +103,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     await his.getByText('Access denied.').waitFor();
 
     await press(reader.getByRole('button', { name: 'Disable' }));
-    await confirm(page, hands);
+    await confirm(page, input);
     await page.getByRole('button', { name: 'Enable' }).waitFor();
     await his.goto(`${server.url}${ROOT}files/papers`);
     await his.getByLabel('Secret key').waitFor();
@@ -115,7 +115,7 @@ describe.each(WAYS)('an operator $name', ({ hands, screen, tags }) => {
     await open('Policies');
     await press(button('papers-reader'));
     await press(button('Delete policy'));
-    await confirm(page, hands);
+    await confirm(page, input);
     await button('papers-reader').waitFor({ state: 'detached' });
   });
 

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/index.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
-import { keys } from './hands.js';
+import { keys } from './input-methods.js';
 import { ROOT, Visitor } from './visitor.js';
 
 let server: RunningServer;

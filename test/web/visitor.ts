@@ -1,6 +1,6 @@
 /** A browser without its window: it keeps its cookie, and says where its requests come from. */
 
-interface Wish {
+interface RequestOptions {
   readonly method?: string;
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ export class Visitor {
   constructor(readonly url: string) {}
 
   /** @param path below the console's calls */
-  async call(path: string, { method = 'GET', body, headers = {} }: Wish = {}): Promise<Response> {
+  async call(path: string, { method = 'GET', body, headers = {} }: RequestOptions = {}): Promise<Response> {
     const answer = await fetch(`${this.url}${ROOT}api/${path}`, {
       method,
       redirect: 'manual',

@@ -35,11 +35,11 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
     const choice = chooseMetrics(type, this.flags);
     const { admin } = await this.target(text);
     if (!this.flags.public) await admin.s3.refreshCredentials();
-    const facts = {
+    const info = {
       ...choice,
       url: new URL(admin.s3.alias.url),
       token: this.flags.public ? undefined : admin.metricsToken(),
     };
-    this.say(scrapeObject(facts), scrapeYaml(facts));
+    this.say(scrapeObject(info), scrapeYaml(info));
   }
 }

@@ -2,7 +2,7 @@ import {
   ACCESS_KEY_PROMPT,
   AdminCommand,
   argument,
-  ask,
+  prompt,
   EXIT_HELP,
   failWith,
   givenSecret,
@@ -38,7 +38,7 @@ export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> 
       ...(user === undefined ? [ACCESS_KEY_PROMPT] : []),
       ...(secret === undefined ? [SECRET_KEY_PROMPT] : []),
     ];
-    const asked = await ask(questions);
+    const asked = await prompt(questions);
     const accessKey = user ?? asked.shift() ?? '';
     const adopted = await users
       .adoptRoot(accessKey, secret ?? asked.shift() ?? '')

@@ -2,7 +2,7 @@ import {
   ACCESS_KEY_PROMPT,
   AdminCommand,
   argument,
-  ask,
+  prompt,
   EXIT_HELP,
   failWith,
   givenSecret,
@@ -46,6 +46,6 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
   async #keys(given: readonly string[]): Promise<readonly string[]> {
     const secret = await givenSecret({ ...this.flags, 'secret-key': given[1] });
     const questions = [ACCESS_KEY_PROMPT, SECRET_KEY_PROMPT].slice(given.length, secret === undefined ? 2 : 1);
-    return [...given.slice(0, 1), ...(await ask(questions)), ...(secret === undefined ? [] : [secret])];
+    return [...given.slice(0, 1), ...(await prompt(questions)), ...(secret === undefined ? [] : [secret])];
   }
 }

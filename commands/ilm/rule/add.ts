@@ -33,7 +33,7 @@ export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     refuseEmptyFlags(this.flags, ['prefix', 'tags']);
-    const { s3, bucket, key } = asBucket(this.place(target, 'target'));
+    const { s3, bucket, key } = asBucket(this.location(target, 'target'));
     const { getLifecycle, putLifecycle, newRule } = await loadLifecycle();
     const options = ruleOptions(this.flags, key);
     // A limit of 0 is stored as no limit, so the rule would apply to all objects.

@@ -31,7 +31,7 @@ export default class IlmRuleEdit extends MtsCommand<typeof IlmRuleEdit> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket, key } = asBucket(this.place(target, 'target'));
+    const { s3, bucket, key } = asBucket(this.location(target, 'target'));
     const { id, enable, disable } = this.flags;
     if (enable && disable) throw new UsageError('--enable and --disable are mutually exclusive.');
     const toggle = (name: 'expire-delete-marker' | 'expire-all-object-versions'): boolean | undefined =>

@@ -16,7 +16,7 @@ export default class IlmRuleExport extends MtsCommand<typeof IlmRuleExport> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asBucket(this.place(target));
+    const { s3, bucket } = asBucket(this.location(target));
     const { getLifecycle, lifecycleJson } = await loadLifecycle();
     const { updatedAt, ...lifecycle } = await getLifecycle(s3, bucket).catch(
       failWith('Unable to get lifecycle configuration.'),

@@ -16,7 +16,7 @@ export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const { s3, bucket } = asWholeBucket(this.place(target, 'target'));
+    const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { readLifecycleFile, putLifecycle } = await loadLifecycle();
     const lifecycle = await readLifecycleFile('-');
     if (lifecycle.rules.length === 0)

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle, type Lifecycle, type RemotePlace } from '../../../src/operations/index.js';
+import { loadLifecycle, type Lifecycle, type RemoteLocation } from '../../../src/operations/index.js';
 import {
   asBucket,
   bucketArgument,
@@ -32,16 +32,16 @@ export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
-    const place = asBucket(this.place(target));
+    const location = asBucket(this.location(target));
     const { due, expiry, transition } = this.flags;
     if (expiry && transition) throw new UsageError('--expiry and --transition are mutually exclusive.');
     const { getLifecycle, lifecycleJson } = await loadLifecycle();
-    const { updatedAt, ...lifecycle } = await getLifecycle(place.s3, place.bucket).catch(
+    const { updatedAt, ...lifecycle } = await getLifecycle(location.s3, location.bucket).catch(
       failWith('Unable to get lifecycle.'),
     );
     if (lifecycle.rules.length === 0)
       throw new UsageError(`${target} has no lifecycle rules.`, 'Add one with `mts ilm rule add`.');
-    if (due) return this.#showDue(place, lifecycle);
+    if (due) return this.#showDue(location, lifecycle);
     const rules = lifecycle.rules.filter(
       (rule) =>
         (!expiry || rule.expiration !== undefined || rule.noncurrent !== undefined) &&
@@ -51,9 +51,9 @@ export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
     else this.print(ruleTables({ rules }, Date.now()));
   }
 
-  async #showDue(place: RemotePlace, { rules }: Lifecycle): Promise<void> {
+  async #showDue(location: RemoteLocation, { rules }: Lifecycle): Promise<void> {
     const { dueExpirations } = await loadLifecycle();
-    const due = await dueExpirations(place, rules, this.signal).catch(
+    const due = await dueExpirations(location, rules, this.signal).catch(
       failWith('Unable to determine which versions expire next.'),
     );
     if (this.flags.json) for (const one of due.first) this.document(dueObject(one));

@@ -24,7 +24,7 @@ export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
   async run(): Promise<void> {
     const [target = ''] = await this.given(1, 1);
     const { id = '', all, force } = this.flags;
-    const { s3, bucket } = (all ? asWholeBucket : asBucket)(this.place(target, 'target'));
+    const { s3, bucket } = (all ? asWholeBucket : asBucket)(this.location(target, 'target'));
     if (all !== force) throw new UsageError('--all and --force must be used together.');
     if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');
     const { getLifecycle, putLifecycle } = await loadLifecycle();

@@ -68,7 +68,7 @@ export async function issueAccessKey(
   const { who } = request;
   const target = textIn(options, 'targetUser') ?? who.accessKey;
   const isOwn = target === who.accessKey || target === who.user;
-  const { expires, ...facts } = factsIn(options, {
+  const { expires, ...conditionValues } = factsIn(options, {
     policy: 'policy',
     secretKey: 'secretKey',
     name: 'name',
@@ -81,9 +81,9 @@ export async function issueAccessKey(
   if (owner === undefined)
     throw new StorageError('user-not-found', `The specified user does not exist: ${JSON.stringify(target)}`);
   const key: NewAccessKey = {
-    ...facts,
+    ...conditionValues,
     ...(expires?.ms !== undefined && { expires }),
-    description: facts.description ?? textIn(options, 'comment'),
+    description: conditionValues.description ?? textIn(options, 'comment'),
     accessKey: textIn(options, 'accessKey'),
     isEnabled: isEnabledBy(textIn(options, 'status') ?? 'on'),
     ...owner,
@@ -102,7 +102,7 @@ export async function editAccessKey(
 ): Promise<AdminResponse> {
   const accessKey = requiredParameter(request, 'accessKey');
   const options = validMembers(KEY_CHANGE, await readSealed(request));
-  const facts = factsIn(options, {
+  const conditionValues = factsIn(options, {
     policy: 'newPolicy',
     secretKey: 'newSecretKey',
     name: 'newName',
@@ -110,8 +110,8 @@ export async function editAccessKey(
     expires: 'newExpiration',
   });
   const status = textIn(options, 'newStatus');
-  request.demand(['UpdateServiceAccount'], { details: lastingSeconds(facts.expires?.ms, clock.now()) });
-  const change = { ...facts, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) };
+  request.demand(['UpdateServiceAccount'], { details: lastingSeconds(conditionValues.expires?.ms, clock.now()) });
+  const change = { ...conditionValues, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) };
   await changes.make((draft) => {
     grantorOf(authority, request, draft).checkKeyChange(accessKey, change);
     return updateAccessKey(draft, accessKey, change);

@@ -3,7 +3,7 @@ import { UsageError } from '../../base/index.js';
 import {
   COMMENT,
   exportedLines,
-  placeNamed,
+  parseConfigTarget,
   resetLines,
   setLines,
   Settings,
@@ -34,7 +34,7 @@ export function describeSettings(_room: AdminContext, { query }: AdminRequest): 
       .map((one) => ({ ...help(one.name, '', meaningOf(one), true), multipleTargets: one.hasTargets === true }));
     return { json: { subSys: '', description: '', multipleTargets: false, keysHelp } };
   }
-  const { subsystem } = refusing(() => placeNamed(name));
+  const { subsystem } = refusing(() => parseConfigTarget(name));
   const key = query.get('key') ?? '';
   const asked = key === '' ? undefined : settingNamed(subsystem, key);
   if (key !== '' && asked === undefined)
@@ -81,7 +81,7 @@ function describe({ meaning, default: value, isIdle, key }: Setting): string {
 export async function showSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = request.query.get('key') ?? '';
   const settings = await latest(context);
-  const { subsystem, target } = refusing(() => placeNamed(name));
+  const { subsystem, target } = refusing(() => parseConfigTarget(name));
   const targets = settings.targets(subsystem.name);
   if (!targets.includes(target))
     throw new AdminError(
@@ -147,7 +147,7 @@ async function edit(context: AdminContext, make: (stored: StoredSettings) => Edi
   let done: Edit | undefined;
   await context.settings.change(async (stored) => {
     done = refusing(() => make(stored));
-    await checkSettings(context, done.stored, done.places);
+    await checkSettings(context, done.stored, done.targets);
     return done.stored;
   }, typed);
   if (done === undefined) throw new Error('assertion failed: a stored change has been applied');
@@ -155,8 +155,8 @@ async function edit(context: AdminContext, make: (stored: StoredSettings) => Edi
 }
 
 /** Reports whether the change is already applied, and which of its settings have no effect in mts. */
-function changed({ places, idle }: Edit): AdminResponse {
-  const isLive = places.every(({ subsystem }) => subsystemNamed(subsystem.name)?.isLive === true);
+function changed({ targets, idle }: Edit): AdminResponse {
+  const isLive = targets.every(({ subsystem }) => subsystemNamed(subsystem.name)?.isLive === true);
   return {
     empty: 200,
     headers: {

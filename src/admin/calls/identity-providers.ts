@@ -3,11 +3,11 @@ import { UsageError } from '../../base/index.js';
 import {
   COMMENT,
   MAIN_TARGET,
-  placeNamed,
+  parseConfigTarget,
   resetLines,
   setLines,
   Settings,
-  type Place,
+  type ConfigTarget,
   type SettingName,
 } from '../../config/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -18,15 +18,15 @@ import { checkSettings } from './checked-settings.js';
 const SUBSYSTEMS = { openid: 'identity_openid', ldap: 'identity_ldap' } as const;
 type ProviderType = keyof typeof SUBSYSTEMS;
 
-interface Asked {
+interface ProviderQuery {
   readonly type: ProviderType;
   /** Empty for all providers of the type. */
   readonly name: string;
-  readonly place: Place;
+  readonly configTarget: ConfigTarget;
 }
 
 /** `openid/STAFF` -> its parts. */
-function askedBy({ rest }: AdminRequest): Asked {
+function askedBy({ rest }: AdminRequest): ProviderQuery {
   const [type = '', name = ''] = rest.split('/');
   if (type !== 'openid' && type !== 'ldap')
     throw new AdminError('XMinioAdminConfigInvalidIDPType', 'The identity provider type must be openid or ldap.');
@@ -35,12 +35,12 @@ function askedBy({ rest }: AdminRequest): Asked {
       'XMinioAdminConfigLDAPNonDefaultConfigName',
       'Only one LDAP configuration, named "_", is supported.',
     );
-  return { type, name, place: placeNamed(`${SUBSYSTEMS[type]}:${name}`) };
+  return { type, name, configTarget: parseConfigTarget(`${SUBSYSTEMS[type]}:${name}`) };
 }
 
 /** Lists the providers of a type, or returns the settings of one. */
 export async function showProviders(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { type, name, place } = askedBy(request);
+  const { type, name, configTarget } = askedBy(request);
   const settings = new Settings(context.environment, await context.settings.read());
   const { providers, ldap } = context.authority.sources();
   const roleOf = (target: string): Readonly<Record<string, string>> => {
@@ -61,7 +61,7 @@ export async function showProviders(context: AdminContext, request: AdminRequest
   if (!targets.includes(name)) throw notThere(name);
   const roles = Object.entries(type === 'openid' ? roleOf(name) : {});
   const info = [
-    ...configuredValues(settings, place).map(({ key, value, isEnv }) => ({ key, value, isCfg: true, isEnv })),
+    ...configuredValues(settings, configTarget).map(({ key, value, isEnv }) => ({ key, value, isCfg: true, isEnv })),
     ...roles.map(([key, value]) => ({ key, value, isCfg: false, isEnv: false })),
   ];
   return sealedJson(request, { type, name, info: info.sort((a, b) => (a.key < b.key ? -1 : 1)) });
@@ -70,7 +70,7 @@ export async function showProviders(context: AdminContext, request: AdminRequest
 /** The configured values, except secrets and defaults. */
 function configuredValues(
   settings: Settings,
-  { subsystem, target }: Place,
+  { subsystem, target }: ConfigTarget,
 ): { readonly key: string; readonly value: string; readonly isEnv: boolean }[] {
   return [...subsystem.settings, COMMENT].flatMap((setting) => {
     const value = settings.rawValue(`${subsystem.name}.${setting.key}` as SettingName, target);
@@ -85,12 +85,12 @@ export const editProvider = (context: AdminContext, request: AdminRequest): Prom
   put(context, request, false);
 
 async function put(context: AdminContext, request: AdminRequest, isNew: boolean): Promise<AdminResponse> {
-  const { type, place } = askedBy(request);
-  const { target } = place;
+  const { type, configTarget } = askedBy(request);
+  const { target } = configTarget;
   const text = (await readSealedText(request)).replace(/\s*\n\s*/g, ' ');
   const line = `${SUBSYSTEMS[type]}:${target} ${text}`;
   await context.settings.change(async (stored) => {
-    const isThere = configuredValues(new Settings(context.environment, stored), place).length > 0;
+    const isThere = configuredValues(new Settings(context.environment, stored), configTarget).length > 0;
     if (isThere && isNew)
       throw new AdminError(
         'XMinioAdminConfigIDPCfgNameAlreadyExists',
@@ -103,7 +103,7 @@ async function put(context: AdminContext, request: AdminRequest, isNew: boolean)
       );
     try {
       const changed = setLines(stored, line);
-      await checkSettings(context, changed.stored, changed.places);
+      await checkSettings(context, changed.stored, changed.targets);
       return changed.stored;
     } catch (error) {
       throw error instanceof UsageError ? new AdminError('XMinioConfigError', error.message) : error;
@@ -113,11 +113,11 @@ async function put(context: AdminContext, request: AdminRequest, isNew: boolean)
 }
 
 export async function removeProvider(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { type, name, place } = askedBy(request);
+  const { type, name, configTarget } = askedBy(request);
   await context.settings.change((stored) => {
     const settings = new Settings(context.environment, stored);
     if (!settings.targets(SUBSYSTEMS[type]).includes(name)) throw notThere(name);
-    if (configuredValues(settings, place).some(({ isEnv }) => isEnv))
+    if (configuredValues(settings, configTarget).some(({ isEnv }) => isEnv))
       throw new AdminError(
         'XMinioAdminConfigEnvOverridden',
         'This identity provider is configured by environment variables; remove it there.',

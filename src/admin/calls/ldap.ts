@@ -16,8 +16,8 @@ function ldapOf({ authority }: AdminContext): LdapSource {
 export const attachToExternalUser = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(context);
   return associate(context, request, ATTACH, async (named) => {
-    if ('user' in named) return { outsider: (await ldap.userNamed(named.user)) ?? nobody('user', named.user) };
-    return { outsideGroup: (await ldap.groupNamed(named.group)) ?? nobody('group', named.group) };
+    if ('user' in named) return { externalUser: (await ldap.userNamed(named.user)) ?? nobody('user', named.user) };
+    return { externalGroup: (await ldap.groupNamed(named.group)) ?? nobody('group', named.group) };
   });
 };
 
@@ -25,9 +25,9 @@ export const attachToExternalUser = (context: AdminContext, request: AdminReques
 export const detachFromExternalUser = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(context);
   return associate(context, request, DETACH, async (named) => {
-    if ('group' in named) return { outsideGroup: normalName(named.group) ?? nobody('group', named.group) };
+    if ('group' in named) return { externalGroup: normalName(named.group) ?? nobody('group', named.group) };
     const left = ldap.isUser(named.user) ? normalName(named.user) : undefined;
-    return { outsider: (await ldap.userNamed(named.user)) ?? left ?? nobody('user', named.user) };
+    return { externalUser: (await ldap.userNamed(named.user)) ?? left ?? nobody('user', named.user) };
   });
 };
 
@@ -45,7 +45,7 @@ export const externalEntities = async (context: AdminContext, request: AdminRequ
     ofUser: async (name) => {
       const known = await ldap.lookUp(name);
       const user = known?.user ?? normalName(name) ?? name;
-      const policies = directory.outsiderAttachments.get(user)?.policies ?? [];
+      const policies = directory.externalAttachments.get(user)?.policies ?? [];
       const memberOfMappings = (known?.groups ?? []).flatMap((group) => ofGroup(directory, group));
       if (policies.length + memberOfMappings.length === 0) return [];
       return [{ user: readableName(user), policies, ...(memberOfMappings.length > 0 && { memberOfMappings }) }];
@@ -73,11 +73,11 @@ export const createExternalUserKey = (context: AdminContext, request: AdminReque
 
 export const listExternalUserKeys = async (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(context);
-  const { outsiderAttachments, accessKeys, temporary } = await context.changes.directory();
+  const { externalAttachments, accessKeys, temporary } = await context.changes.directory();
   const parents = [...accessKeys.values(), ...temporary.values()].map(({ parent }) => parent);
   return listKeysOf(context, request, {
     parameter: 'userDNs',
-    all: [...new Set([...outsiderAttachments.keys(), ...parents])].filter((name) => ldap.isUser(name)),
+    all: [...new Set([...externalAttachments.keys(), ...parents])].filter((name) => ldap.isUser(name)),
     find: (name) => ldap.userNamed(name),
     shown: readableName,
   });

@@ -80,8 +80,8 @@ export const addTier = tierCall(async ({ tiers }, request) => {
   if (!section) throw new TierError('config-invalid', `The settings for a tier of type ${Type} are missing.`);
   if (Type === 's3' && (S3?.AWSRole || S3?.AWSRoleARN || S3?.AWSRoleWebIdentityTokenFile)) throw roleRefusal();
   const { Endpoint, AccessKey, SecretKey, Bucket, Prefix, Region, StorageClass } = section;
-  const place = { Endpoint, AccessKey, SecretKey, Bucket, Prefix, Region, StorageClass };
-  await tiers.admin.add(Name, { type: Type === 's3' ? 'S3' : 'MinIO', place }, isForced(request));
+  const remote = { Endpoint, AccessKey, SecretKey, Bucket, Prefix, Region, StorageClass };
+  await tiers.admin.add(Name, { type: Type === 's3' ? 'S3' : 'MinIO', remote }, isForced(request));
 });
 
 export const editTier = tierCall(async ({ tiers }, request) => {
@@ -109,8 +109,8 @@ export const listTiers = tierCall(async ({ tiers }) => {
   return { json: listed.length === 0 ? null : listed };
 });
 
-function listedTier(name: string, { type, place }: Tier): object {
-  const shown = { ...place, SecretKey: place.SecretKey && 'REDACTED' };
+function listedTier(name: string, { type, remote }: Tier): object {
+  const shown = { ...remote, SecretKey: remote.SecretKey && 'REDACTED' };
   const section = Object.fromEntries(Object.entries(shown).filter(([, value]) => value !== ''));
   return {
     Version: 'v1',

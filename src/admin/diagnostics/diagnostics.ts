@@ -48,8 +48,8 @@ export function clusterDiagnostics(options: DiagnosticsOptions): Diagnostics {
   const drives = async (query: DriveSpeedQuery, signal?: AbortSignal): Promise<DriveSpeedResult[]> => {
     if (isReadOnly) throw new Error('the server is read-only, and the test writes a temporary file');
     const own = statuses().filter(({ drive }) => drive?.isLocal !== false);
-    const places = own.map(({ drive, path, isOnline }) => ({ path: folderOf(drive?.endpoint ?? path), isOnline }));
-    return driveSpeeds(places, query, signal);
+    const locations = own.map(({ drive, path, isOnline }) => ({ path: folderOf(drive?.endpoint ?? path), isOnline }));
+    return driveSpeeds(locations, query, signal);
   };
   const network = (durationMs: number, signal?: AbortSignal) => sendRates(cluster?.peers ?? [], durationMs, signal);
   const profiles = async (durationMs: number, signal?: AbortSignal): Promise<ProcessProfile[]> => {

@@ -35,8 +35,8 @@ export async function checkMetricsToken(
   const who = authority.requester(sub, '');
   onAuthenticated(who);
   const request = { message, method: message.method ?? '', target: parseTarget(message.url ?? '/') };
-  const decision = new AuthorizationContext(request, who, clock).decide((facts) =>
-    authority.decide(who, { action: 'admin:Prometheus', bucket: '', key: '', facts }),
+  const decision = new AuthorizationContext(request, who, clock).decide((conditionValues) =>
+    authority.decide(who, { action: 'admin:Prometheus', bucket: '', key: '', conditionValues }),
   );
   if (decision !== 'allowed') throw new S3Error('AccessDenied', 'Metrics require the permission admin:Prometheus.');
 }

@@ -8,7 +8,7 @@ import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-connection.js';
 import { encodeStrict } from '../sign.js';
-import { rejectWebPage, responseBytes } from './answer.js';
+import { rejectWebPage, responseBytes } from './response.js';
 import { jsonObjects } from './json-stream.js';
 import type {
   BackgroundHeal,

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
-import { rejectWebPage, responseBytes } from './answer.js';
+import { rejectWebPage, responseBytes } from './response.js';
 import { jsonObjects } from './json-stream.js';
 
 export interface LockEntry {

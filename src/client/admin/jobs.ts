@@ -1,7 +1,7 @@
 /** Background jobs: the calls of mts, and the same view of what a MinIO server reports through its own calls. */
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
-import { responseBytes } from './answer.js';
+import { responseBytes } from './response.js';
 import type { JobDetails, JobSummary, ScannerSample } from './job-types.js';
 import { jsonObjects } from './json-stream.js';
 import { cancelMinioJob, minioJobs, type AdminCaller } from './minio-jobs.js';

@@ -1,7 +1,7 @@
 /** Pool decommission and rebalance, on mts and MinIO. */
 import { S3Error, isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
-import { responseBytes } from './answer.js';
+import { responseBytes } from './response.js';
 
 export interface PoolInfo {
   /** From 0. */

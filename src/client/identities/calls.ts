@@ -1,6 +1,6 @@
 /** Admin API calls for identities. Bodies that contain secrets are encrypted with the caller's secret key. */
 import { sealPayload, unsealPayload } from '../../wire/index.js';
-import { responseBytes } from '../admin/answer.js';
+import { responseBytes } from '../admin/response.js';
 import type { S3 } from '../s3.js';
 import type { S3ClientResponse } from '../s3-connection.js';
 import type { Query } from '../sign.js';

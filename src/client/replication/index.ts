@@ -1,5 +1,5 @@
 /** The calls of bucket replication and site replication. */
-import { responseBytes } from '../admin/answer.js';
+import { responseBytes } from '../admin/response.js';
 import { jsonObjects } from '../admin/json-stream.js';
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';

@@ -1,7 +1,7 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
 import { compareKeys, errorMessage } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
-import { differingFacts } from './facts.js';
+import { differingFields } from './fields.js';
 import type { Described, Difference, ListedKey, ListedVersion, Side, Totals, VerifyLine } from './types.js';
 
 const CONCURRENCY = 16;
@@ -148,7 +148,7 @@ async function comparePair(
     return here === 'sealed' ? 'sealed' : 'same';
   }
   // Other services compute their own ETags and use their own keys.
-  const fields = differingFacts(here, there).filter((name) => !(isPlain && (name === 'etag' || name === 'kmsKey')));
+  const fields = differingFields(here, there).filter((name) => !(isPlain && (name === 'etag' || name === 'kmsKey')));
   return fields.length === 0 ? 'same' : { difference: 'different', fields };
 }
 

@@ -1,14 +1,14 @@
 /** Compares two versioned buckets version by version, in the server and on the command line. */
 export { batches, compareBuckets } from './compare.js';
 export {
-  differingFacts,
+  differingFields,
   digestOf,
   encryptionOfHead,
-  factsOf,
-  factsOfHead,
+  compareFieldsOf,
+  compareFieldsOfHead,
   INSPECTION_HEADERS,
   tagsOfHead,
-} from './facts.js';
+} from './fields.js';
 export { s3Side } from './s3-side.js';
 export { verifyOnServer, type TargetLine } from './server.js';
 /** The comparison of two deployments, which needs most of the admin API. */

@@ -2,7 +2,7 @@
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import type { Marker, ObjectHead } from '../s3-types.js';
-import { digestOf, factsOfHead, INSPECTION_HEADERS, tagsOfHead } from './facts.js';
+import { digestOf, compareFieldsOfHead, INSPECTION_HEADERS, tagsOfHead } from './fields.js';
 import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
 
 export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Side {
@@ -37,8 +37,8 @@ export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Si
         if (found === undefined) throw error;
         return found;
       }
-      const facts = factsOfHead(head, await tagsOfHead(s3, bucket, head, versionId));
-      return withBytes ? { ...facts, bytes: await digestOf((await s3.get(bucket, key, options)).body) } : facts;
+      const fields = compareFieldsOfHead(head, await tagsOfHead(s3, bucket, head, versionId));
+      return withBytes ? { ...fields, bytes: await digestOf((await s3.get(bucket, key, options)).body) } : fields;
     },
   };
 }

@@ -17,10 +17,10 @@ export interface ListedKey {
 }
 
 /** What must be equal on both sides, by name: `etag`, `tags`, `retention`, `content-type`, `bytes` and so on. */
-export type Facts = Readonly<Record<string, string>>;
+export type CompareFields = Readonly<Record<string, string>>;
 
 /** `sealed`: an SSE-C object, which shows nothing without its key. */
-export type Described = Facts | 'absent' | 'marker' | 'sealed';
+export type Described = CompareFields | 'absent' | 'marker' | 'sealed';
 
 export interface Side {
   /** In the order of their UTF-8 bytes. */

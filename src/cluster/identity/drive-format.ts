@@ -12,7 +12,7 @@ import {
   SYSTEM_VOLUME,
   type FormatJson,
 } from '../../format/index.js';
-import type { FormatResponse, PoolFormat, SlotPlace } from './pool-format.js';
+import type { FormatResponse, PoolFormat, SlotPosition } from './pool-format.js';
 import { anyObject, slotEvidence } from './slot-evidence.js';
 
 const FORMAT_PATH = 'format.json';
@@ -100,7 +100,7 @@ export async function removeFormat(drive: Drive): Promise<void> {
   await drive.remove(SYSTEM_VOLUME, FORMAT_PATH).catch(() => undefined);
 }
 
-interface TrackerInfo extends SlotPlace {
+interface TrackerInfo extends SlotPosition {
   readonly driveId: string;
   readonly poolIndex: number;
 }

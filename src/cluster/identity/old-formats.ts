@@ -19,8 +19,8 @@ export function unifyOldFormats(answers: readonly FormatResponse[]): FormatRespo
     const deploymentId = mates.find(({ format }) => format.deploymentId !== '')?.format.deploymentId ?? derivedId(sets);
     const format = { ...answer.format, deploymentId };
     if (answer.driveId !== '') return { ...answer, format };
-    const place = answer.evidence ?? emptyPlace(answers, position, answer);
-    const driveId = place === undefined ? undefined : sets[place.setIndex]?.[place.slot];
+    const slotPosition = answer.evidence ?? emptyPosition(answers, position, answer);
+    const driveId = slotPosition === undefined ? undefined : sets[slotPosition.setIndex]?.[slotPosition.slot];
     if (driveId === undefined)
       return {
         kind: 'damaged',
@@ -31,7 +31,7 @@ export function unifyOldFormats(answers: readonly FormatResponse[]): FormatRespo
 }
 
 /** The slot of an empty drive with an erased ID: its argument position, if the other drives are provably in order. */
-function emptyPlace(
+function emptyPosition(
   answers: readonly FormatResponse[],
   position: number,
   { format }: Formatted,

@@ -25,7 +25,7 @@ export type FormatResponse =
       /** Describes a format.json that must be rewritten because it predates 2018-08 or was damaged. */
       readonly oldGeneration?: string;
       /** For a drive whose ID was erased: the slot derived from its objects. */
-      readonly evidence?: SlotPlace;
+      readonly evidence?: SlotPosition;
     }
   | { readonly kind: 'unformatted'; readonly isRootDevice: boolean }
   /** The directory does not exist. */
@@ -38,7 +38,7 @@ export type FormatResponse =
   | { readonly kind: 'offline'; readonly reason: string };
 
 /** Position in a pool's drive table. */
-export interface SlotPlace {
+export interface SlotPosition {
   readonly setIndex: number;
   readonly slot: number;
 }

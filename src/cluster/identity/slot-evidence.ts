@@ -9,14 +9,14 @@ import {
   type FormatJson,
 } from '../../format/index.js';
 import { setChooser } from '../placement.js';
-import type { SlotPlace } from './pool-format.js';
+import type { SlotPosition } from './pool-format.js';
 
 /** Maximum number of objects examined. */
 const OBJECTS_MAX = 1000;
 /** Metadata that MinIO updated in place indicates a wrong slot, so other objects must outvote it. */
 const VOTES_MAX = 32;
 
-export interface SlotEvidence extends SlotPlace {
+export interface SlotEvidence extends SlotPosition {
   /** `bucket/key` of the object that indicates the slot. */
   readonly object: string;
 }
@@ -39,14 +39,14 @@ export async function slotEvidence(
         const slot = meta === undefined ? undefined : slotOf(meta, size);
         if (slot !== undefined)
           votes.push({ setIndex: setIndexOf(encodeObjectPath(key)), slot, object: `${name}/${key}` });
-        if (++seen >= OBJECTS_MAX || votes.length >= VOTES_MAX) return mostFrequent(votes, placeOf);
+        if (++seen >= OBJECTS_MAX || votes.length >= VOTES_MAX) return mostFrequent(votes, positionOf);
       }
     }
   }
-  return mostFrequent(votes, placeOf);
+  return mostFrequent(votes, positionOf);
 }
 
-const placeOf = ({ setIndex, slot }: SlotPlace): string => `${setIndex} ${slot}`;
+const positionOf = ({ setIndex, slot }: SlotPosition): string => `${setIndex} ${slot}`;
 
 /** `bucket/key` of any object on the drive, or undefined if there is none. Propagates drive errors. */
 export async function anyObject(drive: Drive): Promise<string | undefined> {

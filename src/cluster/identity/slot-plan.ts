@@ -1,5 +1,11 @@
 /** Assigns each drive of a pool to its actual or expected slot, and decides what to do with unassigned drives. */
-import { sameFormat, type FormatResponse, type NamedLayout, type PoolFormat, type SlotPlace } from './pool-format.js';
+import {
+  sameFormat,
+  type FormatResponse,
+  type NamedLayout,
+  type PoolFormat,
+  type SlotPosition,
+} from './pool-format.js';
 import { isOnOwnDevice, vanishedMount, type PlanOptions } from './root-device.js';
 
 export type DriveCondition = 'ok' | 'unformatted' | 'missing' | 'old' | 'damaged' | 'offline' | 'foreign' | 'doubled';
@@ -9,7 +15,7 @@ export interface DrivePlan {
   readonly path: string;
   readonly condition: DriveCondition;
   /** The slot it serves or is expected in; undefined if that is uncertain. */
-  readonly place?: SlotPlace;
+  readonly slotPosition?: SlotPosition;
   /** True if its slot differs from its argument position. */
   readonly isMisplaced: boolean;
   /** True if it may be formatted with its slot's ID and then healed. */
@@ -40,7 +46,7 @@ export function planDrives(
       return {
         path,
         condition: 'ok',
-        place: placeOf(owned, layout.setSize),
+        slotPosition: positionOf(owned, layout.setSize),
         isMisplaced: owned !== position,
         isToFormat: false,
         remark: '',
@@ -54,7 +60,7 @@ export function planDrives(
         : freeSlots.length === 1 && others === 1
           ? freeSlots[0]
           : undefined;
-    const place = expected === undefined ? {} : { place: placeOf(expected, layout.setSize) };
+    const slotPosition = expected === undefined ? {} : { slotPosition: positionOf(expected, layout.setSize) };
     const twin =
       answer.kind === 'formatted' && sameFormat(answer.format, format)
         ? owners[ids.indexOf(answer.driveId)]
@@ -62,14 +68,14 @@ export function planDrives(
     if (twin !== undefined)
       return {
         path,
-        ...place,
+        ...slotPosition,
         isMisplaced: false,
         condition: 'doubled',
         isToFormat: false,
         remark: doubled(path, layout.drives[twin] ?? ''),
       };
     const mates = expected === undefined ? [] : matesOf(expected, owners, answers, layout.setSize);
-    return { path, ...place, isMisplaced: false, ...judge(answer, path, format, expected, mates, options) };
+    return { path, ...slotPosition, isMisplaced: false, ...planDrive(answer, path, format, expected, mates, options) };
   });
 }
 
@@ -118,7 +124,7 @@ function matesOf(
   });
 }
 
-export function placeOf(slot: number, setSize: number): SlotPlace {
+export function positionOf(slot: number, setSize: number): SlotPosition {
   return { setIndex: Math.floor(slot / setSize), slot: slot % setSize };
 }
 
@@ -130,7 +136,7 @@ function doubled(path: string, twin: string): string {
 }
 
 /** The condition of a drive that serves no slot, and whether it may be formatted. */
-function judge(
+function planDrive(
   answer: FormatResponse,
   path: string,
   format: PoolFormat,

@@ -36,7 +36,7 @@ interface Nodes {
 }
 
 /** A node and its resolved addresses. */
-interface Place {
+interface ResolvedNode {
   readonly node: NodeAddress;
   readonly addresses: readonly string[];
   readonly isThisMachine: boolean;
@@ -56,8 +56,8 @@ export async function locateNodes(urls: readonly DriveUrl[], options: NodeOption
   const listened =
     listen.host === undefined || listen.host === '0.0.0.0' ? undefined : await addressesOrFailure(hosts, listen.host);
   const byName = new Map(urls.map((url) => [nameOf(url), url]));
-  const places = await Promise.all(
-    [...byName].map(async ([name, url]): Promise<Place> => {
+  const resolved = await Promise.all(
+    [...byName].map(async ([name, url]): Promise<ResolvedNode> => {
       const { addresses, failure } = await addressesOrFailure(hosts, url.host);
       const isThisMachine = addresses.some((address) => hosts.isOwnAddress(address));
       const isListenedOn =
@@ -70,14 +70,14 @@ export async function locateNodes(urls: readonly DriveUrl[], options: NodeOption
       };
     }),
   );
-  const placeOf = (url: DriveUrl): Place => {
-    const place = places.find(({ node }) => node.name === nameOf(url));
-    if (place === undefined) throw new Error('assertion failed: every URL has its node');
-    return place;
+  const resolvedOf = (url: DriveUrl): ResolvedNode => {
+    const resolvedNode = resolved.find(({ node }) => node.name === nameOf(url));
+    if (resolvedNode === undefined) throw new Error('assertion failed: every URL has its node');
+    return resolvedNode;
   };
-  checkThisNode(places, listen);
-  checkSharedPaths(urls.map((url) => ({ path: url.path, place: placeOf(url) })));
-  return { nodes: places.map(({ node }) => node), nodeOf: (url) => placeOf(url).node };
+  checkThisNode(resolved, listen);
+  checkSharedPaths(urls.map((url) => ({ path: url.path, resolved: resolvedOf(url) })));
+  return { nodes: resolved.map(({ node }) => node), nodeOf: (url) => resolvedOf(url).node };
 }
 
 async function addressesOrFailure(
@@ -91,8 +91,8 @@ async function addressesOrFailure(
   }
 }
 
-function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
-  const own = places.filter(({ node }) => node.isThisNode);
+function checkThisNode(resolved: readonly ResolvedNode[], listen: ListenAddress): void {
+  const own = resolved.filter(({ node }) => node.isThisNode);
   const [first, second] = own;
   if (first !== undefined && second !== undefined) {
     throw new UsageError(
@@ -103,16 +103,16 @@ function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
     );
   }
   if (first !== undefined) return;
-  const lost = places.find(({ failure }) => failure !== undefined);
+  const lost = resolved.find(({ failure }) => failure !== undefined);
   if (lost !== undefined)
     throw new UnresolvedHostError(
       `lookup ${lost.node.host}: ${lost.failure ?? ''}; none of the other hosts is this server`,
       'check the host names in the drive URLs, /etc/hosts and DNS',
     );
-  const ports = [...new Set(places.filter(({ isThisMachine }) => isThisMachine).map(({ node }) => node.port))];
+  const ports = [...new Set(resolved.filter(({ isThisMachine }) => isThisMachine).map(({ node }) => node.port))];
   throw new UsageError(
     'no drive URL refers to this server: local host not found in cluster setup (the server listens on ' +
-      `${describe(listen)}; the URLs refer to ${places.map(({ node }) => node.name).join(', ')})`,
+      `${describe(listen)}; the URLs refer to ${resolved.map(({ node }) => node.name).join(', ')})`,
     ports.length > 0 && !ports.includes(listen.port)
       ? `the drive URLs refer to this machine with port ${ports.join(' and ')}: start the server with --address ` +
           `:${ports[0] ?? ''}`
@@ -122,27 +122,27 @@ function checkThisNode(places: readonly Place[], listen: ListenAddress): void {
 }
 
 /** A directory must not be served by two servers. */
-function checkSharedPaths(drives: readonly { readonly path: string; readonly place: Place }[]): void {
-  const byPath = new Map<string, Place[]>();
-  for (const { path, place } of drives) {
+function checkSharedPaths(drives: readonly { readonly path: string; readonly resolved: ResolvedNode }[]): void {
+  const byPath = new Map<string, ResolvedNode[]>();
+  for (const { path, resolved } of drives) {
     const others = byPath.get(path) ?? [];
     for (const other of others) {
-      if (other === place) continue;
-      if (place.addresses.some((address) => other.addresses.includes(address))) {
+      if (other === resolved) continue;
+      if (resolved.addresses.some((address) => other.addresses.includes(address))) {
         throw new UsageError(
           `same path '${path}' can not be served by different port on same address: ${other.node.name} and ` +
-            `${place.node.name} are the same host`,
+            `${resolved.node.name} are the same host`,
           'use separate directories for each server on a host',
         );
       }
-      if (place.isThisMachine && other.isThisMachine) {
+      if (resolved.isThisMachine && other.isThisMachine) {
         throw new UsageError(
-          `path '${path}' cannot be served by different address on same server: ${other.node.name} and ${place.node.name} are both this machine`,
+          `path '${path}' cannot be served by different address on same server: ${other.node.name} and ${resolved.node.name} are both this machine`,
           'use separate directories for each server on a machine',
         );
       }
     }
-    byPath.set(path, [...others, place]);
+    byPath.set(path, [...others, resolved]);
   }
 }
 

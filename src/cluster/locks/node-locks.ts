@@ -10,7 +10,7 @@ import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 /** Deadline for calls that the node's process serves from memory. */
 const RESPONSE_TIMEOUT_MS = 2000;
 const RELEASE_AGAIN_MS = 100;
-const LANE = { lane: 'control' } as const;
+const CONTROL = { connectionKind: 'control' } as const;
 
 interface LockPayload {
   /** The worker's number for it. */
@@ -41,7 +41,7 @@ export class NodeLocker implements Locker {
     const release = async (): Promise<void> => {
       while (!connected.aborted) {
         try {
-          await this.node.call('lock.release', number, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS });
+          await this.node.call('lock.release', number, { ...CONTROL, deadlineMs: RESPONSE_TIMEOUT_MS });
           return;
         } catch {
           await pause(RELEASE_AGAIN_MS, connected);
@@ -51,7 +51,7 @@ export class NodeLocker implements Locker {
     let isLeased: unknown;
     try {
       isLeased = await this.node.call('lock.acquire', { number, names, mode, timeoutMs } satisfies LockPayload, {
-        ...LANE,
+        ...CONTROL,
         deadlineMs: timeoutMs + RESPONSE_TIMEOUT_MS,
         signal,
       });
@@ -70,7 +70,7 @@ export class NodeLocker implements Locker {
         // Without a lease, the lock is lost only with the connection.
         if (isLeased === false) return;
         await this.node
-          .call('lock.check', number, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS })
+          .call('lock.check', number, { ...CONTROL, deadlineMs: RESPONSE_TIMEOUT_MS })
           .catch((error: unknown) => {
             throw isStorageError(error, 'write-quorum') ? error : lost(error);
           });

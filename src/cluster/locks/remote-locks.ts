@@ -1,10 +1,10 @@
-/** RPC client and handlers for the nodes' lock tables. Votes use the control lane, which never waits behind data. */
+/** RPC client and handlers for the nodes' lock tables. Votes use the control connection, which never waits behind data. */
 import { PeerError, type Caller, type Peer, type PeerService } from '../../net/index.js';
 import type { LockClaim, LockOwner, LockTable, LockVote, LockVoter } from './lock-table.js';
 
 /** A node that takes longer than this to respond from memory is considered unresponsive. */
 const RESPONSE_TIMEOUT_MS = 2000;
-const LANE = { lane: 'control' } as const;
+const CONTROL = { connectionKind: 'control' } as const;
 
 export class RemoteLocks implements LockVoter {
   constructor(private readonly peer: Peer) {}
@@ -17,18 +17,18 @@ export class RemoteLocks implements LockVoter {
     const vote = await this.peer.call(
       'lock.vote',
       { claim, waitMs },
-      { ...LANE, deadlineMs: waitMs + RESPONSE_TIMEOUT_MS },
+      { ...CONTROL, deadlineMs: waitMs + RESPONSE_TIMEOUT_MS },
     );
     if (vote === 'granted' || vote === 'held' || vote === 'starting') return vote;
     throw malformed(this.node);
   }
 
   release(_owner: LockOwner, claim: LockClaim): void {
-    this.peer.call('lock.release', { claim }, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS }).catch(() => undefined);
+    this.peer.call('lock.release', { claim }, { ...CONTROL, deadlineMs: RESPONSE_TIMEOUT_MS }).catch(() => undefined);
   }
 
   async renew(_owner: LockOwner, claims: readonly LockClaim[]): Promise<readonly string[]> {
-    const lost = await this.peer.call('lock.renew', { claims }, { ...LANE, deadlineMs: RESPONSE_TIMEOUT_MS });
+    const lost = await this.peer.call('lock.renew', { claims }, { ...CONTROL, deadlineMs: RESPONSE_TIMEOUT_MS });
     if (!Array.isArray(lost)) throw malformed(this.node);
     return (lost as unknown[]).map(String);
   }

@@ -89,8 +89,8 @@ export class FormatWriter {
   }
 }
 
-function idOf({ place }: DrivePlan, { sets }: PoolFormat): string {
-  const id = place === undefined ? undefined : sets[place.setIndex]?.[place.slot];
+function idOf({ slotPosition }: DrivePlan, { sets }: PoolFormat): string {
+  const id = slotPosition === undefined ? undefined : sets[slotPosition.setIndex]?.[slotPosition.slot];
   assert(id !== undefined, 'a drive with an identity has a slot');
   return id;
 }

@@ -33,7 +33,7 @@ export class OpenDrives {
   }
 
   /** Reads each drive's format, by position. Never rejects, and waits for slow drives. */
-  async ask(): Promise<FormatResponse[]> {
+  async readFormats(): Promise<FormatResponse[]> {
     const answers = await Promise.all(
       this.#drives.map(async (drive, position) => this.#unreachable(position) ?? this.#askPatiently(drive, position)),
     );
@@ -49,8 +49,8 @@ export class OpenDrives {
     );
   }
 
-  /** Like `ask`, for a running pool: a healthy drive in its slot is not reopened. */
-  askAgain(format: PoolFormat): Promise<FormatResponse[]> {
+  /** Like `readFormats`, for a running pool: a healthy drive in its slot is not reopened. */
+  rereadFormats(format: PoolFormat): Promise<FormatResponse[]> {
     return Promise.all(this.#drives.map((drive, position) => this.#askOneAgain(drive, position, format)));
   }
 

@@ -3,7 +3,7 @@ import { errorMessage, UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
 import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
-import { placeOf, type DrivePlan } from '../identity/slot-plan.js';
+import { positionOf, type DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.js';
 import type { StorageClasses } from '../parity.js';
 import { setChooser } from '../placement.js';
@@ -58,8 +58,9 @@ export class PoolDrives {
     const sets = format.sets.map(
       (set, setIndex) => new SlottedSet(this.index, setIndex, set.length, { standard: 0, reduced: 0 }),
     );
-    drives.forEach(({ condition, place }, position) => {
-      if (condition === 'ok' && place !== undefined) sets[place.setIndex]?.place(place.slot, this.drives[position]);
+    drives.forEach(({ condition, slotPosition }, position) => {
+      if (condition === 'ok' && slotPosition !== undefined)
+        sets[slotPosition.setIndex]?.assign(slotPosition.slot, this.drives[position]);
     });
     return this.#poolOf(sets, format);
   }
@@ -79,7 +80,7 @@ export class PoolDrives {
    * formats new pools. Throws a UsageError if the pool must not be started.
    */
   async plan(isFirst: boolean): Promise<string | undefined> {
-    const answers = await this.#drives.ask();
+    const answers = await this.#drives.readFormats();
     this.#responses = answers;
     try {
       await this.#planFrom(answers);
@@ -119,7 +120,7 @@ export class PoolDrives {
     this.#plan = undefined;
     this.#plan = this.#decide(answers);
     if (this.#plan.kind === 'start') {
-      if (await this.#remakeLost(this.#plan.drives)) this.#plan = this.#decide(await this.#drives.ask());
+      if (await this.#remakeLost(this.#plan.drives)) this.#plan = this.#decide(await this.#drives.readFormats());
       return;
     }
     const missing = this.layout.drives.filter(
@@ -130,7 +131,7 @@ export class PoolDrives {
       await this.#makeFolder(endpoint);
       this.#made = [...this.#made, endpoint];
     }
-    this.#plan = this.#decide(await this.#drives.ask());
+    this.#plan = this.#decide(await this.#drives.readFormats());
   }
 
   /** Removes the directories created for a failed start. */
@@ -164,8 +165,8 @@ export class PoolDrives {
   /** Newly formatted drives take the slots of their argument positions. */
   #planOfNew(format: PoolFormat): Extract<PoolPlan, { kind: 'start' }> {
     const drives = this.#named.drives.map((path, position): DrivePlan => {
-      const place = placeOf(position, this.layout.setSize);
-      return { path, condition: 'ok', place, isMisplaced: false, isToFormat: false, remark: '' };
+      const slotPosition = positionOf(position, this.layout.setSize);
+      return { path, condition: 'ok', slotPosition, isMisplaced: false, isToFormat: false, remark: '' };
     });
     return { kind: 'start', format, drives, isFirstFormatting: false };
   }
@@ -188,7 +189,7 @@ export class PoolDrives {
       await this.#slots.refreshRemoteHealing();
       return;
     }
-    const answers = await this.#drives.askAgain(plan.format);
+    const answers = await this.#drives.rereadFormats(plan.format);
     let next: PoolPlan;
     try {
       next = this.#decide(answers);
@@ -208,9 +209,10 @@ export class PoolDrives {
   /** Recreates the directories of this node's lost drives. Returns true if any was recreated. */
   async #remakeLost(plans: readonly DrivePlan[]): Promise<boolean> {
     const remade = await Promise.all(
-      plans.map(async ({ condition, place }, position) => {
+      plans.map(async ({ condition, slotPosition }, position) => {
         const endpoint = this.layout.drives[position];
-        if (condition !== 'missing' || place === undefined || endpoint === undefined || !isOwn(endpoint)) return false;
+        if (condition !== 'missing' || slotPosition === undefined || endpoint === undefined || !isOwn(endpoint))
+          return false;
         return (
           (await this.context.remakeFolder?.(endpoint, this.#slots.deviceOf(position)).catch(() => false)) === true
         );
@@ -256,8 +258,10 @@ export class PoolDrives {
   }
 
   #warnOfMisplaced(plans: readonly DrivePlan[]): void {
-    const moved = plans.flatMap(({ path, place, isMisplaced }) =>
-      isMisplaced && place !== undefined ? [`${path} (drive ${place.slot + 1} of set ${place.setIndex + 1})`] : [],
+    const moved = plans.flatMap(({ path, slotPosition, isMisplaced }) =>
+      isMisplaced && slotPosition !== undefined
+        ? [`${path} (drive ${slotPosition.slot + 1} of set ${slotPosition.setIndex + 1})`]
+        : [],
     );
     if (moved.length === 0) return;
     this.context.log.warn(
@@ -267,6 +271,6 @@ export class PoolDrives {
   }
 }
 
-function withCurrentFormat({ path, condition, place, isMisplaced, isToFormat, remark }: DrivePlan): DrivePlan {
-  return { path, condition, isMisplaced, isToFormat, remark, ...(place && { place }) };
+function withCurrentFormat({ path, condition, slotPosition, isMisplaced, isToFormat, remark }: DrivePlan): DrivePlan {
+  return { path, condition, isMisplaced, isToFormat, remark, ...(slotPosition && { slotPosition }) };
 }

@@ -68,9 +68,9 @@ export class PoolSlots {
   async refreshRemoteHealing(): Promise<void> {
     await Promise.all(
       this.drives.all.map(async (drive, position) => {
-        const place = this.#plans[position]?.place;
-        if (place === undefined || drive.id === undefined || isOwn(this.layout.drives[position])) return;
-        this.#sets[place.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, drive.id));
+        const slotPosition = this.#plans[position]?.slotPosition;
+        if (slotPosition === undefined || drive.id === undefined || isOwn(this.layout.drives[position])) return;
+        this.#sets[slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, drive.id));
       }),
     );
   }
@@ -78,13 +78,13 @@ export class PoolSlots {
   statuses(): DriveStatus[] {
     return this.#plans.map((plan, position) => {
       const drive = this.drives.all[position];
-      const set = plan.place === undefined ? undefined : this.#sets[plan.place.setIndex];
+      const set = plan.slotPosition === undefined ? undefined : this.#sets[plan.slotPosition.setIndex];
       return {
         path: plan.path,
         drive,
         poolIndex: this.index,
-        setIndex: plan.place?.setIndex,
-        slot: plan.place?.slot,
+        setIndex: plan.slotPosition?.setIndex,
+        slot: plan.slotPosition?.slot,
         isOnline: drive?.state === 'online' && drive.id !== undefined,
         isHealing: drive !== undefined && set?.isHealing(drive) === true,
         isMisplaced: plan.isMisplaced,
@@ -99,10 +99,11 @@ export class PoolSlots {
     const before = this.#plans;
     // Vacate the slot before the drive gets another identity, so that requests for one drive never reach the other.
     this.drives.all.forEach((drive, position) => {
-      const { place } = plans[position] ?? {};
+      const { slotPosition } = plans[position] ?? {};
       this.#sets.forEach((set, setIndex) => {
         const slot = set.drives.indexOf(drive);
-        if (slot >= 0 && (place?.setIndex !== setIndex || place.slot !== slot)) set.place(slot, undefined);
+        if (slot >= 0 && (slotPosition?.setIndex !== setIndex || slotPosition.slot !== slot))
+          set.assign(slot, undefined);
       });
     });
     this.#plans = await Promise.all(plans.map((plan, position) => this.#applyOne(plan, position, format, isToHeal)));
@@ -110,15 +111,17 @@ export class PoolSlots {
       if (plan.remark !== '' && plan.remark !== before[position]?.remark)
         this.context.log.warn(plan.remark, { drive: plan.path });
     });
-    this.#plans.forEach(({ place }, position) => {
-      if (place !== undefined) this.#sets[place.setIndex]?.place(place.slot, this.drives.all[position]);
+    this.#plans.forEach(({ slotPosition }, position) => {
+      if (slotPosition !== undefined)
+        this.#sets[slotPosition.setIndex]?.assign(slotPosition.slot, this.drives.all[position]);
     });
   }
 
   async #applyOne(plan: DrivePlan, position: number, format: PoolFormat, isToHeal: boolean): Promise<DrivePlan> {
     const known = this.drives.all[position];
-    const id = plan.place === undefined ? undefined : format.sets[plan.place.setIndex]?.[plan.place.slot];
-    if (known === undefined || plan.place === undefined || id === undefined) return plan;
+    const id =
+      plan.slotPosition === undefined ? undefined : format.sets[plan.slotPosition.setIndex]?.[plan.slotPosition.slot];
+    if (known === undefined || plan.slotPosition === undefined || id === undefined) return plan;
     let done = plan;
     if (isUsable(plan)) {
       try {
@@ -136,7 +139,7 @@ export class PoolSlots {
       }
     }
     if (plan.isToFormat && isOwn(this.layout.drives[position])) {
-      const facts = { driveId: id, poolIndex: this.index, ...plan.place };
+      const facts = { driveId: id, poolIndex: this.index, ...plan.slotPosition };
       try {
         await this.drives.withFresh(position, async (fresh) => {
           // Write the tracker first: a formatted drive without it would appear healthy.
@@ -164,7 +167,7 @@ export class PoolSlots {
     if (info !== undefined) this.#devices[position] = info.deviceId;
     if (done.condition !== 'ok') return done;
     await this.context.claims?.mark(drive);
-    this.#sets[plan.place.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, id));
+    this.#sets[plan.slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, id));
     // If the drive went offline meanwhile, these results are invalid. It is checked again when it is back.
     return drive.state === 'online' ? done : { ...done, condition: 'offline' };
   }
@@ -210,5 +213,5 @@ export class PoolSlots {
 
 /** True for a drive that serves a slot, or is going to. */
 export function isUsable(plan: DrivePlan | undefined): boolean {
-  return plan?.place !== undefined && (plan.condition === 'ok' || plan.isToFormat);
+  return plan?.slotPosition !== undefined && (plan.condition === 'ok' || plan.isToFormat);
 }

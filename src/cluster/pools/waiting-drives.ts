@@ -2,8 +2,8 @@
 import { mostFrequent } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { stateOf } from '../identity/format-plan.js';
-import { formatKey, type FormatResponse, type SlotPlace } from '../identity/pool-format.js';
-import { placeOf, type DriveCondition } from '../identity/slot-plan.js';
+import { formatKey, type FormatResponse, type SlotPosition } from '../identity/pool-format.js';
+import { positionOf, type DriveCondition } from '../identity/slot-plan.js';
 import type { DriveEndpoint, PoolLayout } from '../layout/endpoints.js';
 
 export interface WaitingDrive {
@@ -12,7 +12,7 @@ export interface WaitingDrive {
   readonly drive: Drive | undefined;
   readonly poolIndex: number;
   /** By its ID, or else by its position in the arguments; undefined if that is uncertain. */
-  readonly place: SlotPlace | undefined;
+  readonly slotPosition: SlotPosition | undefined;
   readonly condition: DriveCondition;
   readonly remark: string;
   /** Both are empty unless the drive is formatted. */
@@ -34,17 +34,17 @@ export function waitingDrives(
   return layout.drives.map((endpoint, position): WaitingDrive => {
     const response = responses[position] ?? { kind: 'offline', reason: 'has not responded yet' };
     const common = { endpoint, poolIndex, drive: response.kind === 'offline' ? undefined : drives[position] };
-    const expected = isInOrder ? placeOf(position, layout.setSize) : undefined;
+    const expected = isInOrder ? positionOf(position, layout.setSize) : undefined;
     if (response.kind !== 'formatted') {
       const condition = response.kind === 'rustfs' ? 'foreign' : response.kind;
-      return { ...common, place: expected, condition, remark: stateOf(response), driveId: '', deploymentId: '' };
+      return { ...common, slotPosition: expected, condition, remark: stateOf(response), driveId: '', deploymentId: '' };
     }
     const slot = slots[position] ?? -1;
     const known = { ...common, driveId: response.driveId, deploymentId: response.format.deploymentId };
     if (slot < 0)
-      return { ...known, place: expected, condition: 'foreign', remark: "is not in the pool's list of drives" };
+      return { ...known, slotPosition: expected, condition: 'foreign', remark: "is not in the pool's list of drives" };
     if (slots.indexOf(slot) !== position)
-      return { ...known, place: undefined, condition: 'doubled', remark: 'has the same ID as another drive' };
-    return { ...known, place: placeOf(slot, layout.setSize), condition: 'ok', remark: '' };
+      return { ...known, slotPosition: undefined, condition: 'doubled', remark: 'has the same ID as another drive' };
+    return { ...known, slotPosition: positionOf(slot, layout.setSize), condition: 'ok', remark: '' };
   });
 }

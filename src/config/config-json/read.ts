@@ -1,6 +1,6 @@
 /** Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings. */
 import { closest, errorMessage, isRecord, UsageError } from '../../base/index.js';
-import { cut, shown } from '../place.js';
+import { cut, shown } from '../config-target.js';
 import { MAIN_TARGET, withValues, type StoredSettings } from '../stored.js';
 import { settingNamed, subsystemNamed } from '../table/index.js';
 import type { Subsystem } from '../table/setting.js';

@@ -27,10 +27,10 @@ export async function* openPackages(
     for (const packages of cutter.cut(piece)) {
       streamNonce ??= streamNonceOf(packages);
       at += packages.length;
-      const place = { key, streamNonce, number, isEnd: at === sealedSize };
+      const position = { key, streamNonce, number, isEnd: at === sealedSize };
       number += Math.ceil(packages.length / PACKAGE_BYTES);
       const { length, damage } =
-        packages.length < THREADED_BYTES_MIN ? openInPlace(packages, place) : await openInThread(packages, place);
+        packages.length < THREADED_BYTES_MIN ? openInPlace(packages, position) : await openInThread(packages, position);
       if (length > 0) yield packages.subarray(0, length);
       if (damage !== undefined) throw damage;
     }

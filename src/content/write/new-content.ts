@@ -29,7 +29,7 @@ export interface ContentEncoding {
 }
 
 /** Metadata stored with an object or a part. */
-interface Verdict {
+interface ContentMetadata {
   readonly etag: string;
   /** True for the ETag that the object has on another server: clients must see the same one here. */
   readonly isEtagForeign?: boolean;
@@ -37,12 +37,12 @@ interface Verdict {
 }
 
 /** Called with the digests and size of the original bytes. */
-type Judge<V extends Verdict> = (digests: DigestValues, size: number) => V;
+type Finalize<V extends ContentMetadata> = (digests: DigestValues, size: number) => V;
 
 /** The bytes to store, and the callback that produces their metadata. */
-export interface EncodedContent<V extends Verdict> {
+export interface EncodedContent<V extends ContentMetadata> {
   readonly body: ClientBytes & { readonly clientSize?: number | undefined };
-  readonly judge: Judge<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
+  readonly finalize: Finalize<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
 }
 
 /** On objects whose parts have keys of their own; its value is empty. */
@@ -92,8 +92,8 @@ export class NewContent {
   }
 
   /** @param partNumber set for a part of a multipart upload */
-  keep<V extends Verdict>(bytes: ClientBytes, judge: Judge<V>, partNumber?: number): EncodedContent<V> {
-    if (this.isCiphertext) return this.#keepCiphertext(bytes, judge, partNumber);
+  keep<V extends ContentMetadata>(bytes: ClientBytes, finalize: Finalize<V>, partNumber?: number): EncodedContent<V> {
+    if (this.isCiphertext) return this.#keepCiphertext(bytes, finalize, partNumber);
     const { objectKey } = this;
     const compressed = isCompressed(this)
       ? new CompressedStream(bytes, { isPadded: objectKey !== undefined })
@@ -102,7 +102,7 @@ export class NewContent {
     const sealed = objectKey && new SealedStream(packed, this.#keyOf(objectKey, partNumber));
     // The first stage, which reads the original bytes, computes the digests.
     const reader = compressed ?? sealed;
-    if (reader === undefined) return { body: bytes, judge };
+    if (reader === undefined) return { body: bytes, finalize };
     return {
       body: {
         size: packed.size === undefined ? undefined : sealedSize(packed.size),
@@ -110,19 +110,19 @@ export class NewContent {
         stream: sealed ?? packed.stream,
         digests: [],
       },
-      judge: () => {
+      finalize: () => {
         const { size } = reader;
-        const verdict = judge(reader.digests, size);
+        const bodyMetadata = finalize(reader.digests, size);
         const index = compressed?.index;
         return {
-          ...verdict,
+          ...bodyMetadata,
           clientSize: size,
-          etag: this.#storedEtag(verdict),
+          etag: this.#storedEtag(bodyMetadata),
           ...(index && { index: objectKey === undefined ? index : sealValue(objectKey, 'compression-index', index) }),
           ...(partNumber === undefined && {
             metaSys: new Map([
               ...this.metaSys,
-              ...this.sealed(verdict.metaSys),
+              ...this.sealed(bodyMetadata.metaSys),
               ...(compressed === undefined ? [] : [[ACTUAL_SIZE, Buffer.from(String(size))] as const]),
             ]),
           }),
@@ -131,15 +131,15 @@ export class NewContent {
     };
   }
 
-  #keepCiphertext<V extends Verdict>(
+  #keepCiphertext<V extends ContentMetadata>(
     bytes: ClientBytes,
-    judge: Judge<V>,
+    finalize: Finalize<V>,
     partNumber: number | undefined,
   ): EncodedContent<V> {
     return {
       body: bytes,
-      judge: (digests, size) => ({
-        ...judge(digests, size),
+      finalize: (digests, size) => ({
+        ...finalize(digests, size),
         clientSize: plaintextSize(size),
         // A checksum of the ciphertext says nothing about the object.
         ...(partNumber === undefined && { metaSys: this.metaSys }),
@@ -148,7 +148,7 @@ export class NewContent {
   }
 
   /** Clients see a sealed ETag as it was only with SSE-S3, so other kinds of encryption leave a foreign one unsealed. */
-  #storedEtag({ etag, isEtagForeign }: Verdict): string {
+  #storedEtag({ etag, isEtagForeign }: ContentMetadata): string {
     const { objectKey, metaSys } = this;
     const staysOpen = objectKey === undefined || (isEtagForeign === true && encryptionKind(metaSys) !== 'SSE-S3');
     return staysOpen ? etag : sealEtag(objectKey, etag);

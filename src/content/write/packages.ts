@@ -9,7 +9,7 @@ import {
   streamNonceOf,
   TAG_BYTES,
   updateInPieces,
-  type PackagePlace,
+  type PackagePosition,
 } from '../dare.js';
 
 /** For a new stream. */
@@ -21,7 +21,7 @@ export function newStreamNonce(): Uint8Array {
 export function sealInto(
   target: Uint8Array,
   payload: Uint8Array,
-  { key, streamNonce, number, isEnd }: PackagePlace,
+  { key, streamNonce, number, isEnd }: PackagePosition,
 ): void {
   for (let i = 0; i * PAYLOAD_BYTES < payload.length; i++) {
     const one = payload.subarray(i * PAYLOAD_BYTES, (i + 1) * PAYLOAD_BYTES);
@@ -32,7 +32,7 @@ export function sealInto(
   }
 }
 
-function sealOne(sealed: Buffer, payload: Uint8Array, { key, streamNonce, number, isEnd }: PackagePlace): void {
+function sealOne(sealed: Buffer, payload: Uint8Array, { key, streamNonce, number, isEnd }: PackagePosition): void {
   sealed[0] = 0x20;
   sealed[1] = 0;
   sealed.writeUInt16LE(payload.length - 1, 2);

@@ -46,7 +46,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
     const blockSize = Math.max(1, Math.min(this.bytes.size ?? BLOCK_BYTES, BLOCK_BYTES));
     const isThreaded = blockSize >= THREADED_BYTES_MIN;
     const digest = createDigest(this.bytes.digests, { threaded: isThreaded });
-    const place = { key: this.key, streamNonce: newStreamNonce() };
+    const position = { key: this.key, streamNonce: newStreamNonce() };
     /** One block is filled while the other is encrypted. */
     const blocks: Block[] = [];
     const read = async (i: number): Promise<Sealing> => {
@@ -58,7 +58,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
       const isEnd = await feed.hasEnded();
       const packages = block.packagesOf(bytes.length);
       const number = (i * BLOCK_BYTES) / PAYLOAD_BYTES;
-      const sealed = (isThreaded ? sealInThread : sealInto)(packages, bytes, { ...place, number, isEnd });
+      const sealed = (isThreaded ? sealInThread : sealInto)(packages, bytes, { ...position, number, isEnd });
       block.use(sealed);
       return { packages, isEnd, sealed };
     };

@@ -106,19 +106,19 @@ function settingUses(stored: StoredSettings): FeatureUse[] {
       if (subsystem === undefined)
         return set.length === 0 ? [] : [use('ignored', feature, [name], 'it is not a known setting')];
       if (!isInUse(stored, subsystem, target)) return [];
-      const place = nameOf({ subsystem, target });
+      const location = nameOf({ subsystem, target });
       const changed = set.filter(({ key, value }) => value !== settingNamed(subsystem, key)?.default);
       if (changed.length === 0) return [];
       if (subsystem.missing !== undefined) {
         const isFeature = subsystem.settings.some(({ isRequired }) => isRequired === true);
         const support = AUTHORIZATION_PLUGINS.includes(name) ? 'blocking' : isFeature ? 'unsupported' : 'ignored';
-        return [use(support, feature, [place], subsystem.missing)];
+        return [use(support, feature, [location], subsystem.missing)];
       }
       return changed.map(({ key }) => {
         const setting = settingNamed(subsystem, key);
         return setting === undefined || setting.isIdle === true
-          ? use('ignored', feature, [`${place} ${key}`], 'it is stored for MinIO only')
-          : use('supported', feature, [`${place} ${key}`]);
+          ? use('ignored', feature, [`${location} ${key}`], 'it is stored for MinIO only')
+          : use('supported', feature, [`${location} ${key}`]);
       });
     }),
   );

@@ -114,8 +114,8 @@ class DriveLine implements DriveThread {
     this.thread.mailbox.plan(this.#line, write);
   }
 
-  hurry(): void {
-    this.thread.mailbox.hurry();
+  flushSoon(): void {
+    this.thread.mailbox.flushSoon();
   }
 
   terminate(): Promise<unknown> {

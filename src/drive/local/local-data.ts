@@ -70,7 +70,7 @@ export class LocalDataReader implements DataReader {
 
   async #read(call: 'readData' | 'readFrame', partNumber: number, offset: number, target: Uint8Array): Promise<void> {
     if (this.#isClosed) throw new StorageError('file-not-found', 'cannot read from a closed data directory');
-    if (target.length >= BULK_BYTES_MIN) this.link.hurry();
+    if (target.length >= BULK_BYTES_MIN) this.link.flushSoon();
     const bytes = await this.link.call(call, [this.reader, partNumber, offset, sharedRef(target) ?? target.length]);
     if (bytes !== undefined) target.set(bytes);
   }

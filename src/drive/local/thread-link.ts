@@ -31,7 +31,7 @@ export interface DriveThread {
   /** Calls `write` for the batch to send at the end of this turn of the event loop. */
   plan(write: () => OutgoingBatch<RequestBatch>): void;
   /** Sends what is planned without waiting for the end of the turn. */
-  hurry?(): void;
+  flushSoon?(): void;
   terminate(): Promise<unknown>;
   unref(): void;
 }
@@ -98,8 +98,8 @@ export class ThreadLink {
   }
 
   /** Sends the calls made so far without waiting for the end of the turn. */
-  hurry(): void {
-    this.worker.hurry?.();
+  flushSoon(): void {
+    this.worker.flushSoon?.();
   }
 
   /** Makes a call without a response. */

@@ -58,11 +58,11 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
   });
   service.handleStream('drive.states', async (stream, { payload, signal }) => {
     const address = payload as DriveAddress;
-    let told: DriveState | undefined;
+    let lastSent: DriveState | undefined;
     while (!signal.aborted) {
       const { state } = host.owned(address);
-      if (state !== told) await stream.send(state);
-      told = state;
+      if (state !== lastSent) await stream.send(state);
+      lastSent = state;
       await pause(LOOK_MS, signal);
     }
   });

@@ -4,7 +4,7 @@ import { parentPort } from 'node:worker_threads';
 import { assert } from '../../base/index.js';
 import { Mailbox, type BatchEnvelope } from '../mailbox.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
-import { Responder } from './answering.js';
+import { Responder } from './responder.js';
 
 /** Adds a drive, or removes it if `data` is absent. */
 interface Opening {

@@ -53,13 +53,13 @@ export const elasticsearch = targetKind('notify_elasticsearch', 'elasticsearch',
     throw error;
   }
   // The ID keeps a redelivered event from creating a second document.
-  const placeOf = (event: SentEvent): object => ({ _id: idOf(isByObject ? event.path : event.record) });
+  const locationOf = (event: SentEvent): object => ({ _id: idOf(isByObject ? event.path : event.record) });
   return {
     send: gather<SentEvent>(async (events) => {
       const { kept, gone } = sortEvents(events, isByObject);
       const lines = [
-        ...kept.flatMap((event) => [JSON.stringify({ index: placeOf(event) }), recordsOf(event)]),
-        ...gone.map((event) => JSON.stringify({ delete: placeOf(event) })),
+        ...kept.flatMap((event) => [JSON.stringify({ index: locationOf(event) }), recordsOf(event)]),
+        ...gone.map((event) => JSON.stringify({ delete: locationOf(event) })),
       ];
       if (lines.length === 0) return;
       const response = await ask('POST', `/${index}/_bulk`, lines.map((line) => `${line}\n`).join(''));

@@ -44,7 +44,7 @@ export function mysqlAddress(text: string): MysqlAddress {
   if (tls === undefined) throw new Error('tls in `dsn_string` must be true, false, skip-verify or preferred');
   const isOn = (name: string): boolean => /^(1|true)$/i.test(parameters.get(name) ?? '');
   return {
-    ...placeOf(network, address),
+    ...locationOf(network, address),
     user,
     password,
     database: decodeURIComponent(database),
@@ -56,7 +56,7 @@ export function mysqlAddress(text: string): MysqlAddress {
   };
 }
 
-function placeOf(network: string, address: string): { readonly host: string; readonly port: number } {
+function locationOf(network: string, address: string): { readonly host: string; readonly port: number } {
   if (network === 'unix') return { host: address || '/tmp/mysql.sock', port: 0 };
   const [, bracketed, plain, port] = /^(?:\[([^\]]+)\]|([^:]*))(?::(\d{1,5}))?$/.exec(address) ?? [];
   const host = bracketed ?? plain;

@@ -31,7 +31,7 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
   try {
     plain.write('  V2');
     const wish = { client_id: 'mts', feature_negotiation: true, heartbeat_interval: SIGN_MS, tls_v1: isTls };
-    const has = JSON.parse(await link.ask('IDENTIFY', JSON.stringify(wish))) as {
+    const has = JSON.parse(await link.request('IDENTIFY', JSON.stringify(wish))) as {
       readonly tls_v1: boolean;
       readonly auth_required: boolean;
     };
@@ -52,7 +52,7 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
   }
   return {
     async send(event) {
-      await link.ask(`PUB ${topic}`, messageOf(event)).catch((error: unknown) => {
+      await link.request(`PUB ${topic}`, messageOf(event)).catch((error: unknown) => {
         throw refusal(error, address);
       });
     },
@@ -88,7 +88,7 @@ class NsqdLink {
   }
 
   /** Resolves with the response; rejects on an nsqd error or when the connection closes. */
-  ask(command: string, body: string): Promise<string> {
+  request(command: string, body: string): Promise<string> {
     const size = Buffer.alloc(4);
     size.writeUInt32BE(Buffer.byteLength(body));
     this.socket.write(Buffer.concat([Buffer.from(`${command}\n`), size, Buffer.from(body)]));

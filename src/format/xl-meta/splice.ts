@@ -111,7 +111,7 @@ export class SpliceableMeta {
     const kept = this.versions.filter((piece) => piece !== gone);
     const inlineId = encodedText(versionId);
     const inline = this.inline.filter(({ start }) => !isAt(this.bytes, start, inlineId));
-    const at = next === undefined ? kept.length : this.#placeOf(next.entry, kept);
+    const at = next === undefined ? kept.length : this.#positionOf(next.entry, kept);
     const added = next === undefined ? 0 : next.entry.headerBytes.length + next.entry.record.length;
     return writeXlMeta({
       isCurrentFormat: this.isCurrentFormat,
@@ -140,7 +140,7 @@ export class SpliceableMeta {
   }
 
   /** The sort fields are present in headers of both versions. */
-  #placeOf({ header }: XlVersionEntry, kept: readonly VersionPiece[]): number {
+  #positionOf({ header }: XlVersionEntry, kept: readonly VersionPiece[]): number {
     const at = kept.findIndex(({ headerStart }) => compareHeaders(header, headerAt(this.bytes, headerStart)) <= 0);
     return at === -1 ? kept.length : at;
   }

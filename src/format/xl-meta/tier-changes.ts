@@ -1,7 +1,7 @@
 /** The metadata that a transition and a restore write, as MinIO writes it. */
 import type { ObjectVersion } from '../model.js';
 import { findName, INLINE_DATA_KEY, isTransitioned, usesDataDir } from './meta-sys.js';
-import { placeOnTier, type PlaceOnTier } from './tiered.js';
+import { tierLocation, type TierLocation } from './tiered.js';
 
 /** Only mts writes this. The value includes the remote name, so a copy of the metadata cannot apply to other data. */
 const CHECKSUM_KEY = 'x-minio-internal-transition-crc32';
@@ -12,13 +12,13 @@ const REQUEST_DATE_KEY = 'X-Amz-Restore-Request-Date';
 type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
 
 /** @param crc32 of the stored bytes, in hexadecimal */
-export function transitioned(version: ObjectVersion, place: PlaceOnTier, crc32: string): ObjectVersion {
+export function transitioned(version: ObjectVersion, location: TierLocation, crc32: string): ObjectVersion {
   const marks = {
     'x-minio-internal-transition-status': 'complete',
-    'x-minio-internal-transition-tier': place.tier,
-    'x-minio-internal-transitioned-object': place.object,
-    'x-minio-internal-transitioned-versionID': place.versionId,
-    [CHECKSUM_KEY]: `${crc32} ${place.object}`,
+    'x-minio-internal-transition-tier': location.tier,
+    'x-minio-internal-transitioned-object': location.object,
+    'x-minio-internal-transitioned-versionID': location.versionId,
+    [CHECKSUM_KEY]: `${crc32} ${location.object}`,
   };
   const { metaSys, ...rest } = withoutRestoredCopy(version);
   return {
@@ -34,7 +34,7 @@ export function transitioned(version: ObjectVersion, place: PlaceOnTier, crc32: 
 export function tierChecksum(version: Pick<Metadata, 'metaSys'>): string | undefined {
   const text = Buffer.from(findName(version.metaSys, CHECKSUM_KEY) ?? []).toString();
   const [crc32] = text.split(' ');
-  return text === `${crc32} ${placeOnTier(version).object}` ? crc32 : undefined;
+  return text === `${crc32} ${tierLocation(version).object}` ? crc32 : undefined;
 }
 
 type RestoreState =

@@ -27,14 +27,14 @@ export function tierAloneOf({ metaUser, metaSys }: Metadata): string | undefined
 }
 
 /** The location of a version's data on a tier. */
-export interface PlaceOnTier {
+export interface TierLocation {
   readonly tier: string;
   readonly object: string;
   /** Empty if the remote bucket is unversioned. */
   readonly versionId: string;
 }
 
-export const placeOnTier = ({ metaSys }: Pick<Metadata, 'metaSys'>): PlaceOnTier => ({
+export const tierLocation = ({ metaSys }: Pick<Metadata, 'metaSys'>): TierLocation => ({
   tier: textOf(metaSys, TIER_KEY),
   object: textOf(metaSys, OBJECT_KEY),
   versionId: textOf(metaSys, OBJECT_VERSION_KEY),

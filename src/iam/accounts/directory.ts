@@ -161,7 +161,7 @@ export class Directory {
     return this.#ofUsers.values;
   }
 
-  get outsiderAttachments(): ReadonlyMap<string, Attachment> {
+  get externalAttachments(): ReadonlyMap<string, Attachment> {
     return this.#ofOutsiders.values;
   }
 

@@ -8,7 +8,7 @@ interface Entries {
   readonly temporary: ReadonlyMap<string, Account>;
   readonly groups: ReadonlyMap<string, Group>;
   readonly userAttachments: ReadonlyMap<string, Attachment>;
-  readonly outsiderAttachments: ReadonlyMap<string, Attachment>;
+  readonly externalAttachments: ReadonlyMap<string, Attachment>;
   readonly groupAttachments: ReadonlyMap<string, Attachment>;
   groupsOf(user: string): readonly string[];
   derivedFrom(user: string): readonly string[];
@@ -71,7 +71,7 @@ export class Revocations {
       case 'attachedToUser':
         return this.#checkAttachment(path, entries.userAttachments.get(name), pathOf.user(name));
       case 'attachedToOutsider':
-        return this.#checkAttachment(path, entries.outsiderAttachments.get(name), pathOf.user(name));
+        return this.#checkAttachment(path, entries.externalAttachments.get(name), pathOf.user(name));
       case 'attachedToGroup':
         return this.#checkAttachment(path, entries.groupAttachments.get(name), pathOf.group(name));
       case 'group':

@@ -38,7 +38,7 @@ export interface TemporaryCredentials {
 
 /** `signer`: the root user's secret key. Throws duration-invalid, policy-invalid. */
 export function newTemporary(
-  { user, claims: told, endsMs, endsLatestMs = Infinity }: CredentialOwner,
+  { user, claims: sourceClaims, endsMs, endsLatestMs = Infinity }: CredentialOwner,
   { seconds, policy, revokeType }: TemporaryCredentialOptions,
   signer: string,
   nowMs: number,
@@ -50,7 +50,7 @@ export function newTemporary(
   const exp = Math.floor(Math.min(wantedMs, endsLatestMs) / 1000);
   const accessKey = newAccessKey();
   const claims = {
-    ...told,
+    ...sourceClaims,
     exp,
     parent: user,
     accessKey,

@@ -74,11 +74,15 @@ async function putAccessKey(draft: Draft, options: NewAccessKey, isImport: boole
   return write(draft, accessKey, credentials);
 }
 
-export async function updateAccessKey(draft: Draft, accessKey: string, facts: AccessKeyInfo): Promise<Account> {
+export async function updateAccessKey(
+  draft: Draft,
+  accessKey: string,
+  conditionValues: AccessKeyInfo,
+): Promise<Account> {
   const { sessionToken } = accessKeyOf(draft, accessKey);
-  checkLimits(facts, draft.nowMs);
+  checkLimits(conditionValues, draft.nowMs);
   const credentials = objectOf((await draft.read(pathOf.accessKey(accessKey)))?.['credentials']) ?? {};
-  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), facts));
+  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), conditionValues));
 }
 
 export async function removeAccessKey(draft: Draft, accessKey: string): Promise<void> {
@@ -114,14 +118,17 @@ async function write(draft: Draft, accessKey: string, credentials: Document): Pr
 }
 
 /** An access key signs its own token, which has its policy. */
-function changed(before: Document, claims: Claims, facts: AccessKeyInfo): Document {
-  const { name, description, expires, isEnabled } = facts;
-  const secretKey = facts.secretKey ?? String(before['secretKey']);
-  if (facts.secretKey !== undefined) checkSecretKey(secretKey);
+function changed(before: Document, claims: Claims, conditionValues: AccessKeyInfo): Document {
+  const { name, description, expires, isEnabled } = conditionValues;
+  const secretKey = conditionValues.secretKey ?? String(before['secretKey']);
+  if (conditionValues.secretKey !== undefined) checkSecretKey(secretKey);
   return {
     ...before,
     secretKey,
-    sessionToken: signToken(facts.policy === undefined ? claims : narrowed(claims, facts.policy), secretKey),
+    sessionToken: signToken(
+      conditionValues.policy === undefined ? claims : narrowed(claims, conditionValues.policy),
+      secretKey,
+    ),
     ...(isEnabled !== undefined && { status: statusOf(isEnabled) }),
     ...(name !== undefined && { name }),
     ...(description !== undefined && { description }),

@@ -36,7 +36,7 @@ export function exportIdentities(directory: Directory): Readonly<Record<ArchiveK
     svcaccts: mapped(new Map([...directory.accessKeys].filter(([name]) => name !== SITE_ACCESS_KEY)), plainKey),
     user_mappings: attachments(directory.userAttachments),
     group_mappings: attachments(directory.groupAttachments),
-    stsuser_mappings: attachments(directory.outsiderAttachments),
+    stsuser_mappings: attachments(directory.externalAttachments),
   };
 }
 
@@ -99,10 +99,10 @@ export async function importIdentities(
 }
 
 function holderOf(draft: Draft, kind: ArchiveKind, name: string): PolicyHolder {
-  if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { outsider: name };
+  if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { externalUser: name };
   // Treated as an external group, so that a disabled group gets its policies too. Only the directory knows LDAP groups.
   if (!isExternalGroup(name)) knownGroup(draft, name);
-  return { outsideGroup: name };
+  return { externalGroup: name };
 }
 
 const enabledOr = (isEnabled: boolean): string => (isEnabled ? 'enabled' : 'disabled');

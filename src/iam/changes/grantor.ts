@@ -1,6 +1,6 @@
 /**
  * Delegation never escalates: a requester may create, change or import only credentials with no more permissions and no
- * longer life than their own, unless they may attach policies and so can grant anything.
+ * later expiry than their own, unless they may attach policies and so can grant anything.
  */
 import { StorageError } from '../../base/index.js';
 import type { Directory } from '../accounts/directory.js';
@@ -140,7 +140,7 @@ export class Grantor {
     if (owner.user === root) return limits;
     const groups = [...owner.groups, ...directory.groupsOf(owner.user)];
     const attached = [
-      directory.userAttachments.get(owner.user) ?? directory.outsiderAttachments.get(owner.user),
+      directory.userAttachments.get(owner.user) ?? directory.externalAttachments.get(owner.user),
       ...groups.map((group) => directory.groupAttachments.get(group)),
     ].flatMap((attachment) => attachment?.policies ?? []);
     const isByClaims = attached.length === 0 || 'roleArn' in owner.claims;
@@ -173,9 +173,9 @@ function attachmentsOf(
   const [name, all] =
     'user' in holder
       ? [holder.user, directory.userAttachments]
-      : 'outsider' in holder
-        ? [holder.outsider, directory.outsiderAttachments]
-        : ['group' in holder ? holder.group : holder.outsideGroup, directory.groupAttachments];
+      : 'externalUser' in holder
+        ? [holder.externalUser, directory.externalAttachments]
+        : ['group' in holder ? holder.group : holder.externalGroup, directory.groupAttachments];
   return [name, all.get(name)?.policies ?? []];
 }
 

@@ -13,8 +13,8 @@ import { checkName } from './names.js';
 export type PolicyHolder =
   | { readonly user: string }
   | { readonly group: string }
-  | { readonly outsider: string }
-  | { readonly outsideGroup: string };
+  | { readonly externalUser: string }
+  | { readonly externalGroup: string };
 
 /** @param input JSON as bytes, or a parsed value. Throws policy-invalid with the path of the problem. */
 export async function putPolicy(draft: Draft, name: string, input: unknown): Promise<void> {
@@ -58,7 +58,7 @@ export function holdersOf(
   return {
     users: [
       ...having(directory.userAttachments).filter((user) => directory.users.has(user)),
-      ...having(directory.outsiderAttachments),
+      ...having(directory.externalAttachments),
     ],
     groups: having(directory.groupAttachments),
   };
@@ -78,7 +78,7 @@ export async function attachPolicies(
   holder: PolicyHolder,
   names: readonly string[],
 ): Promise<readonly string[]> {
-  const path = placeOf(draft, holder);
+  const path = locationOf(draft, holder);
   const before = await attachedAt(draft, path);
   const added = [...new Set(names)].filter((name) => !before.includes(name));
   for (const name of added) policyOf(draft, name);
@@ -94,7 +94,7 @@ export async function detachPolicies(
   holder: PolicyHolder,
   names: readonly string[],
 ): Promise<readonly string[]> {
-  const path = placeOf(draft, holder);
+  const path = locationOf(draft, holder);
   const before = await attachedAt(draft, path);
   const removed = [...new Set(names)].filter((name) => before.includes(name));
   if (removed.length === 0) throw unchanged('not attached');
@@ -110,12 +110,12 @@ export async function detachPolicies(
 export async function setPolicies(draft: Draft, holder: PolicyHolder, list: string): Promise<void> {
   const names = namesIn(list);
   for (const name of names) policyOf(draft, name);
-  await attach(draft, placeOf(draft, holder), names);
+  await attach(draft, locationOf(draft, holder), names);
 }
 
-function placeOf(draft: Draft, holder: PolicyHolder): string {
-  if ('outsider' in holder) return pathOf.attachedToOutsider(holder.outsider);
-  if ('outsideGroup' in holder) return pathOf.attachedToGroup(holder.outsideGroup);
+function locationOf(draft: Draft, holder: PolicyHolder): string {
+  if ('externalUser' in holder) return pathOf.attachedToOutsider(holder.externalUser);
+  if ('externalGroup' in holder) return pathOf.attachedToGroup(holder.externalGroup);
   if ('user' in holder) {
     userOf(draft, holder.user);
     return pathOf.attachedToUser(holder.user);

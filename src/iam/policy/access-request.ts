@@ -9,7 +9,7 @@ export interface AccessRequest {
   /** Empty if the action does not apply to a specific bucket. KMS actions have the name of the key here. */
   readonly bucket: string;
   readonly key: string;
-  readonly facts: ConditionValues;
+  readonly conditionValues: ConditionValues;
   /** The action that AWS requires for the operation, if `action` stands in for it. A Deny of either applies. */
   readonly awsAction?: string | undefined;
   /** The key of the object whose ACL a bucket action reads or writes. */

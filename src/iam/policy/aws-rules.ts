@@ -65,12 +65,14 @@ export function needOf(name: string, standIn = name): Need {
 }
 
 /** The actions that AWS requires for a request where the server authorizes another one. */
-export function otherNeedsOf({ action, awsAction, facts }: AccessRequest): readonly Need[] {
+export function otherNeedsOf({ action, awsAction, conditionValues }: AccessRequest): readonly Need[] {
   const ofVersion = OF_VERSIONS[action];
   const names = [
     awsAction,
-    ofVersion !== undefined && facts('versionid')?.[0] ? ofVersion : undefined,
-    action === 's3:PutObject' && facts('RequestObjectTagKeys') !== undefined ? 's3:PutObjectTagging' : undefined,
+    ofVersion !== undefined && conditionValues('versionid')?.[0] ? ofVersion : undefined,
+    action === 's3:PutObject' && conditionValues('RequestObjectTagKeys') !== undefined
+      ? 's3:PutObjectTagging'
+      : undefined,
   ];
   return names.flatMap((name) => (name === undefined ? [] : [needOf(name, action)]));
 }

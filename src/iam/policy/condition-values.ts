@@ -6,6 +6,6 @@ import { keyName } from './condition-keys.js';
  */
 export type ConditionValues = (name: string) => readonly string[] | undefined;
 
-export function conditionValueOf(facts: ConditionValues, key: string): readonly string[] {
-  return facts(keyName(key)) ?? [];
+export function conditionValueOf(conditionValues: ConditionValues, key: string): readonly string[] {
+  return conditionValues(keyName(key)) ?? [];
 }

@@ -256,7 +256,7 @@ export function parseConditions(document: unknown, isForServices = false): reado
           key: plain,
           holds: (matching) =>
             (matching.budget.steps -= LOOKUP_STEPS) >= 0 &&
-            tests[matching.rules](conditionValueOf(matching.facts, key), matching),
+            tests[matching.rules](conditionValueOf(matching.conditionValues, key), matching),
         };
       }),
     );

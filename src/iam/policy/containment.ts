@@ -101,8 +101,17 @@ class Proof {
 
   #isOnServer(statement: Statement, action: string): boolean {
     // Only a pattern for all KMS keys matches this name.
-    const request = { action, bucket: action.startsWith('kms:') ? '\0' : '', key: '', facts: () => undefined };
-    return namesResource(statement, request, { rules: 'aws', facts: request.facts, budget: this.#budget });
+    const request = {
+      action,
+      bucket: action.startsWith('kms:') ? '\0' : '',
+      key: '',
+      conditionValues: () => undefined,
+    };
+    return namesResource(statement, request, {
+      rules: 'aws',
+      conditionValues: request.conditionValues,
+      budget: this.#budget,
+    });
   }
 
   #mayReachServer(grant: Statement, action: string): boolean {

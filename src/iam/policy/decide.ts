@@ -88,7 +88,7 @@ const byMinioAlone = (evaluation: Evaluation): Decision =>
 
 function byMinio(evaluation: Evaluation, action: string): Decision {
   const { request, budget } = evaluation;
-  const matching: Matching = { rules: 'minio', facts: request.facts, budget };
+  const matching: Matching = { rules: 'minio', conditionValues: request.conditionValues, budget };
   const decision = combine(
     evaluation,
     matching,
@@ -102,7 +102,7 @@ const excludes = ({ isDeny, notActions }: Statement): boolean => isDeny || notAc
 
 function byAws(evaluation: Evaluation): Decision {
   const { policies, request, budget } = evaluation;
-  const matching: Matching = { rules: 'aws', facts: request.facts, budget };
+  const matching: Matching = { rules: 'aws', conditionValues: request.conditionValues, budget };
   const decideNeed = (need: aws.Need): Decision =>
     combine(
       evaluation,

@@ -80,7 +80,12 @@ const bucketOf = ({ pattern }: Resource): string => pattern.split('/', 1)[0] ?? 
 const VARIABLES_AND_WILDCARDS = /\$\{[^${}]*\}|[*?]/g;
 const isLiteral = (name: string): boolean => !/[*?$]/.test(name);
 const anyValue = (): readonly string[] => ['x'];
-const requestFor = (action: string, bucket = ''): AccessRequest => ({ action, bucket, key: '', facts: anyValue });
+const requestFor = (action: string, bucket = ''): AccessRequest => ({
+  action,
+  bucket,
+  key: '',
+  conditionValues: anyValue,
+});
 
 const ALWAYS_PRESENT = /^aws:(?:SourceIp|SecureTransport|CurrentTime|EpochTime|principaltype)$/;
 const MULTIVALUED = /^(?:s3:RequestObjectTagKeys|\w+:groups|jwt:.*)$/;
@@ -106,7 +111,7 @@ class Analysis {
   }
 
   #matching(rules: Rules): Matching {
-    return { rules, facts: anyValue, budget: this.budget };
+    return { rules, conditionValues: anyValue, budget: this.budget };
   }
 
   #isOnResource(rules: Rules, statement: Statement, request: AccessRequest): boolean {
@@ -246,15 +251,15 @@ class Analysis {
       ...(MULTIVALUED.test(plain) ? [[value, '\0']] : []),
     ];
     return samples.some((values) => {
-      const facts = (name: string): readonly string[] => (name === keyName(key) ? values : anyValue());
-      const holdsBy = (rules: Rules): boolean => holds({ rules, facts, budget: this.budget });
+      const conditionValues = (name: string): readonly string[] => (name === keyName(key) ? values : anyValue());
+      const holdsBy = (rules: Rules): boolean => holds({ rules, conditionValues, budget: this.budget });
       // A Null condition on the same key can keep a Deny from applying where the key is absent.
       const isGuarded = conditions.some(
         (other) =>
           other.holds !== holds &&
           other.source[0] === 'Null' &&
           other.source[1] === key &&
-          !other.holds({ rules: 'aws', facts, budget: this.budget }),
+          !other.holds({ rules: 'aws', conditionValues, budget: this.budget }),
       );
       return holdsBy('aws') === isDeny && holdsBy('minio') !== isDeny && !(isDeny && isGuarded);
     });

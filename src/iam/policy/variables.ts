@@ -9,7 +9,7 @@ export type Rules = 'aws' | 'minio';
 /** One evaluation of statements against a request. */
 export interface Matching {
   readonly rules: Rules;
-  readonly facts: ConditionValues;
+  readonly conditionValues: ConditionValues;
   readonly budget: StepBudget;
 }
 
@@ -28,11 +28,11 @@ const ESCAPE_STEPS = 3;
 const literal = (text: string): string => text.replaceAll('*', '\uFDD0').replaceAll('?', '\uFDD1');
 
 /** Empty if the request has no value; undefined if the name is not that of a variable. */
-function valueOf(name: string, { rules, facts }: Matching): string | undefined {
-  if (rules === 'minio') return (COMMON_KEYS.includes(name) && conditionValueOf(facts, name)[0]) || undefined;
+function valueOf(name: string, { rules, conditionValues }: Matching): string | undefined {
+  if (rules === 'minio') return (COMMON_KEYS.includes(name) && conditionValueOf(conditionValues, name)[0]) || undefined;
   if (name === '*' || name === '?' || name === '$') return name;
   const [, key = name, fallback = ''] = WITH_DEFAULT.exec(name) ?? [];
-  return isConditionKey(key.split('/', 1)[0] ?? '') ? conditionValueOf(facts, key)[0] || fallback : undefined;
+  return isConditionKey(key.split('/', 1)[0] ?? '') ? conditionValueOf(conditionValues, key)[0] || fallback : undefined;
 }
 
 /** undefined if the text can match nothing: by AWS's rules, when a variable has no value. MinIO leaves it in place. */

@@ -120,9 +120,9 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
 
   async identify(proof: WebIdentity): Promise<ExternalIdentity> {
     const late = (): Error => unreachable(`no response within ${SOURCE_MS} ms`);
-    const told = await inTime(this.#claimsOf(proof), late);
-    const { sub = '', iss = '', exp = 0 } = told;
-    const claims = Object.fromEntries(Object.entries(told).filter(([name]) => !OWN_CLAIMS.test(name)));
+    const sourceClaims = await inTime(this.#claimsOf(proof), late);
+    const { sub = '', iss = '', exp = 0 } = sourceClaims;
+    const claims = Object.fromEntries(Object.entries(sourceClaims).filter(([name]) => !OWN_CLAIMS.test(name)));
     return {
       // The subject alone is not unique: another provider may use the same one.
       user: createHash('sha256').update(`openid:${sub}:${iss}`).digest('base64url'),

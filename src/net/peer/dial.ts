@@ -16,12 +16,12 @@ import {
   PEER_PROTOCOL,
   PEER_VERSION,
   readExactly,
-  VERDICT,
-  VERDICT_BYTES,
+  HANDSHAKE_STATUS,
+  STATUS_BYTES,
   WORKER_HEADER,
   type Hello,
 } from './handshake.js';
-import type { Lane } from './peer.js';
+import type { ConnectionKind } from './peer.js';
 import { describeSkew, type NodeOptions } from './server.js';
 import type { PeerTimeouts } from './timeouts.js';
 
@@ -55,7 +55,7 @@ export interface Dialed {
 /** Rejects with a RefusedError or a network error, at the latest when `signal` aborts or after `timeouts.connectMs`. */
 export async function dial(
   address: PeerAddress,
-  lane: Lane,
+  connectionKind: ConnectionKind,
   options: NodeOptions,
   timeouts: PeerTimeouts,
   signal: AbortSignal,
@@ -64,7 +64,7 @@ export async function dial(
   const limit = AbortSignal.any([signal, AbortSignal.timeout(timeouts.connectMs)]);
   const own = formatHello({
     version: PEER_VERSION,
-    lane,
+    connectionKind,
     node,
     to: address.node,
     processId,
@@ -77,7 +77,12 @@ export async function dial(
     const midpointMs = (startedMs + clock.now()) / 2;
     const text = String(response.headers[HELLO_HEADER]);
     const hello = parseHello(text);
-    if (hello?.version !== PEER_VERSION || hello.node !== address.node || hello.to !== node || hello.lane !== lane)
+    if (
+      hello?.version !== PEER_VERSION ||
+      hello.node !== address.node ||
+      hello.to !== node ||
+      hello.connectionKind !== connectionKind
+    )
       throw new RefusedError('the peer is not a node of this cluster');
     const handshake = new Handshake(
       key,
@@ -85,17 +90,20 @@ export async function dial(
       address.socketPath === undefined ? channelOf(socket) : LOCAL_CHANNEL,
     );
     socket.write(handshake.dialingProof);
-    const answer = await readExactly(socket, VERDICT_BYTES, limit);
-    const verdict = answer[0] ?? 0;
-    if (verdict === VERDICT.credentials || !isSameProof(answer.subarray(1), handshake.answeringProof(verdict))) {
+    const answer = await readExactly(socket, STATUS_BYTES, limit);
+    const handshakeStatus = answer[0] ?? 0;
+    if (
+      handshakeStatus === HANDSHAKE_STATUS.credentials ||
+      !isSameProof(answer.subarray(1), handshake.responderProof(handshakeStatus))
+    ) {
       throw new RefusedError('the peer has different root credentials, or traffic between the nodes is being modified');
     }
     const aheadMs = hello.timeMs - midpointMs;
-    if (verdict === VERDICT.clock || Math.abs(aheadMs) > timeouts.clockRefuseMs)
+    if (handshakeStatus === HANDSHAKE_STATUS.clock || Math.abs(aheadMs) > timeouts.clockRefuseMs)
       throw new RefusedError(
         `the peer's clock is ${describeSkew(aheadMs)} this node's; synchronize both clocks with NTP`,
       );
-    if (verdict !== VERDICT.welcome)
+    if (handshakeStatus !== HANDSHAKE_STATUS.welcome)
       throw new RefusedError('the peer rejected this node for a reason that this release does not recognize');
     return { socket, hello, keys: handshake.sealKeys() };
   } catch (error) {

@@ -19,7 +19,7 @@ interface PendingCall {
 
 export interface DialedEvents {
   /** The peer's cluster information arrived. */
-  facts(facts: unknown): void;
+  clusterInfo(clusterInfo: unknown): void;
   /** The peer is closing the connection for this reason. */
   refused(why: string): void;
   closed(why: string): void;
@@ -53,8 +53,8 @@ export class DialedConnection {
     });
   }
 
-  sendFacts(facts: unknown): void {
-    this.#channel.send({ kind: KIND.facts, id: 0, head: encodeValue(facts) });
+  sendClusterInfo(clusterInfo: unknown): void {
+    this.#channel.send({ kind: KIND.clusterInfo, id: 0, head: encodeValue(clusterInfo) });
   }
 
   /** Sends the reason, then closes the connection. */
@@ -78,7 +78,7 @@ export class DialedConnection {
         reject(this.#overloaded());
         return;
       }
-      if (into !== undefined && into.length >= BULK_BYTES_MIN) this.#channel.hurry();
+      if (into !== undefined && into.length >= BULK_BYTES_MIN) this.#channel.flushSoon();
       const deadlineAtMs = this.#clock.monotonicMs() + deadlineMs;
       const unlisten = signal === undefined ? undefined : onAbort(signal, () => this.#giveUp(id, reasonOf(signal)));
       this.#calls.set(id, { operation, deadlineMs, deadlineAtMs, into, resolve, reject, unlisten });
@@ -126,8 +126,8 @@ export class DialedConnection {
         return this.#streams.get(id)?.receive(head);
       case KIND.end:
         return this.#streams.get(id)?.ended(true);
-      case KIND.facts:
-        return this.events.facts(decodeValue(head));
+      case KIND.clusterInfo:
+        return this.events.clusterInfo(decodeValue(head));
       case KIND.refuse:
         return this.events.refused(String(decodeValue(head)));
       default:

@@ -1,7 +1,7 @@
 /**
  * On each connection, two nodes prove to each other that they know the cluster's root credentials:
  *
- *   1. The dialing side requests an HTTP/1.1 upgrade with a hello: protocol version, lane, its name, the name it
+ *   1. The dialing side requests an HTTP/1.1 upgrade with a hello: protocol version, connection kind, its name, the name it
  *      dials, its process, its clock, a fresh nonce.
  *   2. The other side responds 101 with its hello. Neither is authenticated yet, and only a socket is held.
  *   3. The dialing side sends HMAC-SHA-256 over both hellos and, under TLS, over the channel binding (RFC 9266, which
@@ -16,7 +16,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 
-import type { Lane } from './peer.js';
+import type { ConnectionKind } from './peer.js';
 
 export const PEER_PATH = '/minio/mts/peer/v1';
 export const PEER_PROTOCOL = 'mts-peer';
@@ -27,13 +27,13 @@ export const WORKER_HEADER = 'x-mts-worker';
 export const PEER_VERSION = 1;
 
 export const PROOF_BYTES = 32;
-/** The response to the proof: a verdict and the responder's own proof. */
-export const VERDICT_BYTES = 1 + PROOF_BYTES;
-export const VERDICT = { welcome: 0, credentials: 1, clock: 2 } as const;
+/** The response to the proof: a status and the responder's own proof. */
+export const STATUS_BYTES = 1 + PROOF_BYTES;
+export const HANDSHAKE_STATUS = { welcome: 0, credentials: 1, clock: 2 } as const;
 
 export interface Hello {
   readonly version: number;
-  readonly lane: Lane;
+  readonly connectionKind: ConnectionKind;
   /** The sender. */
   readonly node: string;
   /** The recipient. */
@@ -48,18 +48,18 @@ export interface Hello {
 const HELLO =
   /^(\d{1,5}) (control|data) ([\w.:[\]%-]{1,300}) ([\w.:[\]%-]{1,300}) ([\w-]{1,64}) (\d{1,15}) ([0-9a-f]{64})$/;
 
-export function formatHello({ version, lane, node, to, processId, timeMs, nonce }: Hello): string {
-  return [version, lane, node, to, processId, Math.round(timeMs), nonce].join(' ');
+export function formatHello({ version, connectionKind, node, to, processId, timeMs, nonce }: Hello): string {
+  return [version, connectionKind, node, to, processId, Math.round(timeMs), nonce].join(' ');
 }
 
 /** undefined if the text is not a hello of any version. */
 export function parseHello(text: string | undefined): Hello | undefined {
   const match = HELLO.exec(text ?? '');
   if (match === null) return undefined;
-  const [, version, lane, node = '', to = '', processId = '', timeMs, nonce = ''] = match;
+  const [, version, connectionKind, node = '', to = '', processId = '', timeMs, nonce = ''] = match;
   return {
     version: Number(version),
-    lane: lane === 'control' ? 'control' : 'data',
+    connectionKind: connectionKind === 'control' ? 'control' : 'data',
     node,
     to,
     processId,
@@ -100,8 +100,8 @@ export class Handshake {
     return this.#proof('dialing');
   }
 
-  answeringProof(verdict: number): Uint8Array {
-    return this.#proof(`answering ${verdict}`);
+  responderProof(handshakeStatus: number): Uint8Array {
+    return this.#proof(`answering ${handshakeStatus}`);
   }
 
   /** The record keys; undefined under TLS, which protects the records, and on a local socket. */

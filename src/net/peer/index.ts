@@ -6,7 +6,7 @@ export {
   type CallOptions,
   type ClusterInfo,
   type IncomingCall,
-  type Lane,
+  type ConnectionKind,
   type Peer,
   type PeerService,
   type PeerState,

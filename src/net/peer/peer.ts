@@ -10,11 +10,11 @@
  * the handler arrives as a plain Error. This layer never retries: a failed call may have been executed.
  */
 
-/** Each lane is a connection of its own, so that locks and pings never wait behind data. */
-export type Lane = 'control' | 'data';
+/** Each kind has a connection of its own, so that locks and pings never wait behind data. */
+export type ConnectionKind = 'control' | 'data';
 
 /**
- * `connected`: both lanes are up. `refused`: one side rejected the other (credentials, versions, clocks, cluster
+ * `connected`: both connections are up. `refused`: one side rejected the other (credentials, versions, clocks, cluster
  * information); it is retried, and `why` names the difference. `unreachable`: the peer does not respond.
  */
 export interface PeerState {
@@ -29,7 +29,7 @@ export interface CallOptions {
   /** Aborting also signals the handler; the call's outcome is then unknown. */
   readonly signal?: AbortSignal | undefined;
   /** Default `data`. */
-  readonly lane?: Lane;
+  readonly connectionKind?: ConnectionKind;
   /** Sent after the payload without a copy; do not modify it until the call ends. Such calls are delivered in order. */
   readonly data?: readonly Uint8Array[];
   /** Keeps its place among the calls with data, though it has none. */
@@ -64,7 +64,7 @@ export interface Peer {
   readonly connection: number | undefined;
   call(operation: string, payload: unknown, options?: CallOptions): Promise<unknown>;
   /** Fails through the stream, never by throwing. There is no deadline but the connection's. */
-  open(operation: string, payload: unknown, options?: Pick<CallOptions, 'signal' | 'lane'>): PeerStream;
+  open(operation: string, payload: unknown, options?: Pick<CallOptions, 'signal' | 'connectionKind'>): PeerStream;
   /** Reports every change of `state.kind` or `state.why`. Returns a function that unsubscribes. */
   onChange(listener: (state: PeerState) => void): () => void;
   /** Fails all calls as `unreachable` and stops reconnecting. */
@@ -113,5 +113,5 @@ export interface ClusterInfo {
   /** This node's current information. */
   own(): unknown;
   /** Why a node with this information must be rejected, as a sentence for both logs; undefined to accept it. */
-  check(node: string, facts: unknown): string | undefined;
+  check(node: string, clusterInfo: unknown): string | undefined;
 }

@@ -4,14 +4,14 @@ import { dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
 import { PeerError } from './errors.js';
 import { countDial } from './internode-traffic.js';
-import type { CallOptions, Lane, Peer, PeerState, PeerStream } from './peer.js';
+import type { CallOptions, ConnectionKind, Peer, PeerState, PeerStream } from './peer.js';
 import { describeSkew, NO_CLUSTER_INFO, type NodeOptions } from './server.js';
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 
 export interface PeerOptions extends NodeOptions {
   readonly address: PeerAddress;
   readonly random: Random;
-  /** One connection carries both lanes: for callers that send only short calls, or only data. */
+  /** One connection carries both kinds of calls: for callers that send only short calls, or only data. */
   readonly hasOneConnection?: boolean;
 }
 
@@ -32,7 +32,7 @@ class RemotePeer implements Peer {
   readonly node: string;
   readonly #options: PeerOptions;
   readonly #timeouts: PeerTimeouts;
-  readonly #lanes: Readonly<Record<Lane, LaneLink>>;
+  readonly #links: Readonly<Record<ConnectionKind, Link>>;
   readonly #listeners = new Set<(state: PeerState) => void>();
   readonly #samples: ClockSample[] = [];
   #state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
@@ -43,13 +43,13 @@ class RemotePeer implements Peer {
     this.#options = options;
     this.node = options.address.node;
     this.#timeouts = { ...PEER_TIMEOUTS, ...options.timeouts };
-    const link = (lane: Lane): LaneLink =>
-      new LaneLink(lane, options, this.#timeouts, {
+    const link = (connectionKind: ConnectionKind): Link =>
+      new Link(connectionKind, options, this.#timeouts, {
         changed: () => this.#look(),
         clockSeen: (aheadMs, roundTripMs) => this.#clockSeen({ aheadMs, roundTripMs }),
       });
     const data = link('data');
-    this.#lanes = { control: options.hasOneConnection === true ? data : link('control'), data };
+    this.#links = { control: options.hasOneConnection === true ? data : link('control'), data };
   }
 
   get state(): PeerState {
@@ -57,7 +57,7 @@ class RemotePeer implements Peer {
   }
 
   get processId(): string | undefined {
-    return this.#lanes.control.processId;
+    return this.#links.control.processId;
   }
 
   get clockOffsetMs(): number | undefined {
@@ -69,11 +69,11 @@ class RemotePeer implements Peer {
   }
 
   get connection(): number | undefined {
-    return this.#lanes.data.connection?.number;
+    return this.#links.data.connection?.number;
   }
 
   call(operation: string, payload: unknown, options: CallOptions = {}): Promise<unknown> {
-    const { connection } = this.#lanes[options.lane ?? 'data'];
+    const { connection } = this.#links[options.connectionKind ?? 'data'];
     if (connection === undefined || (options.connection !== undefined && options.connection !== connection.number))
       return Promise.reject(this.#unreachableError(connection !== undefined));
     return connection.call(operation, payload, { ...options, deadlineMs: options.deadlineMs ?? this.#timeouts.callMs });
@@ -82,9 +82,9 @@ class RemotePeer implements Peer {
   open(
     operation: string,
     payload: unknown,
-    { signal, lane = 'data' }: Pick<CallOptions, 'signal' | 'lane'> = {},
+    { signal, connectionKind = 'data' }: Pick<CallOptions, 'signal' | 'connectionKind'> = {},
   ): PeerStream {
-    const { connection } = this.#lanes[lane];
+    const { connection } = this.#links[connectionKind];
     return connection === undefined
       ? failedStream(this.#unreachableError(false))
       : connection.open(operation, payload, signal);
@@ -97,7 +97,7 @@ class RemotePeer implements Peer {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all([this.#lanes.control.close(), this.#lanes.data.close()]);
+    await Promise.all([this.#links.control.close(), this.#links.data.close()]);
     this.#look();
     this.#listeners.clear();
   }
@@ -113,11 +113,11 @@ class RemotePeer implements Peer {
     return new PeerError('unreachable', `node ${this.node} cannot be reached: ${why}`);
   }
 
-  /** Derives the state from those of the lanes, and reports a change. */
+  /** Derives the state from those of the links, and reports a change. */
   #look(): void {
     const state = this.#isClosed
       ? { kind: 'closed' as const, why: 'this node is shutting down' }
-      : worse(this.#lanes.control.state, this.#lanes.data.state);
+      : worse(this.#links.control.state, this.#links.data.state);
     const before = this.#state;
     if (state.kind === before.kind && state.why === before.why) return;
     this.#state = state;
@@ -152,13 +152,13 @@ function worse(a: PeerState, b: PeerState): PeerState {
   return RANK[a.kind] >= RANK[b.kind] ? a : b;
 }
 
-interface LaneEvents {
+interface LinkEvents {
   changed(): void;
   clockSeen(aheadMs: number, roundTripMs: number): void;
 }
 
-/** One lane: dials, holds the connection while it lasts, dials again. */
-class LaneLink {
+/** The link of one connection kind: dials, holds the connection while it lasts, dials again. */
+class Link {
   state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
   /** Set while both sides' cluster information agrees. */
   connection: DialedConnection | undefined;
@@ -170,10 +170,10 @@ class LaneLink {
   #key: Uint8Array;
 
   constructor(
-    private readonly lane: Lane,
+    private readonly connectionKind: ConnectionKind,
     private readonly options: PeerOptions,
     private readonly timeouts: PeerTimeouts,
-    private readonly events: LaneEvents,
+    private readonly events: LinkEvents,
   ) {
     this.#key = options.key;
     this.#running = this.#run();
@@ -201,10 +201,10 @@ class LaneLink {
     let isServed = false;
     try {
       const options = { ...this.options, key: this.#key };
-      const dialing = dial(options.address, this.lane, options, this.timeouts, signal);
+      const dialing = dial(options.address, this.connectionKind, options, this.timeouts, signal);
       const { socket, hello, keys } = await (options.address.socketPath === undefined ? countDial(dialing) : dialing);
       const why = await new Promise<Error>((resolve) => {
-        const { clock, facts = NO_CLUSTER_INFO, address } = this.options;
+        const { clock, clusterInfo = NO_CLUSTER_INFO, address } = this.options;
         let refusal: Error | undefined;
         const channel = {
           socket,
@@ -214,8 +214,8 @@ class LaneLink {
           pings: true,
         };
         const connection = new DialedConnection(address.node, ++this.#count, channel, {
-          facts: (theirs) => {
-            const difference = facts.check(address.node, theirs);
+          clusterInfo: (theirs) => {
+            const difference = clusterInfo.check(address.node, theirs);
             if (difference !== undefined) {
               refusal = new RefusedError(difference);
               connection.refuse(difference);
@@ -240,7 +240,7 @@ class LaneLink {
         const hangUp = (): void => connection.close('this node is shutting down');
         signal.addEventListener('abort', hangUp, { once: true });
         // If the socket broke in the meantime, the channel still reports the close.
-        connection.sendFacts(facts.own());
+        connection.sendClusterInfo(clusterInfo.own());
       });
       throw why;
     } catch (error) {

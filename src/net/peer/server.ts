@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import { Socket } from 'node:net';
 
 import { assert, errorStack, type Clock, type Log } from '../../base/index.js';
-import { InboundConnection } from './answering.js';
+import { InboundConnection } from './inbound.js';
 import {
   channelOf,
   formatHello,
@@ -19,7 +19,7 @@ import {
   PEER_VERSION,
   PROOF_BYTES,
   readExactly,
-  VERDICT,
+  HANDSHAKE_STATUS,
   WORKER_HEADER,
   type Hello,
 } from './handshake.js';
@@ -51,7 +51,7 @@ export interface NodeOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly timeouts?: Partial<PeerTimeouts>;
-  readonly facts?: ClusterInfo;
+  readonly clusterInfo?: ClusterInfo;
 }
 
 /** For nodes that have no cluster information to compare. */
@@ -139,7 +139,7 @@ export class PeerServer implements PeerService {
     }
     const own = formatHello({
       version: PEER_VERSION,
-      lane: hello.lane,
+      connectionKind: hello.connectionKind,
       node,
       to: hello.node,
       processId,
@@ -155,38 +155,40 @@ export class PeerServer implements PeerService {
       .map((one) => new Handshake(one, hellos, channel))
       .find(({ dialingProof }) => isSameProof(proof, dialingProof));
     const handshake = proved ?? new Handshake(key, hellos, channel);
-    const verdict = this.#judge(socket, hello, proved !== undefined, clock.now());
-    if (verdict !== VERDICT.welcome) {
+    const handshakeStatus = this.#handshakeStatus(socket, hello, proved !== undefined, clock.now());
+    if (handshakeStatus !== HANDSHAKE_STATUS.welcome) {
       // An unauthenticated client gets no proof that it could attack offline.
       return sendOff(
         socket,
         Buffer.concat([
-          Buffer.of(verdict),
-          verdict === VERDICT.credentials ? Buffer.alloc(PROOF_BYTES) : handshake.answeringProof(verdict),
+          Buffer.of(handshakeStatus),
+          handshakeStatus === HANDSHAKE_STATUS.credentials
+            ? Buffer.alloc(PROOF_BYTES)
+            : handshake.responderProof(handshakeStatus),
         ]),
       );
     }
-    socket.write(Buffer.concat([Buffer.of(verdict), handshake.answeringProof(verdict)]));
+    socket.write(Buffer.concat([Buffer.of(handshakeStatus), handshake.responderProof(handshakeStatus)]));
     if (channel !== LOCAL_CHANNEL) countSocket(socket);
     this.#accept(hello, socket, handshake);
   }
 
-  #judge(socket: Socket, hello: Hello, isProved: boolean, nowMs: number): number {
+  #handshakeStatus(socket: Socket, hello: Hello, isProved: boolean, nowMs: number): number {
     if (!isProved) {
       this.#warnOfStranger(
         socket,
         `node ${hello.node} was refused: it has different root credentials, or traffic between the nodes is ` +
           'being modified',
       );
-      return VERDICT.credentials;
+      return HANDSHAKE_STATUS.credentials;
     }
     const aheadMs = hello.timeMs - nowMs;
-    if (Math.abs(aheadMs) <= this.#timeouts.clockRefuseMs) return VERDICT.welcome;
+    if (Math.abs(aheadMs) <= this.#timeouts.clockRefuseMs) return HANDSHAKE_STATUS.welcome;
     this.#warn(
       `node ${hello.node} was refused: its clock is ${describeSkew(aheadMs)} this node's; synchronize both ` +
         'clocks with NTP',
     );
-    return VERDICT.clock;
+    return HANDSHAKE_STATUS.clock;
   }
 
   #accept(hello: Hello, socket: Socket, handshake: Handshake): void {
@@ -194,16 +196,16 @@ export class PeerServer implements PeerService {
       socket.destroy();
       return;
     }
-    const { clock, facts = NO_CLUSTER_INFO, log } = this.#options;
+    const { clock, clusterInfo = NO_CLUSTER_INFO, log } = this.#options;
     const keys = handshake.sealKeys();
     const connection: InboundConnection = new InboundConnection(
       { node: hello.node, processId: hello.processId },
       { calls: this.#calls, streams: this.#streams },
       { socket, keys: { in: keys?.dialing, out: keys?.answering }, timeouts: this.#timeouts, clock, pings: false },
       {
-        facts: (theirs) => {
-          const why = facts.check(hello.node, theirs);
-          if (why === undefined) return { own: facts.own() };
+        clusterInfo: (theirs) => {
+          const why = clusterInfo.check(hello.node, theirs);
+          if (why === undefined) return { own: clusterInfo.own() };
           this.#warn(`node ${hello.node} was refused: ${why}`);
           return { why };
         },

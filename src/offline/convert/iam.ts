@@ -62,7 +62,7 @@ export async function copyIam(
         {
           origin: { modTimeNs },
           metaUser: new Map([['content-type', 'application/octet-stream']]),
-          judge: () => ({ etag }),
+          finalize: () => ({ etag }),
         },
       );
     }

@@ -2,10 +2,10 @@
 import { SystemClock, UsageError, type Log } from '../../base/index.js';
 import { copyIam } from './iam.js';
 import { openSource, openTarget, pathsOf } from './open-drives.js';
-import type { RemotePlace } from '../../operations/index.js';
+import type { RemoteLocation } from '../../operations/index.js';
 import type { KeysFor } from '../content/keys.js';
-import { driveFinder } from '../drive-around.js';
-import { expandPlaces } from '../format/sighting.js';
+import { driveFinder } from '../drive-finder.js';
+import { expandLocations } from '../format/observation.js';
 import { completionAt, completionOf, noteCompletion } from './done-marker.js';
 import { drivesTarget } from './drives-target.js';
 import { convert, countSource, type ConvertFailure, type ConvertListener, type ConvertTotals } from './run.js';
@@ -17,7 +17,7 @@ interface ConvertOptions {
   /** Drive arguments as `mts server` takes them. */
   readonly sources: readonly string[];
   /** Drive arguments, or a server. */
-  readonly target: readonly string[] | RemotePlace;
+  readonly target: readonly string[] | RemoteLocation;
   /** Only counts. */
   readonly isDryRun: boolean;
   /** Keys for decrypting objects that are sent to a server. */
@@ -88,7 +88,7 @@ export async function convertDrives(options: ConvertOptions): Promise<ConvertRep
 /** Throws a UsageError if one of the directories is, or is inside, one of the drives. */
 async function refuseNested(directories: readonly string[], drives: readonly string[]): Promise<void> {
   const driveAround = driveFinder(drives);
-  for (const path of expandPlaces(directories)) {
+  for (const path of expandLocations(directories)) {
     const around = await driveAround(path);
     if (around !== undefined)
       throw new UsageError(

@@ -14,7 +14,7 @@ import { DriveClaims, LocalDrive, type Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { systemHosts } from '../../net/index.js';
 import { createStore, fsFormatOf, FsStore, readPoolList, type ObjectStore, type Store } from '../../store/index.js';
-import { expandPlaces, lookAt } from '../format/sighting.js';
+import { expandLocations, lookAt } from '../format/observation.js';
 import type { SystemFiles } from './iam.js';
 
 /** The read operations that a conversion needs. */
@@ -69,10 +69,10 @@ export async function openSource(paths: readonly string[], log: Log): Promise<Op
 }
 
 async function requireFormat(paths: readonly string[]): Promise<void> {
-  const sightings = await Promise.all(expandPlaces(paths).map(lookAt));
-  const [first] = sightings;
+  const observations = await Promise.all(expandLocations(paths).map(lookAt));
+  const [first] = observations;
   if (first?.failure === undefined) return;
-  if (sightings.every(({ failure }) => failure?.condition === 'missing' || failure?.condition === 'unformatted'))
+  if (observations.every(({ failure }) => failure?.condition === 'missing' || failure?.condition === 'unformatted'))
     throw new UsageError(
       `${first.path} is not a drive of a deployment: ${first.failure.remark}`,
       'specify the directories that the server is started with',
@@ -94,14 +94,14 @@ async function isConsistent(store: Store, bucket: string, key: string, versionId
  * its ranges. Throws a UsageError if the drives do not form complete sets.
  */
 async function setSizeOf(paths: readonly string[]): Promise<string | undefined> {
-  const places = expandPlaces(paths);
-  const sightings = await Promise.all(places.map(lookAt));
-  const [size, ...others] = new Set(sightings.flatMap(({ format }) => format?.sets[0]?.length ?? []));
+  const locations = expandLocations(paths);
+  const observations = await Promise.all(locations.map(lookAt));
+  const [size, ...others] = new Set(observations.flatMap(({ format }) => format?.sets[0]?.length ?? []));
   if (size === undefined || others.length > 0) return undefined;
-  if (places.length % size > 0)
+  if (locations.length % size > 0)
     throw new UsageError(
-      `these drives belong to erasure sets of ${size} drives, but ${places.length} ` +
-        `${places.length === 1 ? 'is' : 'are'} specified`,
+      `these drives belong to erasure sets of ${size} drives, but ${locations.length} ` +
+        `${locations.length === 1 ? 'is' : 'are'} specified`,
       'also specify the lost drives, using any placeholder path; the path does not need to exist',
     );
   return String(size);

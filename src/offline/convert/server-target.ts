@@ -8,7 +8,7 @@ import type { BucketSettings } from '../../bucket/index.js';
 import { setMaxListeners } from 'node:events';
 import { StorageError } from '../../base/index.js';
 import { isS3Error, type Marker, type ObjectHead, type S3, type VersionEntry } from '../../client/index.js';
-import type { RemotePlace } from '../../operations/index.js';
+import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { loadTransfer } from '../../replication/index.js';
 import type { ObjectInfo, VersionInfo } from '../../store/index.js';
@@ -33,10 +33,10 @@ const LOCK = /^x-amz-object-lock-/;
 /** Throws S3Error, ConnectionError. */
 export async function openServerTarget(
   source: SourceStore,
-  place: RemotePlace,
+  location: RemoteLocation,
   { keysFor, signal }: { readonly keysFor: KeysFor; readonly signal: AbortSignal },
 ): Promise<ServerTarget> {
-  const { s3 } = place;
+  const { s3 } = location;
   // All concurrent requests listen to this signal.
   setMaxListeners(0, signal);
   const { headers, body } = await s3.request({ method: 'GET', signal });

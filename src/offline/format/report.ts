@@ -6,7 +6,7 @@ import { groupBy, mostFrequent } from '../../base/index.js';
 import { generationName, OFFLINE_DRIVE_ID, type FormatJson } from '../../format/index.js';
 import { summarize } from './summary.js';
 import type { SourceAccess } from './sources.js';
-import { deploymentKey, eachOnce, expandPlaces, lookAt, tableKey, type FormatObservation } from './sighting.js';
+import { deploymentKey, eachOnce, expandLocations, lookAt, tableKey, type FormatObservation } from './observation.js';
 import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from './findings.js';
 
 /**
@@ -14,20 +14,20 @@ import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from '.
  * other machines. Throws a UsageError only for a malformed range.
  */
 export async function inspectFormats(paths: readonly string[], access?: SourceAccess): Promise<FormatReport> {
-  if (access === undefined) return compareFormats(await Promise.all(expandPlaces(paths).map(lookAt)));
+  if (access === undefined) return compareFormats(await Promise.all(expandLocations(paths).map(lookAt)));
   const { inspectLocations } = await import('./sources.js');
-  return compareFormats(eachOnce((await inspectLocations(paths, access)).flatMap(({ sightings }) => sightings)));
+  return compareFormats(eachOnce((await inspectLocations(paths, access)).flatMap(({ observations }) => observations)));
 }
 
 /** The comparison alone, a pure function. */
-function compareFormats(sightings: readonly FormatObservation[]): FormatReport {
-  const formats = sightings.flatMap(({ format }) => (format === undefined ? [] : [format]));
+function compareFormats(observations: readonly FormatObservation[]): FormatReport {
+  const formats = observations.flatMap(({ format }) => (format === undefined ? [] : [format]));
   const reference = mostFrequent(formats.map(deploymentKey));
   const tables = poolTables(formats.filter((format) => deploymentKey(format) === reference));
-  const named = sightings.filter(({ format }) => format !== undefined && format.driveId !== '');
+  const named = observations.filter(({ format }) => format !== undefined && format.driveId !== '');
   const byId = groupBy(named, ({ format }) => format?.driveId ?? '');
-  const drives = sightings.map((sighting) =>
-    judge(sighting, { reference, tables, byId, isAlone: sightings.length === 1 }),
+  const drives = observations.map((observation) =>
+    findingOf(observation, { reference, tables, byId, isAlone: observations.length === 1 }),
   );
   const missing = tables.flatMap((table, pool) => missingFrom(table, pool, byId));
   const [first] = tables;
@@ -38,8 +38,8 @@ function compareFormats(sightings: readonly FormatObservation[]): FormatReport {
     generation: table.generation,
   }));
   const isWhole = drives.length > 0 && missing.length === 0 && drives.every(({ condition }) => condition === 'ok');
-  const facts = { drives, deploymentId: first?.deploymentId ?? '', pools, missing, isWhole };
-  return { ...facts, summary: summarize(facts) };
+  const info = { drives, deploymentId: first?.deploymentId ?? '', pools, missing, isWhole };
+  return { ...info, summary: summarize(info) };
 }
 
 /** One format per pool, in drive order. Tables that share drives are one pool; the table on most drives wins. */
@@ -64,15 +64,15 @@ interface Comparison {
   readonly isAlone: boolean;
 }
 
-function judge(sighting: FormatObservation, { reference, tables, byId, isAlone }: Comparison): DriveFinding {
-  const { path, format, failure, isHealing } = sighting;
+function findingOf(observation: FormatObservation, { reference, tables, byId, isAlone }: Comparison): DriveFinding {
+  const { path, format, failure, isHealing } = observation;
   if (format === undefined)
     return { path, condition: failure?.condition ?? 'unreadable', remark: failure?.remark ?? '', isHealing };
   const { deploymentId, driveId } = format;
-  const facts = { path, generation: format.generation, deploymentId, driveId, isHealing };
+  const info = { path, generation: format.generation, deploymentId, driveId, isHealing };
   const found = (condition: DriveCondition, remark: string, pool?: number): DriveFinding => {
-    const place = pool === undefined ? undefined : placeOf(tables[pool], driveId);
-    return { ...facts, condition, remark, ...(pool !== undefined && { pool }), ...place };
+    const position = pool === undefined ? undefined : positionOf(tables[pool], driveId);
+    return { ...info, condition, remark, ...(pool !== undefined && { pool }), ...position };
   };
   const isReference = deploymentKey(format) === reference;
   const exact = isReference ? tables.findIndex((table) => tableKey(table) === tableKey(format)) : -1;
@@ -81,7 +81,7 @@ function judge(sighting: FormatObservation, { reference, tables, byId, isAlone }
     return isAlone ? found('ok', '', 0) : found('foreign', 'an FS-mode drive is a separate deployment');
   if (driveId === '')
     return found('nameless', "a 2025 release erased the drive ID; the slot was derived from the drive's objects");
-  const twins = (byId.get(driveId) ?? []).filter((other) => other !== sighting);
+  const twins = (byId.get(driveId) ?? []).filter((other) => other !== observation);
   if (twins.length > 0)
     return found(
       'doubled',
@@ -93,7 +93,7 @@ function judge(sighting: FormatObservation, { reference, tables, byId, isAlone }
   return found('different', differenceOf(format, tables[pool]), pool);
 }
 
-function placeOf(
+function positionOf(
   table: FormatJson | undefined,
   driveId: string,
 ): { readonly set: number; readonly slot: number } | undefined {

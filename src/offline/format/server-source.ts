@@ -3,7 +3,7 @@ import { isS3Error, loadAdmin, type Alias, type InspectedFile, type WireDrive } 
 import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { DriveCondition } from './findings.js';
-import { observationOf, unseen, type FormatObservation } from './sighting.js';
+import { observationOf, unseen, type FormatObservation } from './observation.js';
 
 export interface ServerAccess {
   readonly session: Session;
@@ -13,17 +13,17 @@ export interface ServerAccess {
 }
 
 export interface SeenByServer {
-  readonly sightings: readonly FormatObservation[];
+  readonly observations: readonly FormatObservation[];
   /** Drives of each pool in slot order, if the server reported them. */
   readonly layout?: readonly (readonly string[])[] | undefined;
 }
 
 const FORMAT_FILE = `/${SYSTEM_VOLUME}/format.json`;
 
-/** `drive`: restricts the result to this directory. A failed request yields a sighting with the reason. */
+/** `drive`: restricts the result to this directory. A failed request yields an observation with the reason. */
 export async function seeServer(
   alias: Alias,
-  place: string,
+  location: string,
   drive: string | undefined,
   { session, timeoutMs, signal }: ServerAccess,
 ): Promise<SeenByServer> {
@@ -35,11 +35,12 @@ export async function seeServer(
     const files = await admin.inspect(SYSTEM_VOLUME, 'format.json', stop);
     const { servers, mode } = await admin.info(stop);
     const drives = (servers ?? []).flatMap((server) => server.drives ?? []);
-    const all = sightingsOf(files, drives, mode === 'initializing');
-    const sightings =
-      drive === undefined ? all : all.filter(({ path }) => path === drive || path === place || path.endsWith(drive));
+    const all = observationsOf(files, drives, mode === 'initializing');
+    const observations =
+      drive === undefined ? all : all.filter(({ path }) => path === drive || path === location || path.endsWith(drive));
     return {
-      sightings: sightings.length > 0 ? sightings : [unseen(place, 'missing', 'the server does not report this drive')],
+      observations:
+        observations.length > 0 ? observations : [unseen(location, 'missing', 'the server does not report this drive')],
       layout: layoutOf(drives),
     };
   } catch (error) {
@@ -51,21 +52,21 @@ export async function seeServer(
     const hint = isS3Error(error, 'XMinioServerNotInitialized')
       ? 'it is still starting: use the credentials of its root user, or read its drives over SSH'
       : 'credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
-    return { sightings: [unseen(place, 'offline', `the server request failed: ${reason}; ${hint}`)] };
+    return { observations: [unseen(location, 'offline', `the server request failed: ${reason}; ${hint}`)] };
   }
 }
 
 /** MinIO omits drives without the file, so those are taken from the server info. */
-function sightingsOf(
+function observationsOf(
   files: readonly InspectedFile[],
   drives: readonly WireDrive[],
   isWaiting: boolean,
 ): FormatObservation[] {
-  const told = new Set<WireDrive>();
+  const reported = new Set<WireDrive>();
   const seen = files.map(({ drive: name, bytes, error }) => {
     const folder = name.endsWith(FORMAT_FILE) ? name.slice(0, -FORMAT_FILE.length) : name;
     const drive = drives.find(({ endpoint }) => endpoint.replace(/^https?:\/\//, '') === folder || endpoint === folder);
-    if (drive !== undefined) told.add(drive);
+    if (drive !== undefined) reported.add(drive);
     const path = drive?.endpoint ?? folder;
     if (bytes !== undefined) return observationOf(path, bytes);
     const awaited = isWaiting ? drive?.mts?.remark : undefined;
@@ -74,7 +75,7 @@ function sightingsOf(
     return unseen(path, conditionOf(error), remark);
   });
   const silent = drives
-    .filter((drive) => !told.has(drive))
+    .filter((drive) => !reported.has(drive))
     .map(({ endpoint, state }) => unseen(endpoint, conditionOf(state), `the server reports: ${state}`));
   return [...seen, ...silent];
 }

@@ -1,6 +1,6 @@
 /**
  * Sources of format.json: local directories, running servers (whose admin API returns it for all drives of the
- * deployment), and other machines over SSH. Each location yields sightings; a failure yields a sighting with the
+ * deployment), and other machines over SSH. Each location yields observations; a failure yields an observation with the
  * reason.
  */
 import { existsSync } from 'node:fs';
@@ -12,7 +12,14 @@ import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../ope
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { systemHosts } from '../../net/index.js';
 import { VOLUME_FILES, volumesIn } from './minio-volumes.js';
-import { expandPlaces, FORMAT_SIZE_MAX, lookAt, observationOf, unseen, type FormatObservation } from './sighting.js';
+import {
+  expandLocations,
+  FORMAT_SIZE_MAX,
+  lookAt,
+  observationOf,
+  unseen,
+  type FormatObservation,
+} from './observation.js';
 import { seeServer, type SeenByServer, type ServerAccess } from './server-source.js';
 
 export interface SourceAccess {
@@ -25,7 +32,7 @@ export interface SourceAccess {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface SeenPlace extends SeenByServer {
+export interface InspectedLocation extends SeenByServer {
   /** The drive arguments of the host's server, if they were looked up. */
   readonly volumes?: readonly string[] | undefined;
 }
@@ -38,11 +45,14 @@ const SERVER_PORT = 9000;
  * `ssh://...`, or a bare HOST, which is tried on port 9000 and then over SSH. Ranges are expanded. Throws a UsageError
  * only for a malformed location.
  */
-export async function inspectLocations(places: readonly string[], access: SourceAccess): Promise<SeenPlace[]> {
-  const expanded = expandPlaces(places);
+export async function inspectLocations(
+  locations: readonly string[],
+  access: SourceAccess,
+): Promise<InspectedLocation[]> {
+  const expanded = expandLocations(locations);
   const logins = new Logins(access.ssh);
   try {
-    return await Promise.all(expanded.map((place) => see(place, { ...access, logins })));
+    return await Promise.all(expanded.map((location) => see(location, { ...access, logins })));
   } finally {
     await logins.close();
   }
@@ -82,57 +92,57 @@ export async function ownVolumes(environment: NodeJS.ProcessEnv): Promise<readon
   return [];
 }
 
-async function see(place: string, access: Access): Promise<SeenPlace> {
+async function see(location: string, access: Access): Promise<InspectedLocation> {
   const { session } = access;
-  if (/^https?:\/\//.test(place)) return seeUrl(place, access);
-  if (place.startsWith('ssh://')) return seeSshUrl(place, access);
-  if (/^[./~]/.test(place) || existsSync(place)) return { sightings: [await lookAt(place)] };
-  const alias = session.aliases.find(place);
-  if (alias !== undefined) return seeServer(alias, place, undefined, adminOf(access));
-  const remote = /^((?:[^@/]+@)?(?:\[[^\]]+\]|[^/:]+)(?::\d{1,5})?):(\/.*)$/.exec(place);
-  if (remote !== null) return seeOverSsh(remote[1] ?? '', remote[2], place, access);
-  if (place.includes('/')) return { sightings: [await lookAt(place)] };
-  return seeHost(place, access);
+  if (/^https?:\/\//.test(location)) return seeUrl(location, access);
+  if (location.startsWith('ssh://')) return seeSshUrl(location, access);
+  if (/^[./~]/.test(location) || existsSync(location)) return { observations: [await lookAt(location)] };
+  const alias = session.aliases.find(location);
+  if (alias !== undefined) return seeServer(alias, location, undefined, adminOf(access));
+  const remote = /^((?:[^@/]+@)?(?:\[[^\]]+\]|[^/:]+)(?::\d{1,5})?):(\/.*)$/.exec(location);
+  if (remote !== null) return seeOverSsh(remote[1] ?? '', remote[2], location, access);
+  if (location.includes('/')) return { observations: [await lookAt(location)] };
+  return seeHost(location, access);
 }
 
-async function seeUrl(place: string, access: Access): Promise<SeenPlace> {
-  if (!URL.canParse(place))
-    throw new UsageError(`"${place}" is not a valid URL`, 'use a URL such as http://192.168.2.151:9000');
-  const url = new URL(place);
+async function seeUrl(location: string, access: Access): Promise<InspectedLocation> {
+  if (!URL.canParse(location))
+    throw new UsageError(`"${location}" is not a valid URL`, 'use a URL such as http://192.168.2.151:9000');
+  const url = new URL(location);
   const drive = url.pathname.replace(/\/+$/, '');
   return seeServer(
     aliasOf(url.origin, access),
-    place,
+    location,
     drive === '' ? undefined : decodeURIComponent(drive),
     adminOf(access),
   );
 }
 
-async function seeSshUrl(place: string, access: Access): Promise<SeenPlace> {
-  const match = /^ssh:\/\/([^/]+)(\/.*)?$/.exec(place);
+async function seeSshUrl(location: string, access: Access): Promise<InspectedLocation> {
+  const match = /^ssh:\/\/([^/]+)(\/.*)?$/.exec(location);
   if (match === null)
     throw new UsageError(
-      `"${place}" is not a valid SSH location`,
+      `"${location}" is not a valid SSH location`,
       'use a location such as ssh://root@192.168.2.151:22/mnt/drive1',
     );
   const folder = match[2]?.replace(/\/+$/, '');
-  return seeOverSsh(match[1] ?? '', folder === '' ? undefined : folder, place, access);
+  return seeOverSsh(match[1] ?? '', folder === '' ? undefined : folder, location, access);
 }
 
 /** `HOST`, `HOST:PORT` or `user@HOST` alone. */
-async function seeHost(place: string, access: Access): Promise<SeenPlace> {
-  const match = /^(\[[^\]]+\]|[^@:]+)(?::(\d{1,5}))?$/.exec(place);
-  if (match === null) return seeOverSsh(place, undefined, place, access);
+async function seeHost(location: string, access: Access): Promise<InspectedLocation> {
+  const match = /^(\[[^\]]+\]|[^@:]+)(?::(\d{1,5}))?$/.exec(location);
+  if (match === null) return seeOverSsh(location, undefined, location, access);
   const [, host = '', port = String(SERVER_PORT)] = match;
   if (match[2] !== undefined || (await isListening(host.replace(/^\[|\]$/g, ''), Number(port)))) {
-    const seen = await seeServer(aliasOf(`http://${host}:${port}`, access), place, undefined, adminOf(access));
-    if (match[2] !== undefined || seen.sightings.some(({ format }) => format !== undefined)) return seen;
-    const over = await seeOverSsh(host, undefined, place, access);
-    return over.sightings.some(({ format }) => format !== undefined)
+    const seen = await seeServer(aliasOf(`http://${host}:${port}`, access), location, undefined, adminOf(access));
+    if (match[2] !== undefined || seen.observations.some(({ format }) => format !== undefined)) return seen;
+    const over = await seeOverSsh(host, undefined, location, access);
+    return over.observations.some(({ format }) => format !== undefined)
       ? over
-      : { sightings: [...seen.sightings, ...over.sightings] };
+      : { observations: [...seen.observations, ...over.observations] };
   }
-  return seeOverSsh(host, undefined, place, access);
+  return seeOverSsh(host, undefined, location, access);
 }
 
 /** The alias for this origin, or a temporary one with the credentials from the environment. */
@@ -156,20 +166,20 @@ function adminOf({ session, ssh: { timeoutMs }, signal }: SourceAccess): ServerA
 async function seeOverSsh(
   login: string,
   folder: string | undefined,
-  place: string,
+  location: string,
   access: Access,
-): Promise<SeenPlace> {
+): Promise<InspectedLocation> {
   const { parseSshTarget } = await loadSsh();
   const target = parseSshTarget(login);
   try {
     const files = await access.logins.open(login);
-    if (folder !== undefined) return { sightings: [await lookOver(files, target.host, folder)] };
+    if (folder !== undefined) return { observations: [await lookOver(files, target.host, folder)] };
     const volumes = access.layout.length > 0 ? access.layout : await volumesOver(files);
     if (volumes === undefined)
       return {
-        sightings: [
+        observations: [
           unseen(
-            place,
+            location,
             'offline',
             `no drives were found in MINIO_VOLUMES or a systemd unit file on ${target.host}: specify --from ` +
               `${login}:/FOLDER, or --layout`,
@@ -179,12 +189,14 @@ async function seeOverSsh(
     const folders = await foldersOn(target.host, volumes);
     if (folders.length === 0)
       return {
-        sightings: [unseen(place, 'offline', `the layout (${volumes.join(' ')}) contains no drive on ${target.host}`)],
+        observations: [
+          unseen(location, 'offline', `the layout (${volumes.join(' ')}) contains no drive on ${target.host}`),
+        ],
         volumes,
       };
-    return { sightings: await Promise.all(folders.map((one) => lookOver(files, target.host, one))), volumes };
+    return { observations: await Promise.all(folders.map((one) => lookOver(files, target.host, one))), volumes };
   } catch (error) {
-    return { sightings: [unseen(place, 'offline', sentenceOf(error))] };
+    return { observations: [unseen(location, 'offline', sentenceOf(error))] };
   }
 }
 
@@ -211,7 +223,7 @@ async function volumesOver(files: SshFiles): Promise<readonly string[] | undefin
 
 /** Paths of a host's drives in a layout; all paths if the layout names no hosts. */
 async function foldersOn(host: string, volumes: readonly string[]): Promise<string[]> {
-  const drives = expandPlaces(volumes);
+  const drives = expandLocations(volumes);
   const urls = drives.flatMap((drive) => (URL.canParse(drive) ? [new URL(drive)] : []));
   if (urls.length === 0) return drives;
   const named = urls.filter(({ hostname }) => hostname.replace(/^\[|\]$/g, '') === host.toLowerCase());

@@ -17,7 +17,7 @@ import { LocalDrive } from '../../drive/index.js';
 import { parseListenAddress, systemHosts } from '../../net/index.js';
 import { findFsDrive, type FsDrive } from '../../store/index.js';
 import { inspectFormats } from './report.js';
-import { expandPlaces, placeKey, type FormatObservation } from './sighting.js';
+import { expandLocations, locationKey, type FormatObservation } from './observation.js';
 import { ownVolumes } from './sources.js';
 
 export interface VerifyOptions {
@@ -84,10 +84,10 @@ export async function completeArguments(
 ): Promise<readonly string[]> {
   if (!(await isPartOfPool(args))) return args;
   const volumes = await ownVolumes(environment);
-  const paths = expandPlaces(volumes).flatMap((name) =>
+  const paths = expandLocations(volumes).flatMap((name) =>
     URL.canParse(name) ? [resolve(decodeURIComponent(new URL(name).pathname))] : [],
   );
-  return expandPlaces(args).every((path) => paths.includes(resolve(path))) ? volumes : args;
+  return expandLocations(args).every((path) => paths.includes(resolve(path))) ? volumes : args;
 }
 
 async function isPartOfPool(args: readonly string[]): Promise<boolean> {
@@ -114,8 +114,8 @@ async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions
   const answers = await Promise.all(
     pool.drives.map(async ({ name, path, node }): Promise<FormatResponse> => {
       if (node === undefined || node.isThisNode) return localAnswer(path);
-      const sighting = seen.find((one) => placeKey(one.path) === placeKey(name));
-      if (sighting !== undefined) return answerOf(sighting);
+      const observation = seen.find((one) => locationKey(one.path) === locationKey(name));
+      if (observation !== undefined) return answerOf(observation);
       unchecked.add(name);
       return { kind: 'offline', reason: `the drive is on ${node.name}, which was not queried` };
     }),

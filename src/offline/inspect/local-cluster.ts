@@ -17,11 +17,11 @@ export async function localCluster(paths: readonly string[]): Promise<ClusterSta
   const drives = await Promise.all(report.drives.map(viewOf));
   const [first] = report.pools;
   const parity = defaultParity(first?.drivesPerSet ?? 1);
-  const places = report.pools.flatMap(({ setCount, drivesPerSet }, pool) =>
+  const locations = report.pools.flatMap(({ setCount, drivesPerSet }, pool) =>
     Array.from({ length: setCount }, (_, set) => ({ pool, set, drivesPerSet })),
   );
   const sets = await Promise.all(
-    places.map(async ({ pool, set, drivesPerSet }) =>
+    locations.map(async ({ pool, set, drivesPerSet }) =>
       setView({
         pool,
         set,

@@ -168,14 +168,14 @@ async function inspectData(
   if (entry.header.type === 'object' && (shardIndex < 1 || shardIndex > erasure.distribution.length))
     faults.push(`shard index ${shardIndex} is out of range for ${erasure.distribution.length} shards`);
   const tier = tierOf(version);
-  const place =
+  const location =
     tierAloneOf(version) !== undefined
       ? 'remote'
       : (inline?.length ?? 0) > 0 || (entry.header.isInline && !existsSync(join(folder, dataDir)))
         ? 'inline'
         : 'files';
-  const parts = place === 'files' && size > 0 ? await inspectParts(version, folder, faults) : [...version.parts];
-  const frames = place === 'inline' ? checkInline(version, inline, faults) : undefined;
+  const parts = location === 'files' && size > 0 ? await inspectParts(version, folder, faults) : [...version.parts];
+  const frames = location === 'inline' ? checkInline(version, inline, faults) : undefined;
   return {
     ...erasure,
     size,
@@ -185,7 +185,7 @@ async function inspectData(
     parts,
     metaUser,
     checksums: checksumsOf(metaSys),
-    place,
+    place: location,
     ...(tier !== undefined && { tier }),
     ...(frames !== undefined && { inline: { size: inline?.length ?? 0, frames } }),
     faults,

@@ -7,12 +7,12 @@ import type { LostDrive, OpenSlot, RebuildPlan } from './types.js';
 
 /**
  * Assigns slots, starting with drives that have one candidate. Returns an OpenSlot for the first drive that still has
- * several. `places` maps drive IDs to their names in the layout.
+ * several. `locations` maps drive IDs to their names in the layout.
  */
 export function assign(
   lost: readonly LostDrive[],
   options: readonly (readonly Option[])[],
-  places: ReadonlyMap<string, string>,
+  locations: ReadonlyMap<string, string>,
   silent: RebuildPlan['silent'],
 ): Option[] | OpenSlot {
   const left = options.map((list) => [...list]);
@@ -29,8 +29,8 @@ export function assign(
   }
   const open = chosen.findIndex((option) => option === undefined);
   if (open >= 0) {
-    const path = lost[open]?.sighting.path ?? '';
-    const candidates = (left[open] ?? []).map(({ slot }) => ({ ...slot, place: places.get(slot.driveId) }));
+    const path = lost[open]?.observation.path ?? '';
+    const candidates = (left[open] ?? []).map(({ slot }) => ({ ...slot, location: locations.get(slot.driveId) }));
     if (candidates.length === 0) throw new UsageError(`no free slot remains for ${path}`, 'specify fewer drives');
     return { index: open, path, candidates, silent };
   }
@@ -43,7 +43,7 @@ export function assign(
 
 function twice(lost: readonly LostDrive[], one: number, other: number, { slot }: Option): UsageError {
   return new UsageError(
-    `${lost[one]?.sighting.path ?? ''} and ${lost[other]?.sighting.path ?? ''} would both be assigned slot ` +
+    `${lost[one]?.observation.path ?? ''} and ${lost[other]?.observation.path ?? ''} would both be assigned slot ` +
       `${slotText(slot)} (${slot.driveId})`,
     'specify one --slot per drive, in the same order as the drives; nothing was written',
   );

@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import type { FormatJson } from '../../format/index.js';
 import { sharesDrives } from '../format/report.js';
-import { placeKey } from '../format/sighting.js';
+import { locationKey } from '../format/observation.js';
 import { fail } from './fail.js';
 import { describe } from './peers.js';
 import { slotsOf, slotText } from './slots.js';
@@ -15,7 +15,7 @@ interface Known {
   readonly free: readonly FreeSlot[];
   readonly claims: ReadonlyMap<string, string>;
   /** Place in the layout -> slot. */
-  readonly places: ReadonlyMap<string, FreeSlot>;
+  readonly locations: ReadonlyMap<string, FreeSlot>;
   readonly silent: RebuildPlan['silent'];
 }
 
@@ -27,10 +27,13 @@ export interface Option {
 }
 
 /** The candidate slots of a lost drive. Throws if the drive must not be modified. */
-export function optionsOf(drive: LostDrive, { tables, pools, free, claims, places, silent }: Known): readonly Option[] {
-  const { sighting, wanted, evidence = [], layoutName } = drive;
-  const { path, format, failure } = sighting;
-  if (failure !== undefined && failure.condition !== 'unformatted' && sighting.bytes === undefined) {
+export function optionsOf(
+  drive: LostDrive,
+  { tables, pools, free, claims, locations, silent }: Known,
+): readonly Option[] {
+  const { observation, wanted, evidence = [], layoutName } = drive;
+  const { path, format, failure } = observation;
+  if (failure !== undefined && failure.condition !== 'unformatted' && observation.bytes === undefined) {
     throw new UsageError(
       `cannot assign an identity to ${path}: ${failure.remark}`,
       failure.condition === 'missing'
@@ -52,7 +55,7 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
       `${path} has identity ${format.driveId}, which is unknown to its peers`,
       "compare the drives with `mts format inspect`; if the drive's data is no longer needed, empty it first",
     );
-  const told = evidence.flatMap((seen, index) =>
+  const indicated = evidence.flatMap((seen, index) =>
     seen === undefined
       ? []
       : all
@@ -66,12 +69,12 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
         `${tables.map(({ sets }) => `${sets.length} set${sets.length === 1 ? '' : 's'} of ${sets[0]?.length ?? 0} drives`).join(' and ')}`,
       'specify --slot POOL/SET/DRIVE, each numbered from 1',
     );
-  const place = layoutName === undefined ? undefined : places.get(placeKey(layoutName));
+  const location = layoutName === undefined ? undefined : locations.get(locationKey(layoutName));
   const certain: Option[] = [
     ...(own === undefined ? [] : [{ slot: own, because: "recorded in the drive's format.json" }]),
-    ...(told.length === 1 ? told : []),
+    ...(indicated.length === 1 ? indicated : []),
     ...(named === undefined ? [] : [{ slot: named, because: 'specified explicitly' }]),
-    ...(place === undefined ? [] : [{ slot: place, because: 'derived from the layout' }]),
+    ...(location === undefined ? [] : [{ slot: location, because: 'derived from the layout' }]),
   ];
   const [first] = certain;
   if (first === undefined) {
@@ -97,13 +100,14 @@ export function optionsOf(drive: LostDrive, { tables, pools, free, claims, place
         because:
           free.length === 1
             ? 'the only slot not used by a peer'
-            : told.length > 1
+            : indicated.length > 1
               ? "consistent with the drive's objects"
               : 'not used by any peer',
       }))
       .filter(
         ({ slot }) =>
-          told.length < 2 || told.some((option) => option.slot === slot || option.slot.driveId === slot.driveId),
+          indicated.length < 2 ||
+          indicated.some((option) => option.slot === slot || option.slot.driveId === slot.driveId),
       );
   }
   const rival = certain.find(({ slot }) => slot.driveId !== first.slot.driveId);

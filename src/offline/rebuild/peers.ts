@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import { generationName, type FormatJson } from '../../format/index.js';
 import { sharesDrives } from '../format/report.js';
-import { deploymentKey, placeKey, tableKey, type FormatObservation } from '../format/sighting.js';
+import { deploymentKey, locationKey, tableKey, type FormatObservation } from '../format/observation.js';
 import { fail } from './fail.js';
 import { slotsOf } from './slots.js';
 import type { FreeSlot, RebuildRequest } from './types.js';
@@ -59,12 +59,12 @@ export function peerTables(peers: readonly FormatObservation[]): readonly Format
 export function poolsOf({ layout, peers }: RebuildRequest, tables: readonly FormatJson[]): readonly number[] {
   if (layout.length < 2) return tables.map((_, index) => index);
   const pools = tables.map((table) => {
-    const places = new Set(
+    const locations = new Set(
       peers.flatMap(({ path, format }) =>
-        format !== undefined && tableKey(format) === tableKey(table) ? [placeKey(path)] : [],
+        format !== undefined && tableKey(format) === tableKey(table) ? [locationKey(path)] : [],
       ),
     );
-    return layout.findIndex((names) => names.some((name) => places.has(placeKey(name))));
+    return layout.findIndex((names) => names.some((name) => locations.has(locationKey(name))));
   });
   const lostAt = pools.findIndex((pool, index) => pool < 0 || pools.indexOf(pool) < index);
   if (lostAt >= 0)
@@ -91,7 +91,7 @@ export function claimsOf({ peers, peerEvidence }: RebuildRequest, tables: readon
         : peer.format.driveId;
     if (id === undefined) continue;
     const other = claims.get(id);
-    if (other !== undefined && placeKey(other) !== placeKey(peer.path)) {
+    if (other !== undefined && locationKey(other) !== locationKey(peer.path)) {
       throw new UsageError(
         `${other} and ${peer.path} have the same identity ${id}: one of them is a copy`,
         'determine which is the original, detach the copy and retry',
@@ -106,37 +106,37 @@ export function claimsOf({ peers, peerEvidence }: RebuildRequest, tables: readon
  * Maps the layout's locations to slots. The layout's order is trusted if the peers that it names are in the matching
  * slots. Releases since 2018 format drives in the given order; those of 2017 sort them first.
  */
-export function layoutPlaces(
+export function slotsByLocation(
   { layout, peers }: RebuildRequest,
   tables: readonly FormatJson[],
   pools: readonly number[],
 ): Map<string, FreeSlot> {
-  const places = new Map<string, FreeSlot>();
+  const locations = new Map<string, FreeSlot>();
   const unused = new Set(layout);
   tables.forEach((table, index) => {
     const slots = slotsOf(table, pools[index] ?? fail());
     const isOld = table.generation === 'xl 1' || hasErasedIds(table);
     const seen = new Map(
       peers.flatMap(({ path, format }) =>
-        format === undefined || format.driveId === '' ? [] : [[placeKey(path), format.driveId] as const],
+        format === undefined || format.driveId === '' ? [] : [[locationKey(path), format.driveId] as const],
       ),
     );
     for (const given of unused) {
       if (given.length !== slots.length || (layout.length > 1 && given !== layout[pools[index] ?? fail()])) continue;
       const orders = isOld ? [[...given].sort(), given] : [given];
-      const witnesses = given.filter((name) => slots.some(({ driveId }) => driveId === seen.get(placeKey(name))));
+      const witnesses = given.filter((name) => slots.some(({ driveId }) => driveId === seen.get(locationKey(name))));
       // Pools of one size are told apart by their peers only.
       if (witnesses.length === 0 && tables.length > 1) continue;
       const order = orders.find((names) =>
-        witnesses.every((name) => slots[names.indexOf(name)]?.driveId === seen.get(placeKey(name))),
+        witnesses.every((name) => slots[names.indexOf(name)]?.driveId === seen.get(locationKey(name))),
       );
       if (order === undefined) continue;
       unused.delete(given);
-      order.forEach((name, at) => places.set(placeKey(name), slots[at] ?? fail()));
+      order.forEach((name, at) => locations.set(locationKey(name), slots[at] ?? fail()));
       break;
     }
   });
-  return places;
+  return locations;
 }
 
 /** A release of 2025 was started on drives of 2017, and erased every id. */

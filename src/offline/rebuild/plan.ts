@@ -3,11 +3,11 @@
  * that names the drives and says what to do.
  */
 import { encodeXl1, OFFLINE_DRIVE_ID, withDriveId, type FormatJson } from '../../format/index.js';
-import { tableKey, type FormatObservation } from '../format/sighting.js';
+import { tableKey, type FormatObservation } from '../format/observation.js';
 import { assign } from './assign.js';
 import { fail } from './fail.js';
 import { optionsOf } from './options.js';
-import { claimsOf, hasErasedIds, layoutPlaces, peerTables, poolsOf } from './peers.js';
+import { claimsOf, hasErasedIds, slotsByLocation, peerTables, poolsOf } from './peers.js';
 import { slotsOf, slotText } from './slots.js';
 import type { OpenSlot, RebuildPlan, RebuildRequest, RebuiltDrive } from './types.js';
 
@@ -22,25 +22,25 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
       ({ driveId }) => driveId !== OFFLINE_DRIVE_ID && !claims.has(driveId),
     ),
   );
-  const places = layoutPlaces(request, tables, pools);
+  const locations = slotsByLocation(request, tables, pools);
   const silent = peers.flatMap(({ path, failure }) =>
     failure === undefined ? [] : [{ path, remark: failure.remark }],
   );
-  const options = lost.map((drive) => optionsOf(drive, { tables, pools, free, claims, places, silent }));
-  const names = new Map([...places].map(([place, { driveId }]) => [driveId, place]));
+  const options = lost.map((drive) => optionsOf(drive, { tables, pools, free, claims, locations, silent }));
+  const names = new Map([...locations].map(([location, { driveId }]) => [driveId, location]));
   const chosen = assign(lost, options, names, silent);
   if ('candidates' in chosen) return chosen;
   const [reference] = tables;
-  const drives = lost.map(({ sighting }, index): RebuiltDrive => {
+  const drives = lost.map(({ observation }, index): RebuiltDrive => {
     const { slot, because } = chosen[index] ?? fail();
     const table = tables[pools.indexOf(slot.pool)] ?? fail();
     const bytes = bytesFor(table, peers, slot.driveId);
     const isDone =
-      sighting.format?.driveId === slot.driveId &&
-      sighting.bytes !== undefined &&
-      Buffer.compare(sighting.bytes, bytes) === 0;
+      observation.format?.driveId === slot.driveId &&
+      observation.bytes !== undefined &&
+      Buffer.compare(observation.bytes, bytes) === 0;
     const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '';
-    return { path: sighting.path, ...slot, bytes, replaces: sighting.bytes, because, hasTracker, isDone };
+    return { path: observation.path, ...slot, bytes, replaces: observation.bytes, because, hasTracker, isDone };
   });
   // If the lost drives fill all free slots, none of those belongs to a drive that was not seen.
   const warnings = chosen.flatMap(({ slot, isUnverified }, index) => {

@@ -10,7 +10,7 @@ import { peerTables } from './peers.js';
 import { planRebuild } from './plan.js';
 import { openSlotError, parseSlot } from './slots.js';
 import type { DriveSlot, LostDrive, RebuildPlan, RebuildRequest, RebuiltDrive, SlotCandidate } from './types.js';
-import { eachOnce, expandPlaces, lookAt, type FormatObservation } from '../format/sighting.js';
+import { eachOnce, expandLocations, lookAt, type FormatObservation } from '../format/observation.js';
 import { refuseIfChanged, refuseRunningServer, writeIdentity } from './write-identity.js';
 
 export interface RebuildOptions {
@@ -31,7 +31,7 @@ export interface RebuildOptions {
 /** Inspects drives and peers and returns a plan. Writes nothing. Throws a UsageError if anything is uncertain. */
 export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPlan> {
   const { slots, from, access } = options;
-  const paths = expandPlaces(options.drives);
+  const paths = expandLocations(options.drives);
   if (from.length === 0)
     throw new UsageError(
       'no peer was specified',
@@ -53,30 +53,31 @@ export async function prepareRebuild(options: RebuildOptions): Promise<RebuildPl
   for (const path of own) await refuseRunningServer(path);
   const typed = options.layout.length > 0 ? options.layout : await ownVolumes(options.environment);
   const seen = await inspectLocations(from, { ...access, layout: options.layout });
-  const all = eachOnce(seen.flatMap(({ sightings }) => sightings));
+  const all = eachOnce(seen.flatMap(({ observations }) => observations));
   // `--from /mnt/drive{1...4}` may include the lost drive itself, as does a server that reports it missing.
   const isOwn = await Promise.all(
     all.map(
-      async (sighting) =>
-        own.includes(await realpath(sighting.path).catch(() => '')) ||
-        isMissedHere(sighting, [...own, ...paths], options.host),
+      async (observation) =>
+        own.includes(await realpath(observation.path).catch(() => '')) ||
+        isMissedHere(observation, [...own, ...paths], options.host),
     ),
   );
   const peers = all.filter((_, index) => isOwn[index] !== true);
-  const told = typed.length > 0 ? undefined : seen.find(({ layout }) => layout !== undefined)?.layout;
+  const reported = typed.length > 0 ? undefined : seen.find(({ layout }) => layout !== undefined)?.layout;
   const layout =
-    told ?? layoutPools(typed.length > 0 ? typed : (seen.find(({ volumes }) => volumes !== undefined)?.volumes ?? []));
+    reported ??
+    layoutPools(typed.length > 0 ? typed : (seen.find(({ volumes }) => volumes !== undefined)?.volumes ?? []));
   const tables = peerTables(peers);
   const drives = await Promise.all(
-    lost.map(async (sighting, index): Promise<LostDrive> => {
+    lost.map(async (observation, index): Promise<LostDrive> => {
       const wanted = slots[index] === undefined ? undefined : parseSlot(slots[index]);
-      const hasOwnName = sighting.format !== undefined && sighting.format.driveId !== '';
-      const evidence = hasOwnName ? [] : await Promise.all(tables.map((table) => evidenceOn(sighting.path, table)));
+      const hasOwnName = observation.format !== undefined && observation.format.driveId !== '';
+      const evidence = hasOwnName ? [] : await Promise.all(tables.map((table) => evidenceOn(observation.path, table)));
       return {
-        sighting,
+        observation,
         wanted,
         evidence,
-        layoutName: await nameInLayout(own[index] ?? '', sighting.path, layout.flat(), options.host),
+        layoutName: await nameInLayout(own[index] ?? '', observation.path, layout.flat(), options.host),
       };
     }),
   );
@@ -148,7 +149,7 @@ async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<Form
 export function layoutPools(args: readonly string[]): string[][] {
   const words = args.flatMap((argument) => argument.split(/\s+/)).filter((word) => word !== '');
   if (words.length === 0) return [];
-  return words.some((word) => word.includes('...')) ? words.map((word) => expandPlaces([word])) : [words];
+  return words.some((word) => word.includes('...')) ? words.map((word) => expandLocations([word])) : [words];
 }
 
 /** True if a server reports no identity for a URL that refers to one of these local directories. */

@@ -25,7 +25,7 @@ export function parseSlot(text: string): DriveSlot {
 
 /** Formats a candidate for a message or a selection list. */
 export function candidateText(candidate: SlotCandidate): string {
-  return `${slotText(candidate)} (${candidate.place === undefined ? '' : `${candidate.place}, `}${candidate.driveId})`;
+  return `${slotText(candidate)} (${candidate.location === undefined ? '' : `${candidate.location}, `}${candidate.driveId})`;
 }
 
 /** The error for an ambiguous slot if prompting is not possible. */

@@ -1,8 +1,8 @@
 /** Requests and plans for rebuilding the identity of lost drives. */
 import type { SlotEvidence } from '../../cluster/index.js';
-import type { FormatObservation } from '../format/sighting.js';
+import type { FormatObservation } from '../format/observation.js';
 
-/** A place in a deployment; all from 0. */
+/** A slot in a deployment; all from 0. */
 export interface DriveSlot {
   readonly pool: number;
   readonly set: number;
@@ -10,7 +10,7 @@ export interface DriveSlot {
 }
 
 export interface LostDrive {
-  readonly sighting: FormatObservation;
+  readonly observation: FormatObservation;
   /** The slot that the operator specified. */
   readonly wanted?: DriveSlot | undefined;
   /** The slot derived from the drive's objects, per pool in the order of `peerTables`. */
@@ -60,7 +60,7 @@ export interface FreeSlot extends DriveSlot {
 /** A slot that a lost drive may have had. */
 export interface SlotCandidate extends FreeSlot {
   /** Host and directory in the layout, if known. */
-  readonly place: string | undefined;
+  readonly location: string | undefined;
 }
 
 /** A lost drive with several candidate slots, among which the operator must choose. */

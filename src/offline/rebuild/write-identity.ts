@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { silentLog, UsageError } from '../../base/index.js';
 import { DriveClaims, LocalDrive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { expandPlaces, lookAt } from '../format/sighting.js';
+import { expandLocations, lookAt } from '../format/observation.js';
 
 export interface NewIdentity {
   readonly path: string;
@@ -148,7 +148,7 @@ export async function refuseRunningServer(path: string): Promise<void> {
 /** The drives in a server's arguments; empty if the arguments are invalid. */
 function foldersIn(words: readonly string[]): readonly string[] {
   try {
-    return expandPlaces(words.filter((word) => !word.startsWith('-') && !word.includes('://')));
+    return expandLocations(words.filter((word) => !word.startsWith('-') && !word.includes('://')));
   } catch {
     return [];
   }

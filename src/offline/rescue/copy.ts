@@ -83,14 +83,14 @@ export async function* copyBucket(
 }
 
 interface Candidate {
-  readonly place: KeyInSet;
+  readonly keyInSet: KeyInSet;
   readonly salvaged: SalvagedVersion;
 }
 
 /** A key's object versions, newest first. Leftovers come last: they are incomplete, overwritten or deleted. */
-function objectsOf({ places }: RescuedKey): Candidate[] {
-  const all = places.flatMap((place) =>
-    place.versions.filter(({ version }) => version.kind === 'object').map((salvaged) => ({ place, salvaged })),
+function objectsOf({ copies }: RescuedKey): Candidate[] {
+  const all = copies.flatMap((keyInSet) =>
+    keyInSet.versions.filter(({ version }) => version.kind === 'object').map((salvaged) => ({ keyInSet, salvaged })),
   );
   return all.sort(
     (a, b) =>
@@ -123,7 +123,7 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
               outcome: 'older',
               why:
                 `the version from ${timeOf(newest.salvaged).toISOString()} is lost ` +
-                `(${explainDamage(newest.place.set, newest.salvaged)}); this is the previous version`,
+                `(${explainDamage(newest.keyInSet.set, newest.salvaged)}); this is the previous version`,
             },
       ];
     }
@@ -137,8 +137,8 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
 async function copyVersions(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
   const latest = latestOf(key)?.salvaged;
   const results: CopyResult[] = [];
-  const all = key.places
-    .flatMap((place) => place.versions.map((salvaged) => ({ place, salvaged })))
+  const all = key.copies
+    .flatMap((keyInSet) => keyInSet.versions.map((salvaged) => ({ keyInSet, salvaged })))
     .filter((candidate) => !isLeftover(candidate));
   if (all.length === 0) return unreadable(key);
   all.sort((a, b) => Number(a.salvaged.entry.header.modTimeNs - b.salvaged.entry.header.modTimeNs));
@@ -160,12 +160,12 @@ async function copyVersions(key: RescuedKey, options: CopyOptions): Promise<Copy
 
 /** No result if the sink has no delete markers. */
 async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<CopyResult[]> {
-  const facts = await factsOf(candidate, options);
+  const info = await infoOf(candidate, options);
   try {
-    const target = await options.sink.writeMarker?.(facts.bucket, facts.key);
-    return target === undefined ? [] : [{ ...facts, outcome: 'marker', target, holes: [], why: '' }];
+    const target = await options.sink.writeMarker?.(info.bucket, info.key);
+    return target === undefined ? [] : [{ ...info, outcome: 'marker', target, holes: [], why: '' }];
   } catch (error) {
-    return [failed(facts, error)];
+    return [failed(info, error)];
   }
 }
 
@@ -180,12 +180,12 @@ async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<Co
       candidate.salvaged.good < candidate.salvaged.needed
         ? lost(candidate, options)
         : {
-            ...(await factsOf(candidate, options)),
+            ...(await infoOf(candidate, options)),
             outcome: 'failed',
             target: '',
             holes: [],
             why:
-              `the object is on ${candidate.place.set.drives.map(({ path }) => path).join(', ')}, from a ` +
+              `the object is on ${candidate.keyInSet.set.drives.map(({ path }) => path).join(', ')}, from a ` +
               'different deployment than the majority of the drives, which have an object with the same name; ' +
               'copy it separately to another directory',
           },
@@ -194,15 +194,15 @@ async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<Co
 }
 
 async function copyOne(candidate: Candidate, isLatest: boolean, options: CopyOptions): Promise<CopyResult> {
-  const facts = await factsOf(candidate, options);
+  const info = await infoOf(candidate, options);
   const version = candidate.salvaged.version as ObjectVersion;
   const obstacle = whereOnTier(version);
-  if (obstacle !== undefined) return { ...facts, outcome: 'failed', target: '', holes: [], why: obstacle };
+  if (obstacle !== undefined) return { ...info, outcome: 'failed', target: '', holes: [], why: obstacle };
   try {
     const { target, isPresent } = await options.sink.write(await jobOf(candidate, isLatest, options));
-    return { ...facts, outcome: isPresent ? 'present' : 'copied', target, holes: [], why: '' };
+    return { ...info, outcome: isPresent ? 'present' : 'copied', target, holes: [], why: '' };
   } catch (error) {
-    return failed(facts, (isStorageError(error, 'read-quorum') ? lostCopyError(version) : undefined) ?? error);
+    return failed(info, (isStorageError(error, 'read-quorum') ? lostCopyError(version) : undefined) ?? error);
   }
 }
 
@@ -212,43 +212,51 @@ async function copyPartial(candidate: Candidate, isLatest: boolean, options: Cop
   if (options.sink.writePartial === undefined || obstacle !== undefined)
     return {
       ...(await lost(candidate, options)),
-      ...(obstacle !== undefined && { why: `${explainDamage(candidate.place.set, candidate.salvaged)}; ${obstacle}` }),
+      ...(obstacle !== undefined && {
+        why: `${explainDamage(candidate.keyInSet.set, candidate.salvaged)}; ${obstacle}`,
+      }),
     };
-  const facts = await factsOf(candidate, options);
+  const info = await infoOf(candidate, options);
   try {
     const { target, holes } = await options.sink.writePartial(await jobOf(candidate, isLatest, options));
-    return { ...facts, outcome: 'partial', target, holes, why: explainDamage(candidate.place.set, candidate.salvaged) };
+    return {
+      ...info,
+      outcome: 'partial',
+      target,
+      holes,
+      why: explainDamage(candidate.keyInSet.set, candidate.salvaged),
+    };
   } catch (error) {
-    return failed(facts, error);
+    return failed(info, error);
   }
 }
 
-type Facts = Omit<CopyResult, 'outcome' | 'target' | 'holes' | 'why'>;
+type CopyInfo = Omit<CopyResult, 'outcome' | 'target' | 'holes' | 'why'>;
 
-function failed(facts: Facts, error: unknown): CopyResult {
+function failed(info: CopyInfo, error: unknown): CopyResult {
   if (!(error instanceof Error) || (error instanceof StorageError && error.code === 'aborted')) throw error;
   const isLost = error instanceof StorageError && (error.code === 'read-quorum' || error.code === 'checksum-mismatch');
-  return { ...facts, outcome: isLost ? 'lost' : 'failed', target: '', holes: [], why: error.message };
+  return { ...info, outcome: isLost ? 'lost' : 'failed', target: '', holes: [], why: error.message };
 }
 
 async function lost(candidate: Candidate, options: CopyOptions): Promise<CopyResult> {
   return {
-    ...(await factsOf(candidate, options)),
+    ...(await infoOf(candidate, options)),
     outcome: 'lost',
     target: '',
     holes: [],
-    why: explainDamage(candidate.place.set, candidate.salvaged),
+    why: explainDamage(candidate.keyInSet.set, candidate.salvaged),
   };
 }
 
 /** A key whose metadata no drive can read. */
-function unreadable({ bucket, key, places }: RescuedKey): CopyResult[] {
-  const faults = places.flatMap(({ faults: all, versions, set }) =>
+function unreadable({ bucket, key, copies }: RescuedKey): CopyResult[] {
+  const faults = copies.flatMap(({ faults: all, versions, set }) =>
     versions.length > 0
       ? []
       : all.flatMap((fault, i) => (fault === undefined ? [] : [`${set.drives[i]?.path}: ${fault}`])),
   );
-  if (faults.length === 0 || places.some(({ versions }) => versions.length > 0)) return [];
+  if (faults.length === 0 || copies.some(({ versions }) => versions.length > 0)) return [];
   return [
     {
       bucket,
@@ -266,14 +274,14 @@ function unreadable({ bucket, key, places }: RescuedKey): CopyResult[] {
   ];
 }
 
-function readOf({ place: { bucket, path }, salvaged }: Candidate): StoredVersion {
+function readOf({ keyInSet: { bucket, path }, salvaged }: Candidate): StoredVersion {
   const { entry, version, shards } = salvaged;
   return { entry, version: withoutTier(version as ObjectVersion), volume: bucket, path, shards };
 }
 
 /** Throws if an encryption key is missing or wrong. */
 async function jobOf(candidate: Candidate, isLatest: boolean, { signal, keysFor }: CopyOptions): Promise<CopyJob> {
-  const { bucket, key } = candidate.place;
+  const { bucket, key } = candidate.keyInSet;
   return {
     bucket,
     key,
@@ -289,14 +297,14 @@ function timeOf({ entry }: SalvagedVersion): Date {
 }
 
 /** The version's attributes as clients see them, as far as the available keys allow. */
-async function factsOf({ place: { bucket, key }, salvaged }: Candidate, { keysFor }: CopyOptions): Promise<Facts> {
+async function infoOf({ keyInSet: { bucket, key }, salvaged }: Candidate, { keysFor }: CopyOptions): Promise<CopyInfo> {
   const { version } = salvaged;
-  const facts = { bucket, key, versionId: version.versionId, modTime: timeOf(salvaged) };
-  if (version.kind !== 'object') return { ...facts, size: 0, etag: '', metaUser: new Map() };
+  const info = { bucket, key, versionId: version.versionId, modTime: timeOf(salvaged) };
+  if (version.kind !== 'object') return { ...info, size: 0, etag: '', metaUser: new Map() };
   if (!isTransformed(version))
-    return { ...facts, size: version.size, etag: etagOf(version), metaUser: version.metaUser };
+    return { ...info, size: version.size, etag: etagOf(version), metaUser: version.metaUser };
   return {
-    ...facts,
+    ...info,
     size: clientSize(version),
     etag: await etagFor(version, { bucket, key }, keysFor),
     metaUser: version.metaUser,

@@ -6,7 +6,7 @@ import { isErrno, StorageError, UsageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { refuseCaseCollision } from '../../operations/index.js';
 import { salvagedRanges } from '../../store/index.js';
-import { driveFinder } from '../drive-around.js';
+import { driveFinder } from '../drive-finder.js';
 import { readAround, readChecked, wrongBytes } from './content.js';
 import { writeOpened } from './partial-content.js';
 import type { CopyJob, CopySink, Hole } from './copy.js';

@@ -14,7 +14,7 @@ import {
   type FormatAlgorithm,
   type FormatJson,
 } from '../../format/index.js';
-import { tableKey } from '../format/sighting.js';
+import { tableKey } from '../format/observation.js';
 import type { IdentifiedDrive, IdentifiedSet } from './identify.js';
 
 export interface FormattedDrive {
@@ -26,7 +26,7 @@ export interface FormattedDrive {
   readonly driveId: string;
   readonly bytes: Uint8Array;
   readonly replaces: Uint8Array | undefined;
-  /** How its place is known, as a clause. */
+  /** How its slot is known, as a clause. */
   readonly because: string;
   /** It has this identity already: nothing to do. */
   readonly isDone: boolean;
@@ -125,28 +125,28 @@ const NO_TABLE: FormatJson = {
 };
 
 function identityOf(
-  { path, sighting, agreeing, sampled }: IdentifiedDrive,
+  { path, observation, agreeing, sampled }: IdentifiedDrive,
   { drives }: IdentifiedSet,
   table: FormatJson,
   driveId: string,
 ) {
-  const { format } = sighting;
+  const { format } = observation;
   const isDone =
     format?.driveId === driveId && format.deploymentId === table.deploymentId && tableKey(format) === tableKey(table);
   // Reusing a peer's file with a different drive ID preserves the other fields that its release wrote.
   const peer = drives.find(
     (other) =>
-      other.sighting.bytes !== undefined &&
-      other.sighting.format?.deploymentId === table.deploymentId &&
-      tableKey(other.sighting.format) === tableKey(table),
+      other.observation.bytes !== undefined &&
+      other.observation.format?.deploymentId === table.deploymentId &&
+      tableKey(other.observation.format) === tableKey(table),
   );
   const bytes =
-    peer?.sighting.bytes === undefined
+    peer?.observation.bytes === undefined
       ? encodeFormatJson({ ...table, driveId })
-      : withDriveId(peer.sighting.bytes, driveId);
+      : withDriveId(peer.observation.bytes, driveId);
   const because =
     sampled > 0 ? `${agreeing} of ${sampled} sampled objects agree` : "recorded in the drive's format.json";
-  return { path, driveId, bytes, replaces: sighting.bytes, because, isDone };
+  return { path, driveId, bytes, replaces: observation.bytes, because, isDone };
 }
 
 interface NewPool {

@@ -5,8 +5,8 @@ import { planFormats, type FormatPlan } from './format-plan.js';
 import { openRescue } from './open.js';
 
 /** Inspects the drives and returns a plan. Writes nothing. Throws a UsageError if anything is uncertain. */
-export async function prepareFormats(places: readonly string[], knownId: string | undefined): Promise<FormatPlan> {
-  const rescue = await openRescue(places);
+export async function prepareFormats(locations: readonly string[], knownId: string | undefined): Promise<FormatPlan> {
+  const rescue = await openRescue(locations);
   try {
     for (const { endpoint } of rescue.drives) await refuseRunningServer(await realpath(endpoint).catch(() => endpoint));
     const plan = planFormats({ sets: rescue.sets, deploymentId: rescue.deploymentId, knownId });

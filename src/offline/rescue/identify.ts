@@ -6,14 +6,14 @@ import { setChooser } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { mostFrequent, SET_DRIVES_MAX } from '../../base/index.js';
 import type { FormatJson } from '../../format/index.js';
-import { deploymentKey, tableKey, type FormatObservation } from '../format/sighting.js';
+import { deploymentKey, tableKey, type FormatObservation } from '../format/observation.js';
 import { groupDrives } from './group.js';
 import { sampleDrive, type Samples } from './samples.js';
 
 export interface IdentifiedDrive {
   readonly path: string;
   readonly drive: Drive;
-  readonly sighting: FormatObservation;
+  readonly observation: FormatObservation;
   /** From 0; undefined if unknown. */
   readonly slot: number | undefined;
   /** Objects looked at, and how many of them agree on the slot. */
@@ -51,13 +51,13 @@ export interface Identified {
 interface Looked {
   readonly path: string;
   readonly drive: Drive;
-  readonly sighting: FormatObservation;
+  readonly observation: FormatObservation;
   readonly samples: Samples;
 }
 
 /** Reads the first objects of every drive. Rejects for bugs only. */
 export async function identify(
-  drives: readonly { readonly path: string; readonly drive: Drive; readonly sighting: FormatObservation }[],
+  drives: readonly { readonly path: string; readonly drive: Drive; readonly observation: FormatObservation }[],
 ): Promise<Identified> {
   const looked = await Promise.all(
     drives.map(async (one): Promise<Looked> => ({ ...one, samples: await sampleDrive(one.drive) })),
@@ -67,23 +67,23 @@ export async function identify(
   const taken = new Set<string>();
   const sets: IdentifiedSet[] = [];
   const strays: IdentifiedDrive[] = [];
-  const isNamed = (group: readonly number[]): boolean => group.some((i) => looked[i]?.sighting.format !== undefined);
+  const isNamed = (group: readonly number[]): boolean => group.some((i) => looked[i]?.observation.format !== undefined);
   // Groups with a format.json are placed first.
   for (const group of groups.sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)) || b.length - a.length)) {
     const members = group.flatMap((i) => looked[i] ?? []);
     const foreign = foreignOf(members, tables);
-    const place = foreign === undefined ? placeOf(members, tables, taken) : NO_PLACE;
+    const position = foreign === undefined ? positionOf(members, tables, taken) : NO_POSITION;
     const size =
-      place.table?.sets[0]?.length ??
+      position.table?.sets[0]?.length ??
       mostFrequent(members.flatMap(({ samples }) => [...samples.values()].map(({ setSize }) => setSize)));
     if (size === undefined)
       strays.push(
         ...members.map((member) => ({
           ...identified(member, undefined, undefined),
-          remark: foreign ?? member.sighting.failure?.remark ?? 'the drive could not be identified',
+          remark: foreign ?? member.observation.failure?.remark ?? 'the drive could not be identified',
         })),
       );
-    else sets.push(setOf(members, place, size, foreign));
+    else sets.push(setOf(members, position, size, foreign));
   }
   sets.sort(
     (a, b) =>
@@ -104,7 +104,7 @@ function firstPath({ drives }: IdentifiedSet): string {
 
 /** One format for each pool of the deployment that most drives name. */
 function tablesOf(looked: readonly Looked[]): FormatJson[] {
-  const formats = looked.flatMap(({ sighting: { format } }) =>
+  const formats = looked.flatMap(({ observation: { format } }) =>
     format === undefined || format.sets.length === 0 ? [] : [format],
   );
   const deployment = mostFrequent(formats.map(deploymentKey));
@@ -114,10 +114,10 @@ function tablesOf(looked: readonly Looked[]): FormatJson[] {
   return [...tables.values()];
 }
 
-/** Drives without objects join those of the same place in the table, or each other. */
+/** Drives without objects join those of the same slot in the table, or each other. */
 function joinByFormat(groups: number[][], looked: readonly Looked[], tables: readonly FormatJson[]): number[][] {
-  const placeIn = (i: number): string | undefined => {
-    const format = looked[i]?.sighting.format;
+  const positionIn = (i: number): string | undefined => {
+    const format = looked[i]?.observation.format;
     const table = tables.findIndex((one) => format !== undefined && tableKey(one) === tableKey(format));
     const set = tables[table]?.sets.findIndex((ids) => ids.includes(format?.driveId ?? '')) ?? -1;
     return set < 0 ? undefined : `${table} ${set}`;
@@ -125,28 +125,28 @@ function joinByFormat(groups: number[][], looked: readonly Looked[], tables: rea
   const isEmpty = (group: readonly number[]): boolean => group.every((i) => looked[i]?.samples.size === 0);
   const joined = groups.filter((group) => !isEmpty(group)).map((group) => [...group]);
   for (const group of groups.filter(isEmpty)) {
-    const place = placeIn(group[0] ?? -1);
+    const position = positionIn(group[0] ?? -1);
     const same =
-      place === undefined
+      position === undefined
         ? undefined
-        : joined.find((other) => mostFrequent(other.flatMap((i) => placeIn(i) ?? [])) === place);
+        : joined.find((other) => mostFrequent(other.flatMap((i) => positionIn(i) ?? [])) === position);
     if (same === undefined) joined.push([...group]);
     else same.push(...group);
   }
   return joined;
 }
 
-interface Place {
+interface SetPosition {
   readonly table: FormatJson | undefined;
   readonly pool: number | undefined;
   readonly set: number | undefined;
 }
 
-const NO_PLACE: Place = { table: undefined, pool: undefined, set: undefined };
+const NO_POSITION: SetPosition = { table: undefined, pool: undefined, set: undefined };
 
 /** Returns a remark if most drives of a group belong to a different deployment than these tables. */
 function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): string | undefined {
-  const formats = members.flatMap(({ sighting: { format } }) => format ?? []);
+  const formats = members.flatMap(({ observation: { format } }) => format ?? []);
   const named = mostFrequent(formats.map(deploymentKey));
   if (table === undefined || named === undefined || named === deploymentKey(table)) return undefined;
   const id = formats.find((format) => deploymentKey(format) === named)?.deploymentId ?? '';
@@ -157,10 +157,10 @@ function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): 
  * The pool that most of the drives name and the set that their keys hash to; without any format.json, the free position
  * that matches the keys.
  */
-function placeOf(members: readonly Looked[], tables: readonly FormatJson[], taken: Set<string>): Place {
+function positionOf(members: readonly Looked[], tables: readonly FormatJson[], taken: Set<string>): SetPosition {
   const named = mostFrequent(
     members
-      .flatMap(({ sighting: { format } }) =>
+      .flatMap(({ observation: { format } }) =>
         format === undefined ? [] : [tables.findIndex((table) => tableKey(table) === tableKey(format))],
       )
       .filter((i) => i >= 0),
@@ -172,7 +172,7 @@ function placeOf(members: readonly Looked[], tables: readonly FormatJson[], take
     if (table === undefined || (size !== undefined && table.sets[0]?.length !== size)) continue;
     const byFormat = mostFrequent(
       members
-        .flatMap(({ sighting: { format } }) =>
+        .flatMap(({ observation: { format } }) =>
           format === undefined ? [] : [table.sets.findIndex((ids) => ids.includes(format.driveId))],
         )
         .filter((i) => i >= 0),
@@ -183,7 +183,7 @@ function placeOf(members: readonly Looked[], tables: readonly FormatJson[], take
     taken.add(`${pool} ${set}`);
     return { table, pool, set };
   }
-  return NO_PLACE;
+  return NO_POSITION;
 }
 
 function keysOf(members: readonly Looked[]): string[] {
@@ -192,7 +192,7 @@ function keysOf(members: readonly Looked[]): string[] {
 
 function setOf(
   members: readonly Looked[],
-  { table, pool, set }: Place,
+  { table, pool, set }: SetPosition,
   size: number,
   foreign: string | undefined,
 ): IdentifiedSet {
@@ -200,7 +200,7 @@ function setOf(
     const formatSlot =
       table === undefined || set === undefined
         ? undefined
-        : table.sets[set]?.indexOf(member.sighting.format?.driveId ?? '');
+        : table.sets[set]?.indexOf(member.observation.format?.driveId ?? '');
     const found = identified(
       member,
       // Nearly all records hold the shard index, so that interpretation gets twice the weight.
@@ -231,7 +231,7 @@ function setOf(
 }
 
 function identified(
-  { path, drive, sighting, samples }: Looked,
+  { path, drive, observation, samples }: Looked,
   byObjects: number | undefined,
   byFormat: number | undefined,
 ): IdentifiedDrive {
@@ -239,13 +239,13 @@ function identified(
     ({ slot, slotInPlace }) => slot === byObjects || slotInPlace === byObjects,
   ).length;
   const remarks = [
-    sighting.failure?.remark ?? '',
-    sighting.format !== undefined && byObjects !== undefined && byFormat !== byObjects
+    observation.failure?.remark ?? '',
+    observation.format !== undefined && byObjects !== undefined && byFormat !== byObjects
       ? byFormat === undefined
         ? 'format.json belongs to another drive'
         : `format.json indicates drive ${byFormat + 1}, but the objects indicate drive ${byObjects + 1}`
       : '',
-    sighting.isHealing ? 'healing was in progress' : '',
+    observation.isHealing ? 'healing was in progress' : '',
     samples.size === 0
       ? 'contains no objects'
       : agreeing < samples.size
@@ -255,7 +255,7 @@ function identified(
   return {
     path,
     drive,
-    sighting,
+    observation,
     slot: byObjects ?? byFormat,
     sampled: samples.size,
     agreeing,

@@ -13,7 +13,7 @@ export { bucketsOf, latestOf, rescuedKeys, type RescuedKey } from './keys.js';
 export { findObject } from './one-object.js';
 export type { IdentifiedDrive } from './identify.js';
 export { openRescue, type Rescue } from './open.js';
-export type { PictureColumn } from './picture.js';
+export type { DamageMapColumn } from './damage-map.js';
 export { scanDrives, explainDamage, type Counts, type DriveCounts, type ScanProblem, type ScanReport } from './scan.js';
 export { serverSink } from './server-sink.js';
 export { verifyDrives, type VerifySummary, type ShardMismatch } from './verify.js';

@@ -24,7 +24,7 @@ export interface KeyInSet extends SalvagedKey {
 export interface RescuedKey {
   readonly bucket: string;
   readonly key: string;
-  readonly places: readonly KeyInSet[];
+  readonly copies: readonly KeyInSet[];
   /** True if the key is from a different deployment than most of the drives, and those have the same key. */
   readonly isNamesake: boolean;
 }
@@ -73,16 +73,16 @@ export async function* rescuedKeys(
           undefined,
         );
       if (first === undefined) return;
-      const places: KeyInSet[] = [];
+      const copies: KeyInSet[] = [];
       for (const stream of streams) {
         if (stream.next?.key !== first) continue;
-        places.push(stream.next);
+        copies.push(stream.next);
         stream.isFresh = false;
       }
-      yield* byDeployment(places).map((own, i) => ({
+      yield* byDeployment(copies).map((own, i) => ({
         bucket,
         key: first,
-        places: withoutDoubles(own.sort((a, b) => newestOf(b) - newestOf(a))),
+        copies: withoutDoubles(own.sort((a, b) => newestOf(b) - newestOf(a))),
         isNamesake: i > 0,
       }));
     }
@@ -92,18 +92,18 @@ export async function* rescuedKeys(
 }
 
 /** Groups by deployment, the majority's first: a newer version supersedes an older one only within a deployment. */
-function byDeployment(places: readonly KeyInSet[]): KeyInSet[][] {
-  const others = [...new Set(places.flatMap(({ set }) => set.foreign ?? []))];
+function byDeployment(copies: readonly KeyInSet[]): KeyInSet[][] {
+  const others = [...new Set(copies.flatMap(({ set }) => set.foreign ?? []))];
   return [undefined, ...others]
-    .map((name) => places.filter(({ set }) => set.foreign === name))
+    .map((name) => copies.filter(({ set }) => set.foreign === name))
     .filter((own) => own.length > 0);
 }
 
 /** Pools may hold a version twice after a rewrite. The older copy is a leftover if the newer one is readable. */
-function withoutDoubles(places: readonly KeyInSet[]): readonly KeyInSet[] {
-  if (places.length === 1) return places;
+function withoutDoubles(copies: readonly KeyInSet[]): readonly KeyInSet[] {
+  if (copies.length === 1) return copies;
   const newest = new Map<string, SalvagedVersion>();
-  for (const one of places.flatMap(({ versions }) => versions)) {
+  for (const one of copies.flatMap(({ versions }) => versions)) {
     const { versionId, modTimeNs } = one.version;
     const isReadable = one.verdict === 'whole' || one.verdict === 'degraded';
     if (isReadable && modTimeNs > (newest.get(versionId)?.version.modTimeNs ?? 0n)) newest.set(versionId, one);
@@ -112,9 +112,9 @@ function withoutDoubles(places: readonly KeyInSet[]): readonly KeyInSet[] {
     const other = newest.get(one.version.versionId);
     return other !== undefined && other !== one && other.version.modTimeNs >= one.version.modTimeNs;
   };
-  return places.map((place) => ({
-    ...place,
-    versions: place.versions.map((one) => (isDouble(one) ? { ...one, verdict: 'leftover' as const } : one)),
+  return copies.map((keyInSet) => ({
+    ...keyInSet,
+    versions: keyInSet.versions.map((one) => (isDouble(one) ? { ...one, verdict: 'leftover' as const } : one)),
   }));
 }
 
@@ -149,11 +149,11 @@ function newestOf({ versions }: KeyInSet): number {
 
 /** The version that a read of the key should return, and its location; undefined if none can be read. */
 export function latestOf({
-  places,
-}: RescuedKey): { readonly place: KeyInSet; readonly salvaged: SalvagedVersion } | undefined {
-  for (const place of places) {
-    const salvaged = place.versions.find(({ isLatest }) => isLatest);
-    if (salvaged !== undefined) return { place, salvaged };
+  copies,
+}: RescuedKey): { readonly keyInSet: KeyInSet; readonly salvaged: SalvagedVersion } | undefined {
+  for (const keyInSet of copies) {
+    const salvaged = keyInSet.versions.find(({ isLatest }) => isLatest);
+    if (salvaged !== undefined) return { keyInSet, salvaged };
   }
   return undefined;
 }

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { UsageError } from '../../base/index.js';
 import { DriveThreads, LocalDrive, type Drive } from '../../drive/index.js';
 import type { SalvageSet } from '../../store/index.js';
-import { expandPlaces, lookAt } from '../format/sighting.js';
+import { expandLocations, lookAt } from '../format/observation.js';
 import { identify, type Identified, type IdentifiedDrive, type IdentifiedSet } from './identify.js';
 
 export interface RescueSet extends IdentifiedSet {
@@ -28,8 +28,8 @@ const DEADLINE_MS = 300_000;
 const THREADS_MAX = 4;
 
 /** Expands ranges such as `/data{1...4}`. Throws a UsageError if a directory does not exist or is given twice. */
-export async function openRescue(places: readonly string[]): Promise<Rescue> {
-  const paths = expandPlaces(places);
+export async function openRescue(locations: readonly string[]): Promise<Rescue> {
+  const paths = expandLocations(locations);
   if (paths.length === 0)
     throw new UsageError('no drive was specified', 'specify the directories of all surviving drives, in any order');
   if (new Set(paths).size < paths.length)
@@ -50,7 +50,7 @@ export async function openRescue(places: readonly string[]): Promise<Rescue> {
   try {
     const found = await identify(
       await Promise.all(
-        drives.map(async (drive) => ({ path: drive.endpoint, drive, sighting: await lookAt(drive.endpoint) })),
+        drives.map(async (drive) => ({ path: drive.endpoint, drive, observation: await lookAt(drive.endpoint) })),
       ),
     );
     return { ...found, drives, sets: named(found), close };
@@ -70,10 +70,10 @@ function named({ sets }: Identified): RescueSet[] {
         : `pool ${set.pool + 1}, set ${set.set + 1}`,
     salvage: {
       size: set.size,
-      sources: set.drives.map(({ drive, slot, sampled, sighting }) => ({
+      sources: set.drives.map(({ drive, slot, sampled, observation }) => ({
         drive,
         homeSlot: slot,
-        isComplete: sampled > 0 && !sighting.isHealing,
+        isComplete: sampled > 0 && !observation.isHealing,
       })),
     },
   }));

@@ -3,7 +3,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 import { whereOnTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
 import type { Rescue } from './open.js';
-import { Picture } from './picture.js';
+import { DamageMap } from './damage-map.js';
 
 /** Versions, delete markers too. */
 export interface Counts {
@@ -44,7 +44,7 @@ export interface ScanReport {
   readonly unreadableKeys: number;
   /** By set and its drives, in the rescue's order. */
   readonly drives: readonly (readonly DriveCounts[])[];
-  readonly picture: Picture;
+  readonly damageMap: DamageMap;
 }
 
 export interface ScanOptions {
@@ -68,38 +68,43 @@ export async function scanDrives(rescue: Rescue, options: ScanOptions): Promise<
       states: { ok: 0, misplaced: 0, missing: 0, corrupt: 0, outdated: 0, offline: 0, unknown: 0 },
     })),
   );
-  const picture = new Picture(drives.flat().length);
+  const damageMap = new DamageMap(drives.flat().length);
   const report = {
     objects: noCounts(),
     system: noCounts(),
     buckets: new Map<string, Counts>(),
     unreadableKeys: 0,
     drives,
-    picture,
+    damageMap,
   };
   for (const bucket of [...(await bucketsOf(rescue)), SYSTEM_VOLUME]) {
     const own = noCounts();
     if (bucket !== SYSTEM_VOLUME) report.buckets.set(bucket, own);
     const total = bucket === SYSTEM_VOLUME ? report.system : report.objects;
-    for await (const { places } of rescuedKeys(rescue, bucket, { prefix: '', ...options })) {
+    for await (const { copies } of rescuedKeys(rescue, bucket, { prefix: '', ...options })) {
       options.onKey?.();
-      for (const place of places) {
-        if (place.versions.length === 0 && place.faults.some((fault) => fault !== undefined)) {
+      for (const keyInSet of copies) {
+        if (keyInSet.versions.length === 0 && keyInSet.faults.some((fault) => fault !== undefined)) {
           report.unreadableKeys++;
-          await options.onProblem(unreadable(place));
+          await options.onProblem(unreadable(keyInSet));
           continue;
         }
-        const setIndex = rescue.sets.indexOf(place.set);
-        for (const salvaged of place.versions) {
+        const setIndex = rescue.sets.indexOf(keyInSet.set);
+        for (const salvaged of keyInSet.versions) {
           for (const counts of [own, total]) count(counts, salvaged);
           if (salvaged.verdict !== 'leftover') {
             salvaged.states.forEach((state, i) => {
               const row = drives[setIndex]?.[i];
               if (row !== undefined) row.states[state]++;
             });
-            picture.add(`${bucket}/${place.key}`, salvaged.verdict, firstRows.get(place.set) ?? 0, salvaged.states);
+            damageMap.add(
+              `${bucket}/${keyInSet.key}`,
+              salvaged.verdict,
+              firstRows.get(keyInSet.set) ?? 0,
+              salvaged.states,
+            );
           }
-          if (salvaged.verdict !== 'whole') await options.onProblem(problemOf(place, salvaged));
+          if (salvaged.verdict !== 'whole') await options.onProblem(problemOf(keyInSet, salvaged));
         }
       }
     }

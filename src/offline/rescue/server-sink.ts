@@ -2,7 +2,7 @@
 import { withLock } from '../../bucket/index.js';
 import type { S3 } from '../../client/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
-import type { RemotePlace } from '../../operations/index.js';
+import type { RemoteLocation } from '../../operations/index.js';
 import { etagOf, type ByteRange } from '../../store/index.js';
 import { ensureBucket } from '../content/bucket.js';
 import { sendPlain } from '../content/send.js';
@@ -14,11 +14,11 @@ import { smallContent } from './folder-sink.js';
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 
 /** @param keepsVersions several versions of a key are written, and must not replace each other */
-export function serverSink(target: RemotePlace, { keepsVersions = false } = {}): CopySink {
+export function serverSink(target: RemoteLocation, { keepsVersions = false } = {}): CopySink {
   /** Maps buckets to whether this run created them. */
   const buckets = new Map<string, Promise<boolean>>();
   const versioned = new Map<string, Promise<void>>();
-  const placeOf = async (
+  const locationOf = async (
     bucket: string,
     key: string,
     needsVersioning: boolean,
@@ -37,20 +37,20 @@ export function serverSink(target: RemotePlace, { keepsVersions = false } = {}):
   return {
     async write(job) {
       const needsVersioning = keepsVersions && !(job.isLatest && job.read.version.versionId === NULL_VERSION_ID);
-      const place = await placeOf(job.bucket, job.key, needsVersioning);
-      await send(target.s3, place, job);
-      return { target: place.name, isPresent: false };
+      const location = await locationOf(job.bucket, job.key, needsVersioning);
+      await send(target.s3, location, job);
+      return { target: location.name, isPresent: false };
     },
     async writeMarker(bucket, key) {
-      const place = await placeOf(bucket, key, true);
-      await target.s3.delete(place.bucket, place.key);
-      return place.name;
+      const location = await locationOf(bucket, key, true);
+      await target.s3.delete(location.bucket, location.key);
+      return location.name;
     },
   };
 }
 
 /** Versioning cannot be disabled again, so it is enabled only on a bucket that this run created. */
-async function requireVersioning({ s3, alias }: RemotePlace, bucket: string, isNew: boolean): Promise<void> {
+async function requireVersioning({ s3, alias }: RemoteLocation, bucket: string, isNew: boolean): Promise<void> {
   if (isNew) await s3.setVersioning(bucket, 'Enabled');
   else if ((await s3.versioningOf(bucket)) !== 'Enabled')
     throw new Error(

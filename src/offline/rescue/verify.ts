@@ -3,7 +3,7 @@
  * One pass over the bytes; nothing is written.
  */
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { heldStripes, judgeStripe, whereOnTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
+import { heldStripes, checkStripe, whereOnTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
 import type { Rescue } from './open.js';
 
@@ -36,7 +36,7 @@ export interface VerifySummary {
     readonly wrong: number;
     readonly states: Readonly<Partial<Record<VerifiedState, number>>>;
   }[];
-  /** By set: places without a drive. */
+  /** By set: slots without a drive. */
   readonly missing: readonly { readonly set: string; readonly slots: readonly number[] }[];
 }
 
@@ -55,21 +55,21 @@ export async function verifyDrives(rescue: Rescue, options: VerifyOptions): Prom
   for (const bucket of options.bucket === undefined
     ? [...(await bucketsOf(rescue)), SYSTEM_VOLUME]
     : [options.bucket]) {
-    for await (const { places } of rescuedKeys(rescue, bucket, {
+    for await (const { copies } of rescuedKeys(rescue, bucket, {
       prefix: options.prefix,
       scan: 'normal',
       signal: options.signal,
       onFailure: options.onFailure,
     })) {
-      for (const place of places) {
-        for (const salvaged of place.versions) {
-          const found = await verifyVersion(place, salvaged);
+      for (const keyInSet of copies) {
+        for (const salvaged of keyInSet.versions) {
+          const found = await verifyVersion(keyInSet, salvaged);
           sum.versions++;
           const isTiered = salvaged.version.kind === 'object' && whereOnTier(salvaged.version) !== undefined;
           if (isTiered) sum.tiered++;
           else sum.bytes += salvaged.version.kind === 'object' ? salvaged.version.size : 0;
           if (found.isUnproven) sum.unproven++;
-          const drives = found.states.map((state, i) => ({ path: place.set.drives[i]?.path ?? '', state }));
+          const drives = found.states.map((state, i) => ({ path: keyInSet.set.drives[i]?.path ?? '', state }));
           for (const { path, state } of drives) {
             const own = states.get(path) ?? {};
             states.set(path, { ...own, [state]: (own[state] ?? 0) + 1 });
@@ -79,9 +79,9 @@ export async function verifyDrives(rescue: Rescue, options: VerifyOptions): Prom
           sum.wrongVersions++;
           await options.onWrong({
             bucket,
-            key: place.key,
+            key: keyInSet.key,
             versionId: salvaged.version.versionId,
-            set: place.set.name,
+            set: keyInSet.set.name,
             verdict: salvaged.verdict,
             drives: wrong,
             isUnclear: found.isUnclear,
@@ -130,7 +130,7 @@ async function verifyVersion({ bucket, path }: KeyInSet, salvaged: SalvagedVersi
   for await (const { shards } of heldStripes({ ...salvaged, version, volume: bucket, path })) {
     for (let shard = 0; shard < dataShards + parityShards; shard++)
       if (shards[shard] === undefined) blame(shard, 'corrupt');
-    const verdict = judgeStripe(shards, dataShards);
+    const verdict = checkStripe(shards, dataShards);
     if (verdict.kind === 'odd') for (const shard of verdict.shards) blame(shard, 'unfit');
     isUnclear ||= verdict.kind === 'unclear';
     isUnproven ||= verdict.kind === 'unproven' && parityShards > 0;

@@ -99,7 +99,7 @@ export interface ClusterState {
   readonly deploymentId: string;
   readonly nodes: readonly NodeView[];
   readonly sets: readonly SetView[];
-  /** Drives that have no place in a set. */
+  /** Drives that have no slot in a set. */
   readonly strays: readonly DriveView[];
   readonly drivesOnline: number;
   readonly drivesOffline: number;

@@ -2,4 +2,4 @@
 export { watchFiles } from './folder-events.js';
 export { EventStream, type RemoteEvent } from './listen.js';
 export { addEventRule, eventRules, removeEventRule, removeEventRules, type EventRule } from './rules.js';
-export { listenEvents, ruleEvents } from './words.js';
+export { listenEvents, ruleEvents } from './event-names.js';

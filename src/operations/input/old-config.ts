@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { statSync } from 'node:fs';
 import { UsageError } from '../../base/index.js';
-import { exportedTarget, placeNamed, readConfigJson, Settings, type ConfigJson } from '../../config/index.js';
+import { exportedTarget, parseConfigTarget, readConfigJson, Settings, type ConfigJson } from '../../config/index.js';
 import { readSettings } from './settings-file.js';
 
 export interface OldConfig extends ConfigJson {
@@ -11,10 +11,10 @@ export interface OldConfig extends ConfigJson {
   readonly lines: readonly string[];
 }
 
-/** @param place the file, or the folder that it is in. Throws a UsageError. */
-export function readOldConfig(place: string): OldConfig {
-  const isFolder = statSync(place, { throwIfNoEntry: false })?.isDirectory() === true;
-  const file = isFolder ? join(place, 'config.json') : place;
+/** @param location the file, or the folder that it is in. Throws a UsageError. */
+export function readOldConfig(location: string): OldConfig {
+  const isFolder = statSync(location, { throwIfNoEntry: false })?.isDirectory() === true;
+  const file = isFolder ? join(location, 'config.json') : location;
   const text = readSettings(file);
   if (text === undefined)
     throw new UsageError(`File ${file} does not exist.`, 'Specify a config.json file or its directory.');
@@ -25,6 +25,6 @@ export function readOldConfig(place: string): OldConfig {
 function setLinesOf({ stored }: ConfigJson): string[] {
   const settings = new Settings({}, stored);
   return Object.entries(stored).flatMap(([name, targets]) =>
-    Object.keys(targets).map((target) => exportedTarget(settings, placeNamed(`${name}:${target}`)).trimEnd()),
+    Object.keys(targets).map((target) => exportedTarget(settings, parseConfigTarget(`${name}:${target}`)).trimEnd()),
   );
 }

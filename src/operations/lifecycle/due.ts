@@ -1,7 +1,7 @@
 /** Predicts a bucket's next lifecycle expirations from its listing. Works with any S3 server. */
 import { expiries, type DatedVersion, type Expiry, type LifecycleRule } from '../../bucket/index.js';
 import { list, type Listed } from '../objects/list.js';
-import type { RemotePlace } from '../transfer/place.js';
+import type { RemoteLocation } from '../transfer/location.js';
 
 export interface DueExpiration {
   readonly key: string;
@@ -25,14 +25,14 @@ interface ListedVersion extends DatedVersion {
 }
 
 export async function dueExpirations(
-  place: RemotePlace,
+  location: RemoteLocation,
   rules: readonly LifecycleRule[],
   signal: AbortSignal,
 ): Promise<DueList> {
   let first: DueExpiration[] = [];
   let count = 0;
   const add = async (key: string, listed: readonly Listed[]): Promise<void> => {
-    const versions = await Promise.all(listed.map((one) => datedVersion(place, rules, one)));
+    const versions = await Promise.all(listed.map((one) => datedVersion(location, rules, one)));
     const soonest = new Map<ListedVersion, DueExpiration>();
     for (const { version, dueMs, ruleId, takes } of expiries(rules, key, versions))
       if (!soonest.has(version))
@@ -42,7 +42,7 @@ export async function dueExpirations(
     if (first.length > 2 * SHOWN_MAX) first = earliest(first);
   };
   let versions: Listed[] = [];
-  for await (const one of list(place, { isRecursive: true, withVersions: true, signal })) {
+  for await (const one of list(location, { isRecursive: true, withVersions: true, signal })) {
     if (versions[0] !== undefined && versions[0].key !== one.key) {
       await add(versions[0].key, versions);
       versions = [];
@@ -58,7 +58,7 @@ const earliest = (due: readonly DueExpiration[]): DueExpiration[] =>
 
 /** Listings do not include tags, so they are fetched only if a rule filters on them. */
 async function datedVersion(
-  { s3, bucket }: RemotePlace,
+  { s3, bucket }: RemoteLocation,
   rules: readonly LifecycleRule[],
   { key, versionId, modifiedAt, isDeleteMarker = false, sizeBytes }: Listed,
 ): Promise<ListedVersion> {

@@ -2,13 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../base/index.js';
 import { isS3Error, md5Header } from '../../client/index.js';
-import type { RemotePlace } from '../transfer/place.js';
+import type { RemoteLocation } from '../transfer/location.js';
 
 /** Restores that are requested before the oldest is waited for. */
 const OUTSTANDING_MAX = 1000;
 const POLLING = { firstMs: 100, maxMs: 5000 };
 
-type Version = RemotePlace & { readonly versionId: string | undefined };
+type Version = RemoteLocation & { readonly versionId: string | undefined };
 
 interface RestoreOptions {
   readonly days: number;

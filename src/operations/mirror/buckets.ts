@@ -2,7 +2,7 @@
 import { opendir } from 'node:fs/promises';
 import { isS3Error, type S3 } from '../../client/index.js';
 import { getBucketPolicy, putBucketPolicy } from '../buckets/policy.js';
-import type { Place, RemotePlace } from '../transfer/place.js';
+import type { Location, RemoteLocation } from '../transfer/location.js';
 import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import type { MirrorRunOptions } from './run.js';
@@ -16,8 +16,8 @@ interface MirroredBucket {
 
 /** Creates on the target alias the buckets of the source that are missing there; yields each one on the way. */
 export async function* mirrorBuckets(
-  source: Place,
-  target: RemotePlace,
+  source: Location,
+  target: RemoteLocation,
   options: MirrorRunOptions,
   region: string,
 ): AsyncGenerator<MirroredBucket> {
@@ -60,7 +60,7 @@ async function createLike(source: S3, target: S3, bucket: string, region: string
 }
 
 /** Each subdirectory of a local source is a bucket. */
-async function namesIn(source: Place, signal: AbortSignal): Promise<string[]> {
+async function namesIn(source: Location, signal: AbortSignal): Promise<string[]> {
   if (source.kind === 'remote') return (await source.s3.listBuckets(signal)).map(({ name }) => name);
   const names: string[] = [];
   for await (const entry of await opendir(source.text))

@@ -1,6 +1,6 @@
 /** Implements `diff`: finds the names and contents that differ between two directories or prefixes. */
 import { mapInOrder } from '../../base/index.js';
-import type { Place } from '../transfer/place.js';
+import type { Location } from '../transfer/location.js';
 import { InvalidName, NoFile } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';
 import { isFolder, listFolder, type MirrorEntry } from './listing.js';
@@ -23,8 +23,8 @@ const COMPARE_PARALLEL = 8;
  * `mirror` does.
  */
 export async function* compareFolders(
-  first: Place,
-  second: Place,
+  first: Location,
+  second: Location,
   memoryDir: string,
   signal: AbortSignal,
   onUnreadable: (error: Error) => void,

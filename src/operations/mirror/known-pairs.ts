@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { sourceName, type Place } from '../transfer/place.js';
+import { sourceName, type Location } from '../transfer/location.js';
 
 export class KnownPairs {
   #before = new DigestSet();
@@ -19,7 +19,7 @@ export class KnownPairs {
   }
 
   /** Opens the cache for one source and target. Without `folder`, it is not persisted. */
-  static async open(folder: string | undefined, source: Place, target: Place): Promise<KnownPairs> {
+  static async open(folder: string | undefined, source: Location, target: Location): Promise<KnownPairs> {
     if (folder === undefined) return KnownPairs.inMemory();
     const name = hash('sha256', `${sourceName(source)}\0${sourceName(target)}`).slice(0, 32);
     const known = new KnownPairs(join(folder, 'mirrors', name));
@@ -74,28 +74,28 @@ class DigestSet {
   #slots = new BigUint64Array(1024);
 
   has(digest: bigint): boolean {
-    return this.#slots[this.#placeOf(digest)] === digest;
+    return this.#slots[this.#offsetOf(digest)] === digest;
   }
 
   add(digest: bigint): void {
-    const place = this.#placeOf(digest);
-    if (this.#slots[place] === digest) return;
-    this.#slots[place] = digest;
+    const location = this.#offsetOf(digest);
+    if (this.#slots[location] === digest) return;
+    this.#slots[location] = digest;
     this.size += 1;
     if (this.size * 2 <= this.#slots.length) return;
     const old = this.#slots;
     this.#slots = new BigUint64Array(old.length * 2);
-    for (const each of old) if (each !== 0n) this.#slots[this.#placeOf(each)] = each;
+    for (const each of old) if (each !== 0n) this.#slots[this.#offsetOf(each)] = each;
   }
 
   *values(): Generator<bigint> {
     for (const digest of this.#slots) if (digest !== 0n) yield digest;
   }
 
-  #placeOf(digest: bigint): number {
+  #offsetOf(digest: bigint): number {
     const mask = this.#slots.length - 1;
-    let place = Number(digest & 0xffff_ffffn) & mask;
-    while (this.#slots[place] !== 0n && this.#slots[place] !== digest) place = (place + 1) & mask;
-    return place;
+    let location = Number(digest & 0xffff_ffffn) & mask;
+    while (this.#slots[location] !== 0n && this.#slots[location] !== digest) location = (location + 1) & mask;
+    return location;
   }
 }

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { compareKeys, mapInOrder } from '../../base/index.js';
 import { isS3Error, type ObjectEntry } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
-import { placeInside, remoteAt, type Place, type RemotePlace } from '../transfer/place.js';
+import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
 import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
 
 const LOOKUP_PARALLEL = 8;
@@ -35,13 +35,17 @@ export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/'
  * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
  * Entries in directories that `filter` skips may be omitted.
  */
-export function listFolder(folder: Place, signal: AbortSignal, filter?: DirectoryFilter): AsyncGenerator<MirrorEntry> {
+export function listFolder(
+  folder: Location,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
   if (folder.kind === 'local') return listLocal(folder.text, signal, filter);
   return folder.bucket === '' ? listServer(folder, signal, filter) : listPrefix(folder, '', signal, filter);
 }
 
 async function* listServer(
-  server: RemotePlace,
+  server: RemoteLocation,
   signal: AbortSignal,
   filter?: DirectoryFilter,
 ): AsyncGenerator<MirrorEntry> {
@@ -56,7 +60,7 @@ async function* listServer(
 
 /** The part of `listFolder` that is at or below `names`, each of which may be a file, a directory or missing. */
 export async function* listNames(
-  folder: Place,
+  folder: Location,
   names: readonly string[],
   signal: AbortSignal,
   filter: DirectoryFilter,
@@ -85,7 +89,7 @@ export async function* listNames(
 
 /** One file or object, or, if `name` ends with a slash, one directory and its contents. */
 async function* listAt(
-  folder: Place,
+  folder: Location,
   name: string,
   signal: AbortSignal,
   filter: DirectoryFilter,
@@ -95,13 +99,13 @@ async function* listAt(
     for await (const entry of walkPath(resolve(folder.text), name, signal, filter)) yield localEntry(entry);
     return;
   }
-  const place = placeInside(folder, name) as RemotePlace;
+  const location = childLocation(folder, name) as RemoteLocation;
   if (name.endsWith('/')) {
-    yield* listPrefix(place, name, signal, filter);
+    yield* listPrefix(location, name, signal, filter);
     return;
   }
   try {
-    const head = await place.s3.head(place.bucket, place.key, { signal });
+    const head = await location.s3.head(location.bucket, location.key, { signal });
     yield objectEntry(name, { ...head, storageClass: head.storageClass || 'STANDARD' });
   } catch (error) {
     if (!isS3Error(error)) throw error;
@@ -109,8 +113,9 @@ async function* listAt(
     if (error.status === 404 || error.status === 405) return;
     // A user who may only list and write cannot use HEAD.
     if (error.status !== 403) throw error;
-    const [entry] = (await place.s3.listObjects(place.bucket, { prefix: place.key, maxKeys: 1, signal })).entries;
-    if (entry?.key === place.key) yield objectEntry(name, entry);
+    const [entry] = (await location.s3.listObjects(location.bucket, { prefix: location.key, maxKeys: 1, signal }))
+      .entries;
+    if (entry?.key === location.key) yield objectEntry(name, entry);
   }
 }
 
@@ -134,7 +139,7 @@ function localEntry(entry: WalkEntry): MirrorEntry {
 }
 
 async function* listPrefix(
-  folder: RemotePlace,
+  folder: RemoteLocation,
   leading: string,
   signal: AbortSignal,
   filter?: DirectoryFilter,

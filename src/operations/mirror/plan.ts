@@ -6,7 +6,7 @@ import { realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { mapInOrder, UsageError } from '../../base/index.js';
 import { passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
-import { placeInside, placeName, type Place } from '../transfer/place.js';
+import { childLocation, locationName, type Location } from '../transfer/location.js';
 import { LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
 import { isFolder, listFolder, listNames, type MirrorEntry } from './listing.js';
 import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
@@ -44,9 +44,9 @@ export type MirrorAction =
   /** The source does not have that name. */
   | { readonly kind: 'remove'; readonly name: string }
   /** Differs, but overwriting was not allowed. */
-  | { readonly kind: 'conflict'; readonly target: Place; readonly reason: 'size' | 'content' }
+  | { readonly kind: 'conflict'; readonly target: Location; readonly reason: 'size' | 'content' }
   /** Cannot be read or listed. `reason` is a NoFile if the entry holds no data. */
-  | { readonly kind: 'obstacle'; readonly place: Place; readonly reason: Error };
+  | { readonly kind: 'obstacle'; readonly location: Location; readonly reason: Error };
 
 /** Decides by name and storage class whether something takes part in the mirroring. */
 class MirrorFilter {
@@ -78,7 +78,7 @@ class MirrorFilter {
 }
 
 /** Skips the directories, prefixes and buckets in which nothing takes part on either side. */
-export function directoryFilter(source: Place, target: Place, options: MirrorOptions): DirectoryFilter {
+export function directoryFilter(source: Location, target: Location, options: MirrorOptions): DirectoryFilter {
   const [names, filter] = [new NameFilter(options), new MirrorFilter(options)];
   return {
     skipsDirectory: (name) =>
@@ -91,27 +91,27 @@ export function directoryFilter(source: Place, target: Place, options: MirrorOpt
  * The bucket of an entry of `folder`: part of the name if the folder is an entire alias. A local entry belongs to the
  * bucket that it has on the other side.
  */
-function bucketOf(folder: Place, other: Place, name: string): string {
+function bucketOf(folder: Location, other: Location, name: string): string {
   if (folder.kind === 'local') return other.kind === 'local' ? '' : bucketOf(other, folder, name);
   return folder.bucket === '' ? name.slice(0, Math.max(0, name.indexOf('/'))) : folder.bucket;
 }
 
 /** The name that `inner` has within `outer`; undefined when it lies elsewhere, or is the same. */
-function nameWithin(outer: Place, inner: Place): string | undefined {
-  const pathOf = (place: Place): string =>
-    place.kind === 'local'
-      ? resolve(place.text)
-      : [place.s3.alias.url, place.bucket, place.key].filter(Boolean).join('/');
-  const [above, below] = [outer, inner].map((place) => pathOf(place).replace(/\/*$/, '/')) as [string, string];
+function nameWithin(outer: Location, inner: Location): string | undefined {
+  const pathOf = (location: Location): string =>
+    location.kind === 'local'
+      ? resolve(location.text)
+      : [location.s3.alias.url, location.bucket, location.key].filter(Boolean).join('/');
+  const [above, below] = [outer, inner].map((location) => pathOf(location).replace(/\/*$/, '/')) as [string, string];
   return outer.kind === inner.kind && below !== above && below.startsWith(above)
     ? below.slice(above.length)
     : undefined;
 }
 
 /** A target inside the source would be copied repeatedly; a source inside the target would be deleted by `--remove`. */
-function refuseNesting(source: Place, target: Place, options: MirrorOptions): void {
+function refuseNesting(source: Location, target: Location, options: MirrorOptions): void {
   const filter = new MirrorFilter(options);
-  const isReached = (outer: Place, name: string | undefined): boolean =>
+  const isReached = (outer: Location, name: string | undefined): boolean =>
     name !== undefined && filter.reaches(name, bucketOf(outer, outer === source ? target : source, name));
   if (
     !isReached(source, nameWithin(source, target)) &&
@@ -119,15 +119,15 @@ function refuseNesting(source: Place, target: Place, options: MirrorOptions): vo
   )
     return;
   throw new UsageError(
-    `The source ${placeName(source)} and destination ${placeName(target)} cannot be subdirectories of each other.`,
+    `The source ${locationName(source)} and destination ${locationName(target)} cannot be subdirectories of each other.`,
     'Exclude the inner directory with --exclude "NAME/*".',
   );
 }
 
 /** Yields the actions in key order. Excluded names are left alone on both sides. */
 export async function* planMirror(
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   options: MirrorOptions,
   comparison: ContentComparison,
   scope?: PlanScope,
@@ -135,8 +135,8 @@ export async function* planMirror(
   refuseNesting(source, target, options);
   const { signal } = options;
   const filter = new MirrorFilter(options);
-  const isAdmitted = (entry: MirrorEntry | undefined, place: Place): boolean =>
-    entry === undefined || filter.admits(entry, bucketOf(place, place === source ? target : source, entry.name));
+  const isAdmitted = (entry: MirrorEntry | undefined, location: Location): boolean =>
+    entry === undefined || filter.admits(entry, bucketOf(location, location === source ? target : source, entry.name));
   const replacing = { ...options, isOverwriting: true, isKeepingExisting: false };
   const decide = async (pair: Pair): Promise<MirrorAction | undefined> => {
     if (!isAdmitted(pair.source, source)) return undefined;
@@ -146,7 +146,7 @@ export async function* planMirror(
     return actionFor(pair, source, target, isReplaceable ? replacing : options, comparison);
   };
   const directories = directoryFilter(source, target, options);
-  const list = (side: Place): AsyncGenerator<MirrorEntry> =>
+  const list = (side: Location): AsyncGenerator<MirrorEntry> =>
     scope?.names === undefined
       ? listFolder(side, signal, directories)
       : listNames(side, scope.names, signal, directories);
@@ -156,19 +156,21 @@ export async function* planMirror(
 
 async function actionFor(
   { source: from, target: to }: Pair,
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   options: MirrorOptions,
   comparison: ContentComparison,
 ): Promise<MirrorAction | undefined> {
   if (from?.obstacle !== undefined) {
     const isAbove = to !== undefined && to.name !== from.name;
-    return isAbove ? undefined : { kind: 'obstacle', place: placeInside(source, from.name), reason: from.obstacle };
+    return isAbove
+      ? undefined
+      : { kind: 'obstacle', location: childLocation(source, from.name), reason: from.obstacle };
   }
   if (from === undefined) {
     if (to === undefined || isBucket(target, to.name)) return undefined;
     if (to.obstacle !== undefined)
-      return { kind: 'obstacle', place: placeInside(target, to.name), reason: to.obstacle };
+      return { kind: 'obstacle', location: childLocation(target, to.name), reason: to.obstacle };
     const isReserved = target.kind === 'local' && to.name === LOST_AND_FOUND;
     return options.isRemoving && !isReserved ? { kind: 'remove', name: to.name } : undefined;
   }
@@ -187,15 +189,15 @@ async function actionFor(
   if (await comparison.areEqual(from, to)) return undefined;
   if (options.isOverwriting) return copy();
   const reason = from.sizeBytes === to.sizeBytes ? 'content' : 'size';
-  return { kind: 'conflict', target: placeInside(target, from.name), reason };
+  return { kind: 'conflict', target: childLocation(target, from.name), reason };
 }
 
 /** Buckets are created first and never removed. */
-const isBucket = (folder: Place, name: string): boolean =>
+const isBucket = (folder: Location, name: string): boolean =>
   folder.kind === 'remote' && folder.bucket === '' && name.indexOf('/') === name.length - 1;
 
 /** Returns why a local target entry cannot be overwritten, for example a link that points outside the target. */
-async function overwriteError(target: Place, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
+async function overwriteError(target: Location, { name, obstacle, isLink }: MirrorEntry): Promise<Error | undefined> {
   if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;
   const [root, end] = await Promise.all([realpath(target.text), realpath(join(target.text, name))]);
@@ -207,15 +209,22 @@ async function overwriteError(target: Place, { name, obstacle, isLink }: MirrorE
 }
 
 /** Returns why the target cannot have an entry of this name. */
-function nameError(source: Place, target: Place, { name, sizeBytes }: MirrorEntry): Error | undefined {
+function nameError(source: Location, target: Location, { name, sizeBytes }: MirrorEntry): Error | undefined {
   if (target.kind === 'local') return refusalOf(name, sizeBytes);
   if (target.bucket !== '' || name.includes('/')) return undefined;
   return new Error(
-    `\`${placeName(placeInside(source, name))}\` is not in a directory that can be mirrored as a bucket.`,
+    `\`${locationName(childLocation(source, name))}\` is not in a directory that can be mirrored as a bucket.`,
   );
 }
 
-function copyItemFor(source: Place, target: Place, entry: MirrorEntry, refusal: Error | undefined): CopyItem {
+function copyItemFor(source: Location, target: Location, entry: MirrorEntry, refusal: Error | undefined): CopyItem {
   const { name, sizeBytes, modifiedMs, etag } = entry;
-  return { source: placeInside(source, name), sizeBytes, modifiedMs, etag, target: placeInside(target, name), refusal };
+  return {
+    source: childLocation(source, name),
+    sizeBytes,
+    modifiedMs,
+    etag,
+    target: childLocation(target, name),
+    refusal,
+  };
 }

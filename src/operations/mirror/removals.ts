@@ -7,15 +7,15 @@ import { join, resolve } from 'node:path';
 import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
-import { placeInside, placeName, type Place, type RemotePlace } from '../transfer/place.js';
+import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import { listFolder } from './listing.js';
 
 const ASK_PARALLEL = 16;
 
 interface RemovalListener {
-  onRemove(target: Place): void;
-  onRemoveFailed(target: Place, error: unknown): void;
+  onRemove(target: Location): void;
+  onRemoveFailed(target: Location, error: unknown): void;
 }
 
 /** What `--watch` knows about the source. */
@@ -34,8 +34,8 @@ export interface RemovalScope {
  */
 export async function removeExtras(
   names: readonly string[],
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   isDryRun: boolean,
   signal: AbortSignal,
   listener: RemovalListener,
@@ -52,28 +52,28 @@ export async function removeExtras(
       if (!(await isThere(source, name, signal))) return;
       if (scope?.names !== undefined) return void present.add(name);
       throw new Error(
-        `\`${placeName(placeInside(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
+        `\`${locationName(childLocation(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
           'No more entries are removed.',
       );
     });
     await scope?.confirmSource();
-    const places = batch.filter((name) => !present.has(name)).map((name) => placeInside(target, name));
-    if (isDryRun) places.forEach((place) => listener.onRemove(place));
-    else await removePlaces(places, signal, listener);
+    const locations = batch.filter((name) => !present.has(name)).map((name) => childLocation(target, name));
+    if (isDryRun) locations.forEach((location) => listener.onRemove(location));
+    else await removeLocations(locations, signal, listener);
   }
 }
 
 /** An unmounted source looks empty. */
-async function refuseEmpty(source: Place, signal: AbortSignal): Promise<void> {
+async function refuseEmpty(source: Location, signal: AbortSignal): Promise<void> {
   for await (const entry of listFolder(source, signal)) if (entry.name !== LOST_AND_FOUND) return;
   throw new Error(
-    `\`${placeName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
+    `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
       'mounted. To empty the target, use `mts rm`.',
   );
 }
 
 /** Checks whether one name exists. A directory does not count for a file's name. Throws if that cannot be determined. */
-async function isThere(folder: Place, name: string, signal: AbortSignal): Promise<boolean> {
+async function isThere(folder: Location, name: string, signal: AbortSignal): Promise<boolean> {
   if (folder.kind === 'local') {
     if (refusalOf(name, 0) !== undefined) return false;
     const path = join(resolve(folder.text), name);
@@ -85,7 +85,7 @@ async function isThere(folder: Place, name: string, signal: AbortSignal): Promis
       },
     );
   }
-  const { s3, bucket, key } = placeInside(folder, name) as RemotePlace;
+  const { s3, bucket, key } = childLocation(folder, name) as RemoteLocation;
   if (key === '') return false;
   try {
     await s3.head(bucket, key, { signal });
@@ -98,43 +98,47 @@ async function isThere(folder: Place, name: string, signal: AbortSignal): Promis
 }
 
 /** Removes files, empty directories and objects. Missing entries are not an error. */
-async function removePlaces(places: readonly Place[], signal: AbortSignal, listener: RemovalListener): Promise<void> {
-  const buckets = new Map<string, RemotePlace[]>();
-  for (const place of places) {
-    if (place.kind === 'local') await removeFile(place, listener);
-    else buckets.set(place.bucket, [...(buckets.get(place.bucket) ?? []), place]);
+async function removeLocations(
+  locations: readonly Location[],
+  signal: AbortSignal,
+  listener: RemovalListener,
+): Promise<void> {
+  const buckets = new Map<string, RemoteLocation[]>();
+  for (const location of locations) {
+    if (location.kind === 'local') await removeFile(location, listener);
+    else buckets.set(location.bucket, [...(buckets.get(location.bucket) ?? []), location]);
   }
   for (const objects of buckets.values()) await removeObjects(objects, signal, listener);
 }
 
-async function removeFile(place: Place, listener: RemovalListener): Promise<void> {
+async function removeFile(location: Location, listener: RemovalListener): Promise<void> {
   try {
     // A directory that still contains excluded entries is kept.
-    if (place.text.endsWith('/')) await rmdir(place.text);
-    else await unlink(place.text);
-    listener.onRemove(place);
+    if (location.text.endsWith('/')) await rmdir(location.text);
+    else await unlink(location.text);
+    listener.onRemove(location);
   } catch (error) {
-    if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST')) listener.onRemoveFailed(place, error);
+    if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST')) listener.onRemoveFailed(location, error);
   }
 }
 
 async function removeObjects(
-  places: readonly RemotePlace[],
+  locations: readonly RemoteLocation[],
   signal: AbortSignal,
   listener: RemovalListener,
 ): Promise<void> {
-  const { s3, bucket } = places[0] as RemotePlace;
-  const byKey = new Map(places.map((place) => [place.key, place]));
-  const items = places.map(({ key }) => ({ key }));
+  const { s3, bucket } = locations[0] as RemoteLocation;
+  const byKey = new Map(locations.map((location) => [location.key, location]));
+  const items = locations.map(({ key }) => ({ key }));
   try {
     for (const { key, error } of await s3.deleteMany(bucket, items, { signal })) {
-      const place = byKey.get(key);
-      if (place === undefined) continue;
-      if (error === undefined || error.code === 'NoSuchKey') listener.onRemove(place);
-      else listener.onRemoveFailed(place, new Error(error.message || error.code));
+      const location = byKey.get(key);
+      if (location === undefined) continue;
+      if (error === undefined || error.code === 'NoSuchKey') listener.onRemove(location);
+      else listener.onRemoveFailed(location, new Error(error.message || error.code));
     }
   } catch (error) {
     signal.throwIfAborted();
-    for (const place of places) listener.onRemoveFailed(place, error);
+    for (const location of locations) listener.onRemoveFailed(location, error);
   }
 }

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { errorCode } from '../../base/index.js';
 import { ConnectionError, isS3Error } from '../../client/index.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
-import type { Place } from '../transfer/place.js';
+import type { Location } from '../transfer/location.js';
 import {
   emptyTotals,
   runTransfers,
@@ -33,12 +33,12 @@ export interface MirrorRunOptions extends MirrorOptions {
 }
 
 export interface MirrorListener extends TransferListener {
-  onRemove(target: Place, totals: TransferTotals): void;
-  onRemoveFailed(target: Place, error: unknown): void;
+  onRemove(target: Location, totals: TransferTotals): void;
+  onRemoveFailed(target: Location, error: unknown): void;
   /** The target differs, but overwriting was not requested. */
-  onConflict(target: Place, reason: 'size' | 'content'): void;
+  onConflict(target: Location, reason: 'size' | 'content'): void;
   /** The entry was skipped because it is unreadable or, if `reason` is a NoFile, not a regular file. */
-  onObstacle(place: Place, reason: Error): void;
+  onObstacle(location: Location, reason: Error): void;
 }
 
 /** The state that `--watch` keeps between runs. */
@@ -54,8 +54,8 @@ interface WatchState extends PlanScope, RemovalScope {
  * Makes the target like the source once. Failures of items go to the listener; a listing that fails is thrown.
  */
 export async function runMirror(
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   options: MirrorRunOptions,
   context: Omit<TransferContext, 'onBytes'>,
   listener: MirrorListener,
@@ -82,7 +82,7 @@ export async function runMirror(
       } else if (action.kind === 'remove') extras.push(action.name);
       else if (action.kind === 'conflict') listener.onConflict(action.target, action.reason);
       else {
-        listener.onObstacle(action.place, action.reason);
+        listener.onObstacle(action.location, action.reason);
         if (!(action.reason instanceof NoFile || action.reason instanceof InvalidName)) doubt ??= action.reason;
       }
     }
@@ -115,9 +115,9 @@ export async function runMirror(
     if (!isDryRun && watch?.names === undefined) await known.save(isWhole);
   }
   const remove = async (): Promise<void> => {
-    const failed = (place: Place, error: unknown): void => {
+    const failed = (location: Location, error: unknown): void => {
       totals.failedCount += 1;
-      listener.onRemoveFailed(place, error);
+      listener.onRemoveFailed(location, error);
     };
     try {
       if (doubt !== undefined) throw new Error(`The listing is incomplete, so nothing is removed: ${doubt.message}`);
@@ -128,9 +128,9 @@ export async function runMirror(
           `${total} removals exceed --max-delete ${deleteMax}, so ${total === count ? 'nothing' : 'nothing more'} is ` +
             'removed. Check the source, or raise the limit.',
         );
-      const onRemove = (place: Place): void => {
-        if (place.kind === 'remote' || !place.text.endsWith('/')) watch?.onRemoved();
-        listener.onRemove(place, totals);
+      const onRemove = (location: Location): void => {
+        if (location.kind === 'remote' || !location.text.endsWith('/')) watch?.onRemoved();
+        listener.onRemove(location, totals);
       };
       await removeExtras(extras, source, target, isDryRun, signal, { onRemove, onRemoveFailed: failed }, watch);
     } catch (error) {

@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 import { compositeEtag, isS3Error, isTransient, withRetry } from '../../client/index.js';
 import { FileChanged, fileSource, objectSource, type ByteSource } from '../transfer/byte-source.js';
 import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX } from '../transfer/parts.js';
-import { placeInside, type Place, type RemotePlace } from '../transfer/place.js';
+import { childLocation, type Location, type RemoteLocation } from '../transfer/location.js';
 import { stat } from '../transfer/quick-files.js';
 import type { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
@@ -20,8 +20,8 @@ const COARSE_TICK_MS = 2_000;
 
 export class ContentComparison {
   constructor(
-    private readonly source: Place,
-    private readonly target: Place,
+    private readonly source: Location,
+    private readonly target: Location,
     private readonly known: KnownPairs,
     private readonly signal: AbortSignal,
   ) {}
@@ -52,7 +52,7 @@ export class ContentComparison {
   }
 
   async #compare(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
-    const [from, to] = [placeInside(this.source, source.name), placeInside(this.target, target.name)];
+    const [from, to] = [childLocation(this.source, source.name), childLocation(this.target, target.name)];
     const [a, b] = await Promise.all([open(from, source), open(to, target)]);
     if (a.sizeBytes !== source.sizeBytes || b.sizeBytes !== source.sizeBytes) return false;
     const [file, object, entry] = from.kind === 'local' ? ([a, to, target] as const) : ([b, from, source] as const);
@@ -76,7 +76,10 @@ export class ContentComparison {
   }
 
   /** Returns 0 for a single-part object, and undefined if the part sizes are unknown or unequal. */
-  async #partSizeOf({ s3, bucket, key }: RemotePlace, { etag, sizeBytes }: MirrorEntry): Promise<number | undefined> {
+  async #partSizeOf(
+    { s3, bucket, key }: RemoteLocation,
+    { etag, sizeBytes }: MirrorEntry,
+  ): Promise<number | undefined> {
     const count = Number(MD5_ETAG.exec(etag)?.[1] ?? 0);
     if (count === 0) return 0;
     const head = await s3.head(bucket, key, { partNumber: 1, signal: this.signal });
@@ -103,8 +106,10 @@ export class ContentComparison {
   }
 }
 
-const open = async (place: Place, entry: MirrorEntry): Promise<ByteSource> =>
-  place.kind === 'remote' ? objectSource(place, entry) : fileSource(resolve(place.text), await stat(place.text));
+const open = async (location: Location, entry: MirrorEntry): Promise<ByteSource> =>
+  location.kind === 'remote'
+    ? objectSource(location, entry)
+    : fileSource(resolve(location.text), await stat(location.text));
 
 /** The target's state as it is cached for a pair that differs. */
 const differing = ({ state }: MirrorEntry): string => `!${state}`;

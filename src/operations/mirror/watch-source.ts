@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { isS3Error, isTransient } from '../../client/index.js';
 import { EventStream } from '../events/listen.js';
-import type { LocalPlace, RemotePlace } from '../transfer/place.js';
+import type { LocalLocation, RemoteLocation } from '../transfer/location.js';
 import type { DirectoryFilter } from '../transfer/walk.js';
 import type { Changes } from './changes.js';
 import { FolderWatch } from './watch-local.js';
@@ -39,7 +39,7 @@ export class WatchedDirectory implements WatchedSource {
   #watch: FolderWatch | undefined;
 
   constructor(
-    private readonly source: LocalPlace,
+    private readonly source: LocalLocation,
     private readonly filter: DirectoryFilter,
     private readonly changes: Changes,
     private readonly warn: (reason: Error) => void,
@@ -90,7 +90,7 @@ export class WatchedServer implements WatchedSource {
   #nextAttemptMs = 0;
 
   constructor(
-    private readonly source: RemotePlace,
+    private readonly source: RemoteLocation,
     private readonly changes: Changes,
     private readonly signal: AbortSignal,
   ) {}

@@ -4,7 +4,7 @@
  */
 import { backoffMs, isErrno } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
-import { placeName, type Place } from '../transfer/place.js';
+import { locationName, type Location } from '../transfer/location.js';
 import type { TransferContext } from '../transfer/send.js';
 import { InvalidName, NoFile } from '../transfer/walk.js';
 import { Changes } from './changes.js';
@@ -28,8 +28,8 @@ interface WatchListener extends MirrorListener {
 
 /** Runs until the signal fires. Rejects if the first comparison does, or if the source directory is replaced. */
 export async function watchMirror(
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   options: MirrorRunOptions,
   context: Omit<TransferContext, 'onBytes'>,
   listener: WatchListener,
@@ -59,8 +59,8 @@ class Watch {
   #hasSucceeded = false;
 
   constructor(
-    private readonly source: Place,
-    private readonly target: Place,
+    private readonly source: Location,
+    private readonly target: Location,
     private readonly options: MirrorRunOptions,
     private readonly context: Omit<TransferContext, 'onBytes'>,
     private readonly listener: WatchListener,
@@ -154,9 +154,9 @@ class Watch {
   async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
     const { source, target, options, listener } = this;
     let hasFailed = false;
-    const isNews = (place: Place, message: string): boolean => {
-      const isKnown = this.#reported.has(placeName(place), 'reported', message);
-      this.#reported.add(placeName(place), 'reported', message);
+    const isNews = (location: Location, message: string): boolean => {
+      const isKnown = this.#reported.has(locationName(location), 'reported', message);
+      this.#reported.add(locationName(location), 'reported', message);
       return !isKnown || names !== undefined;
     };
     const filtered: MirrorListener = {
@@ -173,19 +173,19 @@ class Watch {
         hasFailed = true;
         if (this.#failureCount > 0 || !isOutdated(error)) listener.onFailed(item, error);
       },
-      onRemove: (place, totals) => {
-        if (!options.isDryRun || isNews(place, 'removal')) listener.onRemove(place, totals);
+      onRemove: (location, totals) => {
+        if (!options.isDryRun || isNews(location, 'removal')) listener.onRemove(location, totals);
       },
-      onRemoveFailed: (place, error) => {
+      onRemoveFailed: (location, error) => {
         hasFailed = true;
-        listener.onRemoveFailed(place, error);
+        listener.onRemoveFailed(location, error);
       },
-      onConflict: (place, reason) => {
-        if (isNews(place, reason)) listener.onConflict(place, reason);
+      onConflict: (location, reason) => {
+        if (isNews(location, reason)) listener.onConflict(location, reason);
       },
-      onObstacle: (place, reason) => {
+      onObstacle: (location, reason) => {
         hasFailed ||= !(reason instanceof NoFile || reason instanceof InvalidName);
-        if (isNews(place, String(reason))) listener.onObstacle(place, reason);
+        if (isNews(location, String(reason))) listener.onObstacle(location, reason);
       },
     };
     const { doneCount } = await runMirror(source, target, options, this.context, filtered, {

@@ -1,6 +1,6 @@
 /** Selects the object versions that a target and its flags refer to. */
 import { list } from '../objects/list.js';
-import { namedKeys, type RemotePlace } from '../transfer/place.js';
+import { namedKeys, type RemoteLocation } from '../transfer/location.js';
 
 export interface VersionSelection {
   readonly isRecursive: boolean;
@@ -17,16 +17,19 @@ export interface NamedVersion {
 }
 
 /** Without delete markers, which cannot be locked. */
-export async function* selectedVersions(place: RemotePlace, wanted: VersionSelection): AsyncGenerator<NamedVersion> {
+export async function* selectedVersions(
+  location: RemoteLocation,
+  wanted: VersionSelection,
+): AsyncGenerator<NamedVersion> {
   const { isRecursive, withVersions, versionId, rewindTo, signal } = wanted;
   if (versionId !== undefined || (!isRecursive && !withVersions && rewindTo === undefined)) {
-    yield { key: place.key, versionId };
+    yield { key: location.key, versionId };
     return;
   }
   const isNamed = isRecursive
-    ? await namedKeys(place, signal, withVersions || rewindTo !== undefined)
-    : (key: string) => key === place.key;
-  for await (const entry of list(place, { isRecursive: true, withVersions, rewindTo, signal })) {
+    ? await namedKeys(location, signal, withVersions || rewindTo !== undefined)
+    : (key: string) => key === location.key;
+  for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
     // A key sorts before all keys that have it as a prefix.
     if (!isRecursive && !isNamed(entry.key)) return;
     if (entry.isDeleteMarker !== true && isNamed(entry.key)) yield { key: entry.key, versionId: entry.versionId };

@@ -13,7 +13,7 @@ import {
 } from '../../bucket/index.js';
 import { isS3Error, readText, type S3 } from '../../client/index.js';
 
-interface Place {
+interface LockedObject {
   readonly s3: S3;
   readonly bucket: string;
   readonly key: string;
@@ -34,23 +34,23 @@ export function putObjectLock(s3: S3, bucket: string, retention: DefaultRetentio
   return write({ s3, bucket, key: '' }, 'object-lock', objectLockDocument(retention));
 }
 
-export function getRetention(place: Place): Promise<Retention | undefined> {
-  return read(place, 'retention').then((bytes) => parseRetention(bytes, 'stored'), ifUnlocked);
+export function getRetention(location: LockedObject): Promise<Retention | undefined> {
+  return read(location, 'retention').then((bytes) => parseRetention(bytes, 'stored'), ifUnlocked);
 }
 
 /** Undefined clears the retention. `bypass` bypasses governance mode. */
-export function putRetention(place: Place, retention: Retention | undefined, bypass: boolean): Promise<void> {
-  return write(place, 'retention', retentionDocument(retention), {
+export function putRetention(location: LockedObject, retention: Retention | undefined, bypass: boolean): Promise<void> {
+  return write(location, 'retention', retentionDocument(retention), {
     ...(bypass && { 'x-amz-bypass-governance-retention': 'true' }),
   });
 }
 
-export function getLegalHold(place: Place): Promise<LegalHold | undefined> {
-  return read(place, 'legal-hold').then((bytes) => parseLegalHold(bytes, 'stored'), ifUnlocked);
+export function getLegalHold(location: LockedObject): Promise<LegalHold | undefined> {
+  return read(location, 'legal-hold').then((bytes) => parseLegalHold(bytes, 'stored'), ifUnlocked);
 }
 
-export function putLegalHold(place: Place, hold: LegalHold): Promise<void> {
-  return write(place, 'legal-hold', legalHoldDocument(hold));
+export function putLegalHold(location: LockedObject, hold: LegalHold): Promise<void> {
+  return write(location, 'legal-hold', legalHoldDocument(hold));
 }
 
 function ifUnlocked(error: unknown): undefined {
@@ -58,13 +58,13 @@ function ifUnlocked(error: unknown): undefined {
   throw error;
 }
 
-async function read({ s3, bucket, key, versionId }: Place, resource: string): Promise<Uint8Array> {
+async function read({ s3, bucket, key, versionId }: LockedObject, resource: string): Promise<Uint8Array> {
   const { body } = await s3.request({ method: 'GET', bucket, key, query: { [resource]: '', versionId } });
   return Buffer.from(await readText(body));
 }
 
 async function write(
-  { s3, bucket, key, versionId }: Place,
+  { s3, bucket, key, versionId }: LockedObject,
   resource: string,
   document: string,
   more: Readonly<Record<string, string>> = {},

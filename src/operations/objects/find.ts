@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { UsageError } from '../../base/index.js';
 import { compileRegex, makePathTest, type PathPatterns, type SearchRoot } from './find-patterns.js';
 import type { Listed } from './list.js';
-import type { RemotePlace } from '../transfer/place.js';
+import type { RemoteLocation } from '../transfer/location.js';
 
 /** Concurrent metadata requests. */
 const HEADS_PARALLEL = 16;
@@ -53,7 +53,7 @@ export function makePairTests(pairs: readonly string[], flag: string): PairTest[
 /** Adds metadata and tags to each found object, in order, and omits those that do not match. */
 export async function* withDetails(
   found: AsyncIterable<Found>,
-  place: RemotePlace,
+  location: RemoteLocation,
   wanted: { readonly metadata: readonly PairTest[]; readonly tags: readonly PairTest[] },
 ): AsyncGenerator<Found> {
   const fits = ({ metadata = {}, tags = {} }: Found): boolean => {
@@ -66,11 +66,11 @@ export async function* withDetails(
   };
   const detail = async (item: Found): Promise<Found> => {
     const { bucket, key, versionId } = item.entry;
-    const head = await place.s3.head(bucket, key, { versionId });
+    const head = await location.s3.head(bucket, key, { versionId });
     // HEAD omits the count on some services, and for callers who may not read tags. That must not pass as "no tags".
     const isUntagged =
       head.headers['x-amz-tagging-count'] === undefined && !wanted.tags.some(([, test]) => test(undefined));
-    const tags = isUntagged ? {} : await place.s3.tagsOf(bucket, key, versionId);
+    const tags = isUntagged ? {} : await location.s3.tagsOf(bucket, key, versionId);
     return { ...item, metadata: shownMetadata(head.headers), tags };
   };
   const select = async (batch: readonly Found[]): Promise<Found[]> =>

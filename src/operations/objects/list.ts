@@ -7,12 +7,12 @@ import type { Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isErrno } from '../../base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
-import type { Place, RemotePlace } from '../transfer/place.js';
+import type { Location, RemoteLocation } from '../transfer/location.js';
 import { pagesAhead } from './pages-ahead.js';
 
 export interface Listed {
   readonly type: 'file' | 'folder';
-  /** Relative to the place's folder; a folder's ends with `/`. */
+  /** Relative to the location's folder; a folder's ends with `/`. */
   readonly name: string;
   /** Full key in its bucket, or the path of a local file. */
   readonly key: string;
@@ -47,20 +47,20 @@ export interface ListingOptions {
 }
 
 /**
- * Lists everything at or below a place. A missing path yields nothing, except that a missing bucket (S3Error
+ * Lists everything at or below a location. A missing path yields nothing, except that a missing bucket (S3Error
  * NoSuchBucket) or local directory (ENOENT) throws.
  */
-export async function* list(place: Place, options: ListingOptions = {}): AsyncGenerator<Listed> {
-  if (place.kind === 'local') yield* listLocal(place.text, options);
-  else if (place.bucket === '') yield* listBuckets(place, options);
-  else yield* listBucket(place.s3, place.bucket, place.key, options, '');
+export async function* list(location: Location, options: ListingOptions = {}): AsyncGenerator<Listed> {
+  if (location.kind === 'local') yield* listLocal(location.text, options);
+  else if (location.bucket === '') yield* listBuckets(location, options);
+  else yield* listBucket(location.s3, location.bucket, location.key, options, '');
 }
 
-async function* listBuckets(place: RemotePlace, options: ListingOptions): AsyncGenerator<Listed> {
-  for (const { name, createdAt } of await place.s3.listBuckets(options.signal)) {
+async function* listBuckets(location: RemoteLocation, options: ListingOptions): AsyncGenerator<Listed> {
+  for (const { name, createdAt } of await location.s3.listBuckets(options.signal)) {
     const isRecursive = options.isRecursive === true;
     if (!isRecursive || options.withFolders === true) yield { ...folder(name, '', `${name}/`), modifiedAt: createdAt };
-    if (isRecursive) yield* listBucket(place.s3, name, '', options, `${name}/`);
+    if (isRecursive) yield* listBucket(location.s3, name, '', options, `${name}/`);
   }
 }
 
@@ -216,28 +216,28 @@ function localEntry(path: string, name: string, stats: Stats): Listed {
 }
 
 /**
- * Classifies a place as a folder (non-empty prefix, bucket, alias or directory), a file (or object), or nothing.
+ * Classifies a location as a folder (non-empty prefix, bucket, alias or directory), a file (or object), or nothing.
  * A missing bucket throws S3Error NoSuchBucket.
  */
-export async function kindOf(place: Place, signal?: AbortSignal): Promise<'file' | 'folder' | 'nothing'> {
-  if (place.kind === 'local') {
-    const stats = await stat(place.text).catch(() => undefined);
+export async function kindOf(location: Location, signal?: AbortSignal): Promise<'file' | 'folder' | 'nothing'> {
+  if (location.kind === 'local') {
+    const stats = await stat(location.text).catch(() => undefined);
     return stats === undefined ? 'nothing' : stats.isDirectory() ? 'folder' : 'file';
   }
-  if (place.bucket === '') return 'folder';
-  if (place.key === '') {
-    await place.s3.headBucket(place.bucket, signal);
+  if (location.bucket === '') return 'folder';
+  if (location.key === '') {
+    await location.s3.headBucket(location.bucket, signal);
     return 'folder';
   }
-  if (!place.key.endsWith('/')) {
+  if (!location.key.endsWith('/')) {
     try {
-      await place.s3.head(place.bucket, place.key, { signal });
+      await location.s3.head(location.bucket, location.key, { signal });
       return 'file';
     } catch (error) {
       if (!isS3Error(error) || error.status !== 404) throw error;
     }
   }
-  const prefix = place.key.endsWith('/') ? place.key : `${place.key}/`;
-  const page = await place.s3.listObjects(place.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
+  const prefix = location.key.endsWith('/') ? location.key : `${location.key}/`;
+  const page = await location.s3.listObjects(location.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
   return page.entries.length + page.prefixes.length > 0 ? 'folder' : 'nothing';
 }

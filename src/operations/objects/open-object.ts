@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { UsageError } from '../../base/index.js';
 import { list } from './list.js';
-import type { Place, RemotePlace } from '../transfer/place.js';
+import type { Location, RemoteLocation } from '../transfer/location.js';
 
 export interface ReadChoice {
   readonly versionId?: string | undefined;
@@ -25,18 +25,18 @@ export interface Opened {
   readonly sizeBytes: number;
 }
 
-/** Opens a place for reading. Throws UsageError, S3Error, or the file system's error. */
-export async function openObject(place: Place, choice: ReadChoice): Promise<Opened> {
-  if (place.kind === 'local') return openFile(place.text, choice);
-  if (place.key === '') throw new UsageError('Object name cannot be empty.');
+/** Opens a location for reading. Throws UsageError, S3Error, or the file system's error. */
+export async function openObject(location: Location, choice: ReadChoice): Promise<Opened> {
+  if (location.kind === 'local') return openFile(location.text, choice);
+  if (location.key === '') throw new UsageError('Object name cannot be empty.');
   const { partNumber, signal } = choice;
-  const versionId = await chooseVersion(place, choice);
+  const versionId = await chooseVersion(location, choice);
   const whole = choice.offset === undefined && choice.tail === undefined;
   const range = whole
     ? undefined
-    : rangeOf((await place.s3.head(place.bucket, place.key, { versionId, signal })).sizeBytes, choice);
+    : rangeOf((await location.s3.head(location.bucket, location.key, { versionId, signal })).sizeBytes, choice);
   if (range?.count === 0) return { body: emptyBody(), sizeBytes: 0 };
-  const { body, headers } = await place.s3.get(place.bucket, place.key, {
+  const { body, headers } = await location.s3.get(location.bucket, location.key, {
     versionId,
     partNumber,
     signal,
@@ -47,14 +47,14 @@ export async function openObject(place: Place, choice: ReadChoice): Promise<Open
 
 /** Returns the version selected by `--rewind`, or the specified one; undefined means the current version. */
 export async function chooseVersion(
-  place: RemotePlace,
+  location: RemoteLocation,
   choice: Pick<ReadChoice, 'versionId' | 'rewindTo' | 'signal'>,
 ): Promise<string | undefined> {
   const { rewindTo, versionId, signal } = choice;
   if (rewindTo === undefined) return versionId;
-  for await (const entry of list(place, { isRecursive: true, rewindTo, signal })) {
-    if (entry.key === place.key) return entry.versionId;
-    if (entry.key > place.key) break;
+  for await (const entry of list(location, { isRecursive: true, rewindTo, signal })) {
+    if (entry.key === location.key) return entry.versionId;
+    if (entry.key > location.key) break;
   }
   throw new UsageError(`Object did not exist at \`${rewindTo.toUTCString().replace('GMT', 'UTC')}\`.`);
 }

@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import { readEventMessages } from '../../wire/index.js';
 import { escapeXml, S3Error } from '../../client/index.js';
-import type { RemotePlace } from '../transfer/place.js';
+import type { RemoteLocation } from '../transfer/location.js';
 
 export interface SelectOptions {
   readonly query: string;
@@ -51,22 +51,22 @@ export const mayHoldRecords = (key: string): boolean => !NOT_A_TABLE.test(baseNa
  * The output of a query as it arrives.
  * @throws UsageError for invalid options, and S3Error
  */
-export async function* selectRows(place: RemotePlace, given: SelectOptions): AsyncGenerator<Uint8Array, void> {
+export async function* selectRows(location: RemoteLocation, given: SelectOptions): AsyncGenerator<Uint8Array, void> {
   let options = given;
-  let rows = request(place, options);
+  let rows = request(location, options);
   const first = await rows.next().catch(async (error: unknown) => {
     // A CSV file that was read with the default options may use another delimiter.
     const isLayoutError = error instanceof S3Error && LAYOUT_ERRORS.includes(error.code);
-    const isDefault = given.csvInput === undefined && formatOf(place.key, given) === 'CSV';
+    const isDefault = given.csvInput === undefined && formatOf(location.key, given) === 'CSV';
     const delimiter =
-      isLayoutError && isDefault ? await otherDelimiter(place, given).catch(() => undefined) : undefined;
+      isLayoutError && isDefault ? await otherDelimiter(location, given).catch(() => undefined) : undefined;
     if (delimiter === undefined) throw error;
     options = { ...given, csvInput: `fh=USE,fd=${delimiter}` };
-    rows = request(place, options);
+    rows = request(location, options);
     return rows.next();
   });
   try {
-    if (options.header !== undefined) yield await headerLine(place, options);
+    if (options.header !== undefined) yield await headerLine(location, options);
     if (first.done === true) return;
     yield first.value;
     yield* rows;
@@ -77,7 +77,7 @@ export async function* selectRows(place: RemotePlace, given: SelectOptions): Asy
 
 const LAYOUT_ERRORS: readonly string[] = ['MissingHeaders', 'EvaluatorInvalidArguments'];
 
-async function* request({ s3, bucket, key }: RemotePlace, options: SelectOptions): AsyncGenerator<Uint8Array, void> {
+async function* request({ s3, bucket, key }: RemoteLocation, options: SelectOptions): AsyncGenerator<Uint8Array, void> {
   const response = await s3.request({
     method: 'POST',
     bucket,
@@ -98,18 +98,18 @@ async function* request({ s3, bucket, key }: RemotePlace, options: SelectOptions
 }
 
 /** The first record of a CSV file, formatted like the output. */
-async function firstRecord(place: RemotePlace, options: SelectOptions): Promise<Buffer> {
-  const csvInput = `${options.csvInput ?? defaultCsvInput(place.key)},fh=NONE`;
+async function firstRecord(location: RemoteLocation, options: SelectOptions): Promise<Buffer> {
+  const csvInput = `${options.csvInput ?? defaultCsvInput(location.key)},fh=NONE`;
   const chunks: Uint8Array[] = [];
-  for await (const chunk of request(place, { ...options, csvInput, query: 'select * from s3object limit 1' }))
+  for await (const chunk of request(location, { ...options, csvInput, query: 'select * from s3object limit 1' }))
     chunks.push(chunk);
   return Buffer.concat(chunks);
 }
 
 /** The delimiter of a header that has no comma and exactly one kind of other delimiter. */
-async function otherDelimiter(place: RemotePlace, options: SelectOptions): Promise<string | undefined> {
+async function otherDelimiter(location: RemoteLocation, options: SelectOptions): Promise<string | undefined> {
   const raw = { csvInput: 'qc=', csvOutput: 'qc=', jsonOutput: undefined, isJson: false };
-  const line = (await firstRecord(place, { ...options, ...raw })).toString().replace(/"[^"]*"/g, '');
+  const line = (await firstRecord(location, { ...options, ...raw })).toString().replace(/"[^"]*"/g, '');
   const found = [',', ';', '\t', '|'].filter((delimiter) => line.includes(delimiter));
   return found.length === 1 && found[0] !== ',' ? found[0] : undefined;
 }
@@ -118,12 +118,12 @@ async function otherDelimiter(place: RemotePlace, options: SelectOptions): Promi
 export const hasOwnHeader = (key: string, options: SelectOptions): boolean =>
   formatOf(key, options) === 'CSV' && /^\s*select\s*(?:\w+\.)?\*/i.test(options.query);
 
-async function headerLine(place: RemotePlace, options: SelectOptions): Promise<Uint8Array> {
-  const { header = '', csvInput = defaultCsvInput(place.key), csvOutput = '' } = options;
+async function headerLine(location: RemoteLocation, options: SelectOptions): Promise<Uint8Array> {
+  const { header = '', csvInput = defaultCsvInput(location.key), csvOutput = '' } = options;
   if (header !== '') return Buffer.from(header + (csvOutputOptions(csvOutput).get('RecordDelimiter') || '\n'));
   // Otherwise the first line is a record, and the query decides whether it is printed.
   const isSkipped = /^(?:use|ignore)$/i.test(csvInputOptions(csvInput).get('FileHeaderInfo') ?? '');
-  return isSkipped ? await firstRecord(place, options) : new Uint8Array(0);
+  return isSkipped ? await firstRecord(location, options) : new Uint8Array(0);
 }
 
 function requestDocument(key: string, options: SelectOptions): string {

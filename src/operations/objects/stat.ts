@@ -5,7 +5,7 @@ import { contentTypeOf } from '../../base/index.js';
 import { shownMetadata } from './find.js';
 import type { ObjectHead } from '../../client/index.js';
 import { ATTRIBUTES_HEADER, fileAttributes } from '../transfer/metadata.js';
-import type { RemotePlace } from '../transfer/place.js';
+import type { RemoteLocation } from '../transfer/location.js';
 
 export interface ObjectStat {
   readonly name: string;
@@ -25,11 +25,11 @@ export interface ObjectStat {
 
 /** HeadObject, with checksums. */
 export async function statObject(
-  place: RemotePlace,
+  location: RemoteLocation,
   name: string,
   choice: { versionId?: string | undefined; signal?: AbortSignal },
 ): Promise<ObjectStat> {
-  const head = await place.s3.head(place.bucket, place.key, {
+  const head = await location.s3.head(location.bucket, location.key, {
     ...choice,
     headers: { 'x-amz-checksum-mode': 'ENABLED' },
   });

@@ -3,7 +3,7 @@ import { UsageError } from '../../base/index.js';
 import { list } from './list.js';
 import { chooseVersion } from './open-object.js';
 import { escapeXml, md5Header } from '../../client/index.js';
-import { namedKeys, type RemotePlace } from '../transfer/place.js';
+import { namedKeys, type RemoteLocation } from '../transfer/location.js';
 
 export interface TagChoice {
   readonly isRecursive: boolean;
@@ -16,28 +16,28 @@ export interface TagChoice {
 }
 
 /** An empty key means the bucket. */
-export interface Taggable extends RemotePlace {
+export interface Taggable extends RemoteLocation {
   readonly versionId: string | undefined;
 }
 
 /** Yields the bucket or versions that a tag command applies to. Throws UsageError if the object does not exist. */
-export async function* taggables(place: RemotePlace, choice: TagChoice): AsyncGenerator<Taggable> {
+export async function* taggables(location: RemoteLocation, choice: TagChoice): AsyncGenerator<Taggable> {
   const { isRecursive, withVersions, excludesFolders, versionId, rewindTo, signal } = choice;
   if (!isRecursive && !withVersions) {
-    yield { ...place, versionId: await chooseVersion(place, { versionId, rewindTo, signal }) };
+    yield { ...location, versionId: await chooseVersion(location, { versionId, rewindTo, signal }) };
     return;
   }
-  const isMeant = isRecursive ? await namedKeys(place, signal, withVersions) : (key: string) => key === place.key;
+  const isMeant = isRecursive ? await namedKeys(location, signal, withVersions) : (key: string) => key === location.key;
   let isThere = false;
-  for await (const entry of list(place, { isRecursive: true, withVersions, rewindTo, signal })) {
+  for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
     // The key itself comes first.
     if (!isRecursive && !isMeant(entry.key)) break;
     if (entry.isDeleteMarker === true || !isMeant(entry.key)) continue;
     isThere = true;
     if (excludesFolders && entry.key.includes('/')) continue;
-    yield { ...place, key: entry.key, versionId: entry.versionId };
+    yield { ...location, key: entry.key, versionId: entry.versionId };
   }
-  if (!isThere && place.key !== '') throw new UsageError('Object does not exist');
+  if (!isThere && location.key !== '') throw new UsageError('Object does not exist');
 }
 
 export function tagsOf({ s3, bucket, key, versionId }: Taggable): Promise<Readonly<Record<string, string>>> {
@@ -49,14 +49,14 @@ export async function setTags(
   { s3, bucket, key, versionId }: Taggable,
   tags: readonly (readonly [key: string, value: string])[],
 ): Promise<void> {
-  const place = { bucket, key, query: { tagging: '', versionId } };
+  const location = { bucket, key, query: { tagging: '', versionId } };
   const rows = tags.map(
     ([name, value]) => `<Tag><Key>${escapeXml(name)}</Key><Value>${escapeXml(value)}</Value></Tag>`,
   );
   const body = Buffer.from(`<Tagging><TagSet>${rows.join('')}</TagSet></Tagging>`);
   const headers = { ...md5Header(body), 'content-type': 'application/xml' };
   const answer = await s3.request(
-    tags.length === 0 ? { ...place, method: 'DELETE' } : { ...place, method: 'PUT', body, headers },
+    tags.length === 0 ? { ...location, method: 'DELETE' } : { ...location, method: 'PUT', body, headers },
   );
   answer.body.resume();
 }

@@ -1,6 +1,6 @@
 /** Reverts the latest uploads and deletions by removing the versions that they created. */
 import { list, type Listed } from './list.js';
-import { namedKeys, type RemotePlace } from '../transfer/place.js';
+import { namedKeys, type RemoteLocation } from '../transfer/location.js';
 
 export interface UndoOptions {
   /** Number of changes to revert per object, newest first. */
@@ -18,10 +18,10 @@ export interface UndoResult {
   readonly error: { readonly code: string; readonly message: string } | undefined;
 }
 
-export async function* undo(place: RemotePlace, options: UndoOptions): AsyncGenerator<UndoResult> {
+export async function* undo(location: RemoteLocation, options: UndoOptions): AsyncGenerator<UndoResult> {
   const { count, isRecursive, action, isDryRun, signal } = options;
-  const isMeant = isRecursive ? await namedKeys(place, signal, true) : (key: string) => key === place.key;
-  for await (const versions of byKey(list(place, { isRecursive: true, withVersions: true, signal }))) {
+  const isMeant = isRecursive ? await namedKeys(location, signal, true) : (key: string) => key === location.key;
+  for await (const versions of byKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
     const [latest] = versions;
     if (latest === undefined || !isMeant(latest.key)) {
       // The key itself comes first.
@@ -37,7 +37,7 @@ export async function* undo(place: RemotePlace, options: UndoOptions): AsyncGene
     if (action !== undefined && action !== last) continue;
     const made = versions.slice(0, count);
     const items = made.map(({ key, versionId }) => ({ key, versionId }));
-    const outcomes = isDryRun ? [] : await place.s3.deleteMany(place.bucket, items, { signal });
+    const outcomes = isDryRun ? [] : await location.s3.deleteMany(location.bucket, items, { signal });
     for (const version of made)
       yield { version, error: outcomes.find(({ versionId }) => versionId === version.versionId)?.error };
   }

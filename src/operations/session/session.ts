@@ -1,8 +1,8 @@
 /** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
 import { S3, Transport, type Alias, type S3Options } from '../../client/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
-import { refuseForeignSyntax, refuseUnsafeTarget, type PlaceUse } from './place-guard.js';
-import type { Place } from '../transfer/place.js';
+import { refuseForeignSyntax, refuseUnsafeTarget, type LocationUse } from './location-guard.js';
+import type { Location } from '../transfer/location.js';
 
 export interface SessionOptions extends S3Options {
   readonly configDir: string;
@@ -38,14 +38,14 @@ export class Session {
    * `ALIAS/BUCKET/PREFIX` when the first element is a known alias, a local path otherwise. On Windows `\` is a slash too.
    * Throws UsageError if the path is unsafe for `use`.
    */
-  place(text: string, use: PlaceUse, isDangerous = false): Place {
-    const place = this.#parse(text, use);
-    if (place.kind === 'local') refuseForeignSyntax(text, use, (name) => this.aliases.find(name) !== undefined);
-    refuseUnsafeTarget(place, use, isDangerous);
-    return place;
+  location(text: string, use: LocationUse, isDangerous = false): Location {
+    const location = this.#parse(text, use);
+    if (location.kind === 'local') refuseForeignSyntax(text, use, (name) => this.aliases.find(name) !== undefined);
+    refuseUnsafeTarget(location, use, isDangerous);
+    return location;
   }
 
-  #parse(text: string, use: PlaceUse): Place {
+  #parse(text: string, use: LocationUse): Location {
     const slashed = process.platform === 'win32' ? text.replaceAll('\\', '/') : text;
     const [name = '', ...rest] = slashed.split('/');
     const alias = this.aliases.find(name);

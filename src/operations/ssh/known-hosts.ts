@@ -2,7 +2,7 @@
 import { createHmac, createHash } from 'node:crypto';
 import { matches } from './ssh-config.js';
 
-export type HostKeyVerdict = 'known' | 'unknown' | 'changed' | 'revoked';
+export type HostKeyStatus = 'known' | 'unknown' | 'changed' | 'revoked';
 
 interface Entry {
   readonly marker: string;
@@ -11,7 +11,7 @@ interface Entry {
 }
 
 /** Checks a presented host key against known_hosts. The result is `changed` if the host has keys but none matches. */
-export function judgeHostKey(text: string, host: string, port: number, key: Buffer): HostKeyVerdict {
+export function checkHostKey(text: string, host: string, port: number, key: Buffer): HostKeyStatus {
   const entries = entriesFor(text, host, port);
   const same = entries.filter((entry) => entry.key.equals(key));
   if (same.some(({ marker }) => marker === '@revoked')) return 'revoked';

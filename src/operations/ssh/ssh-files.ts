@@ -9,7 +9,7 @@ import { homedir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import type { AnyAuthMethod, Client, ClientChannel, ConnectConfig, SFTPWrapper, ServerHostKeyAlgorithm } from 'ssh2';
 import { errorMessage, UsageError, withTimeout } from '../../base/index.js';
-import { fingerprint, judgeHostKey, knownKeyTypes } from './known-hosts.js';
+import { fingerprint, checkHostKey, knownKeyTypes } from './known-hosts.js';
 import { settingsFor, type HostSettings } from './ssh-config.js';
 
 export interface SshTarget {
@@ -189,20 +189,20 @@ function hostKeyRefusal(
     key,
   }: { readonly host: string; readonly alias: string; readonly port: number; readonly key: Buffer },
 ): UsageError | undefined {
-  const verdicts = [...new Set([host, alias])].map((name) => judgeHostKey(knownText, name, port, key));
+  const results = [...new Set([host, alias])].map((name) => checkHostKey(knownText, name, port, key));
   const where = port === 22 ? host : `-p ${port} ${host}`;
-  if (verdicts.includes('revoked'))
+  if (results.includes('revoked'))
     return new UsageError(
       `the host key of ${host} (${fingerprint(key)}) is marked as revoked in known_hosts`,
       "do not connect until you have confirmed the reason with the host's administrator",
     );
-  if (verdicts.includes('changed'))
+  if (results.includes('changed'))
     return new UsageError(
       `the host key of ${host} does not match known_hosts: the host presented ${fingerprint(key)}. This can ` +
         'indicate a man-in-the-middle attack or a reinstalled host',
       `verify the new key, then run: ssh-keygen -R ${port === 22 ? host : `'[${host}]:${port}'`} && ssh ${where}`,
     );
-  if (verdicts.includes('known')) return undefined;
+  if (results.includes('known')) return undefined;
   return new UsageError(
     `the host key of ${host} (${fingerprint(key)}) is not in known_hosts`,
     `verify the fingerprint with the host's administrator, then accept it manually: ssh ${where}`,

@@ -129,7 +129,7 @@ class FileSource implements ByteSource {
 export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string => `${size}-${mtimeNs}-${ctimeNs}-${ino}`;
 
 /** Where an object is. */
-export interface ObjectPlace {
+export interface ObjectLocation {
   readonly s3: S3;
   readonly bucket: string;
   readonly key: string;
@@ -147,9 +147,9 @@ export interface ObjectDetails {
 const WITHOUT_CHECKSUM_MODE = new WeakSet<S3>();
 
 /** Reads an object. Every request is conditional on the ETag (If-Match). */
-export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSource {
-  const { s3, bucket, key, versionId } = place;
-  const headers = { 'if-match': `"${facts.etag}"` };
+export function objectSource(location: ObjectLocation, info: ObjectDetails): ByteSource {
+  const { s3, bucket, key, versionId } = location;
+  const headers = { 'if-match': `"${info.etag}"` };
   let digests: readonly StoredDigest[] | undefined;
   const withChecksums = async <T extends ObjectHead>(send: (all: Record<string, string>) => Promise<T>): Promise<T> => {
     const answer = WITHOUT_CHECKSUM_MODE.has(s3)
@@ -160,29 +160,29 @@ export function objectSource(place: ObjectPlace, facts: ObjectDetails): ByteSour
           WITHOUT_CHECKSUM_MODE.add(s3);
           return plain;
         });
-    digests = storedDigests(facts.etag, answer.headers);
+    digests = storedDigests(info.etag, answer.headers);
     return answer;
   };
   const openWhole = async (signal: AbortSignal): Promise<Readable> =>
     (await withChecksums((all) => s3.get(bucket, key, { versionId, headers: all, signal }))).body;
   return {
     identity: `${s3.plainUrl(bucket, key)}${versionId === undefined ? '' : `?versionId=${versionId}`}`,
-    stamp: facts.etag,
-    sizeBytes: facts.sizeBytes,
+    stamp: info.etag,
+    sizeBytes: info.sizeBytes,
     isLocal: false,
     open: async (range, signal, digest) => {
-      const isWhole = range.first === 0 && range.last === facts.sizeBytes - 1;
+      const isWhole = range.first === 0 && range.last === info.sizeBytes - 1;
       const body = isWhole
         ? await openWhole(signal)
         : (await s3.get(bucket, key, { versionId, headers, signal, range })).body;
       return digest === undefined ? body : hashed(body, digest);
     },
     read: async (signal) => {
-      const bytes = await readBytes(await openWhole(signal), facts.sizeBytes);
+      const bytes = await readBytes(await openWhole(signal), info.sizeBytes);
       if (bytes === undefined)
-        throw new ShortBody(`The source returned more than the expected ${facts.sizeBytes} bytes.`);
-      if (bytes.length < facts.sizeBytes)
-        throw new ShortBody(`The source ended after ${bytes.length} of ${facts.sizeBytes} bytes.`);
+        throw new ShortBody(`The source returned more than the expected ${info.sizeBytes} bytes.`);
+      if (bytes.length < info.sizeBytes)
+        throw new ShortBody(`The source ended after ${bytes.length} of ${info.sizeBytes} bytes.`);
       return bytes;
     },
     digests: async (signal) => {

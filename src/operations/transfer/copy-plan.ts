@@ -14,26 +14,26 @@ import {
   namedKeys,
   prefixOnlyError,
   refuseOtherKey,
-  placeInside,
-  placeName,
+  childLocation,
+  locationName,
   relativeName,
   remoteAt,
   sourceName,
-  type Place,
-  type RemotePlace,
-} from './place.js';
+  type Location,
+  type RemoteLocation,
+} from './location.js';
 import { walkObjects, walkObjectsAt, walkTree } from './walk.js';
 
 /** One file or object to be copied. */
 export interface CopyItem {
-  readonly source: Place;
+  readonly source: Location;
   /** Set to copy a version other than the latest. */
   readonly versionId?: string | undefined;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
   /** Objects: their ETag, without quotes. */
   readonly etag: string;
-  readonly target: Place;
+  readonly target: Location;
   /** Why the item cannot be copied. Reported in order; the other items are still copied. */
   readonly refusal?: Error | undefined;
 }
@@ -57,14 +57,14 @@ interface CopyPlanOptions {
  * @throws UsageError for invalid arguments; S3Error for missing sources
  */
 export async function* planCopies(
-  sources: readonly Place[],
-  target: Place,
+  sources: readonly Location[],
+  target: Location,
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
   const targetIsFolder = options.isRecursive || (await isFolder(target, options.signal));
   if (sources.length > 1 && !targetIsFolder) {
     throw new UsageError(
-      `With multiple sources, the target must be a directory or prefix, but \`${placeName(target)}\` is not.`,
+      `With multiple sources, the target must be a directory or prefix, but \`${locationName(target)}\` is not.`,
       'Add a trailing slash to the target.',
     );
   }
@@ -85,11 +85,11 @@ export async function* planCopies(
 /** Completes the plan before the first transfer. Throws UsageError if one source would overwrite another's copy. */
 async function withDistinctTargets(plan: AsyncIterable<CopyItem>): Promise<CopyItem[]> {
   const items: CopyItem[] = [];
-  const sourceOf = new Map<string, Place>();
+  const sourceOf = new Map<string, Location>();
   for await (const item of plan) {
     items.push(item);
     if (item.refusal !== undefined || (item.sizeBytes === 0 && item.target.text.endsWith('/'))) continue;
-    const name = placeName(item.target);
+    const name = locationName(item.target);
     const other = sourceOf.get(name);
     if (other !== undefined)
       throw new UsageError(
@@ -111,20 +111,20 @@ export function passesAge(
 }
 
 function planSource(
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   targetIsFolder: boolean,
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
-  const single = targetIsFolder ? placeInside(target, baseName(source)) : target;
+  const single = targetIsFolder ? childLocation(target, baseName(source)) : target;
   if (source.kind === 'local') return planLocal(source, single, target, options);
   return options.isRecursive ? planPrefix(source, target, options) : planObject(source, single, options);
 }
 
 async function* planLocal(
-  source: Place,
-  single: Place,
-  folder: Place,
+  source: Location,
+  single: Location,
+  folder: Location,
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
   const path = resolve(source.text);
@@ -147,25 +147,29 @@ async function* planLocal(
     // An unreadable directory may contain selected files, so it is reported.
     if (!entry.name.endsWith('/') && options.filter?.selects(entry.name) === false) continue;
     const name = leading === '' ? entry.name : `${leading}/${entry.name}`;
-    const facts =
+    const info =
       entry.kind === 'file'
         ? { sizeBytes: entry.sizeBytes, modifiedMs: entry.modifiedMs }
         : { sizeBytes: 0, modifiedMs: Date.now(), refusal: entry.reason };
-    const source: Place = { kind: 'local', text: join(path, entry.name) };
-    yield { source, ...facts, etag: '', target: placeInside(folder, name) };
+    const source: Location = { kind: 'local', text: join(path, entry.name) };
+    yield { source, ...info, etag: '', target: childLocation(folder, name) };
   }
 }
 
-const needsRecursive = (source: Place): UsageError =>
+const needsRecursive = (source: Location): UsageError =>
   new UsageError(`To copy or move '${source.text}' the --recursive flag is required.`);
 
-async function* planObject(source: RemotePlace, target: Place, options: CopyPlanOptions): AsyncGenerator<CopyItem> {
+async function* planObject(
+  source: RemoteLocation,
+  target: Location,
+  options: CopyPlanOptions,
+): AsyncGenerator<CopyItem> {
   const { signal } = options;
   if (source.key === '' || source.key.endsWith('/')) throw needsRecursive(source);
   if (options.rewindMs !== undefined) {
     for await (const version of walkObjectsAt(source.s3, source.bucket, source.key, options.rewindMs, signal)) {
       if (version.key !== source.key) continue;
-      yield { source, ...factsOf(version), versionId: version.versionId, target };
+      yield { source, ...infoOf(version), versionId: version.versionId, target };
       return;
     }
     throw new UsageError(`Object did not exist at \`${new Date(options.rewindMs).toUTCString()}\``);
@@ -174,7 +178,7 @@ async function* planObject(source: RemotePlace, target: Place, options: CopyPlan
   try {
     await refuseOtherKey(source, signal);
     const head = await source.s3.head(source.bucket, source.key, { versionId, signal });
-    yield { source, ...factsOf(head), versionId, target };
+    yield { source, ...infoOf(head), versionId, target };
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(source, `${source.key}/`, signal)))
       throw needsRecursive(source);
@@ -182,13 +186,17 @@ async function* planObject(source: RemotePlace, target: Place, options: CopyPlan
   }
 }
 
-const factsOf = (entry: { readonly sizeBytes: number; readonly modifiedAt: Date; readonly etag: string }) => ({
+const infoOf = (entry: { readonly sizeBytes: number; readonly modifiedAt: Date; readonly etag: string }) => ({
   sizeBytes: entry.sizeBytes,
   modifiedMs: entry.modifiedAt.getTime(),
   etag: entry.etag,
 });
 
-async function* planPrefix(source: RemotePlace, folder: Place, options: CopyPlanOptions): AsyncGenerator<CopyItem> {
+async function* planPrefix(
+  source: RemoteLocation,
+  folder: Location,
+  options: CopyPlanOptions,
+): AsyncGenerator<CopyItem> {
   if (options.versionId !== undefined) {
     throw new UsageError(
       'A version ID applies to a single object and cannot be used with --recursive.',
@@ -216,7 +224,7 @@ async function* planPrefix(source: RemotePlace, folder: Place, options: CopyPlan
   let count = 0;
   let other: string | undefined;
   for await (const item of planKeys(source, prefix, prefix.slice(root.length), folder, options)) {
-    const { key } = item.source as RemotePlace;
+    const { key } = item.source as RemoteLocation;
     if (!isNamed(key)) {
       other ??= key;
       continue;
@@ -232,10 +240,10 @@ async function* planPrefix(source: RemotePlace, folder: Place, options: CopyPlan
 
 /** All keys under `prefix`; `leading` stands for the prefix in the target's names. */
 async function* planKeys(
-  source: RemotePlace,
+  source: RemoteLocation,
   prefix: string,
   leading: string,
-  folder: Place,
+  folder: Location,
   options: CopyPlanOptions,
 ): AsyncGenerator<CopyItem> {
   const { s3, bucket } = source;
@@ -247,9 +255,9 @@ async function* planKeys(
     const name = leading + entry.key.slice(prefix.length);
     yield {
       source: remoteAt(source, bucket, entry.key),
-      ...factsOf(entry),
+      ...infoOf(entry),
       versionId: 'versionId' in entry && options.rewindMs !== undefined ? (entry.versionId as string) : undefined,
-      target: placeInside(folder, name),
+      target: childLocation(folder, name),
       refusal: folder.kind === 'local' ? refusalOf(name, entry.sizeBytes) : undefined,
     };
   }

@@ -6,9 +6,9 @@ export { ownStream } from './local-target.js';
 export { NameFilter } from './name-filter.js';
 export { parseSize } from './parts.js';
 export { pipeToFile, pipeToObject } from './pipe.js';
-export { baseName, isFolder, placeInside, placeName, sourceName } from './place.js';
+export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
 export { parseRateLimit } from './rate-limit.js';
-export { emptyBucket, removePlace, type RemovalOptions, type RemovalResult } from './removal.js';
+export { emptyBucket, removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
 export {
   emptyTotals,
   runTransfers,

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { CopyItem } from './copy-plan.js';
-import { placeName, type LocalPlace, type RemotePlace } from './place.js';
+import { locationName, type LocalLocation, type RemoteLocation } from './location.js';
 
 /** Runs `copy`, then removes the source. Resolves to the result of `copy`. */
 export async function moveItem(item: CopyItem, signal: AbortSignal, copy: () => Promise<string>): Promise<string> {
@@ -23,11 +23,11 @@ export async function moveItem(item: CopyItem, signal: AbortSignal, copy: () => 
 }
 
 /** Removes the object unless it was replaced. MinIO ignores the condition of a DELETE, so a HEAD checks it first. */
-async function removeCopied({ s3, bucket, key }: RemotePlace, item: CopyItem, signal: AbortSignal): Promise<void> {
+async function removeCopied({ s3, bucket, key }: RemoteLocation, item: CopyItem, signal: AbortSignal): Promise<void> {
   const { versionId, etag, sizeBytes, modifiedMs } = item;
   const headers = etag === '' ? {} : { 'if-match': `"${etag}"` };
   const changed = (): Error =>
-    new Error(`\`${placeName(item.source)}\` changed while it was copied, so it was not removed. Move it again.`);
+    new Error(`\`${locationName(item.source)}\` changed while it was copied, so it was not removed. Move it again.`);
   try {
     const head = await s3.head(bucket, key, { versionId, headers, signal });
     // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
@@ -41,7 +41,7 @@ async function removeCopied({ s3, bucket, key }: RemotePlace, item: CopyItem, si
   }
 }
 
-async function moveFile(source: LocalPlace, item: CopyItem, copy: () => Promise<string>): Promise<string> {
+async function moveFile(source: LocalLocation, item: CopyItem, copy: () => Promise<string>): Promise<string> {
   const { target } = item;
   const path = resolve(source.text);
   const before = await stat(path, { bigint: true });
@@ -60,12 +60,12 @@ async function moveFile(source: LocalPlace, item: CopyItem, copy: () => Promise<
 
 const ontoItself = ({ source, target }: CopyItem): UsageError =>
   new UsageError(
-    `\`${placeName(source)}\` and \`${placeName(target)}\` are the same ${source.kind === 'local' ? 'file' : 'object'}.`,
+    `\`${locationName(source)}\` and \`${locationName(target)}\` are the same ${source.kind === 'local' ? 'file' : 'object'}.`,
     'Nothing was removed.',
   );
 
 /** From a listing, whose times are more precise than those of HEAD. */
-async function listedState({ s3, bucket, key }: RemotePlace, signal: AbortSignal): Promise<string> {
+async function listedState({ s3, bucket, key }: RemoteLocation, signal: AbortSignal): Promise<string> {
   const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
   return `${entry?.etag} ${entry?.modifiedAt.getTime()}`;
 }

@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { forEachParallel, PART_NUMBER_MAX, UsageError } from '../../base/index.js';
 import { withRetry, type CompletedPart } from '../../client/index.js';
-import type { ObjectPlace } from './byte-source.js';
+import type { ObjectLocation } from './byte-source.js';
 import { openStream, openTarget, partialPath, publish, writeFully } from './local-target.js';
 import type { TransferContext } from './send.js';
 
@@ -28,7 +28,7 @@ interface PipeOptions {
 /** Stores all of `input`; resolves to its length. When the input or the upload fails, the upload is aborted. */
 export async function pipeToObject(
   input: Readable,
-  target: ObjectPlace,
+  target: ObjectLocation,
   options: PipeOptions,
   context: TransferContext,
 ): Promise<number> {
@@ -101,7 +101,7 @@ async function* cutParts(input: Readable, options: PipeOptions, signal: AbortSig
 }
 
 async function sendBuffer(
-  target: ObjectPlace,
+  target: ObjectLocation,
   uploadId: string,
   number: number,
   data: Buffer,

@@ -15,13 +15,13 @@ import {
   refuseOtherKey,
   namedKeys,
   prefixOnlyError,
-  placeName,
+  locationName,
   relativeName,
   remoteAt,
-  type LocalPlace,
-  type Place,
-  type RemotePlace,
-} from './place.js';
+  type LocalLocation,
+  type Location,
+  type RemoteLocation,
+} from './location.js';
 import { deleteVerified, type ListedRange, type SeenItem } from './verified-delete.js';
 import { walkFiles, walkObjects, walkObjectsAt, walkVersions } from './walk.js';
 
@@ -71,35 +71,35 @@ const isVerified = (options: RemovalOptions, versionId: string | undefined): boo
   (options.isNonCurrent ||
     [options.beforeMs, options.afterMs, options.rewindMs, options.filter].some((each) => each !== undefined));
 
-/** Removes what `place` names. Failures of single keys are results; a listing that fails is thrown. */
-export async function* removePlace(place: Place, options: RemovalOptions): AsyncGenerator<RemovalResult> {
-  if (place.kind === 'local') {
-    yield* removeLocal(place, options);
+/** Removes what `location` names. Failures of single keys are results; a listing that fails is thrown. */
+export async function* removeLocation(location: Location, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+  if (location.kind === 'local') {
+    yield* removeLocal(location, options);
     return;
   }
   const selects = (bucket: string, key: string): boolean =>
-    options.filter?.selects(relativeName(place, bucket, key)) ?? true;
-  yield* removeRemote(place, { ...options, selects });
+    options.filter?.selects(relativeName(location, bucket, key)) ?? true;
+  yield* removeRemote(location, { ...options, selects });
 }
 
-async function* removeRemote(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
-  if (place.bucket === '') {
-    for (const bucket of await place.s3.listBuckets(options.signal))
-      yield* (options.isIncomplete ? removeUploads : removeMany)(remoteAt(place, bucket.name, ''), options);
-  } else if (place.key === '' && !options.isRecursive) {
+async function* removeRemote(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  if (location.bucket === '') {
+    for (const bucket of await location.s3.listBuckets(options.signal))
+      yield* (options.isIncomplete ? removeUploads : removeMany)(remoteAt(location, bucket.name, ''), options);
+  } else if (location.key === '' && !options.isRecursive) {
     throw new UsageError(
-      `\`${placeName(place)}\` is a bucket, not an object.`,
+      `\`${locationName(location)}\` is a bucket, not an object.`,
       'Use --recursive --force to remove its contents, or `mts rb` to remove the bucket.',
     );
-  } else if (options.isIncomplete) yield* removeUploads(place, options);
+  } else if (options.isIncomplete) yield* removeUploads(location, options);
   else if (options.isRecursive || options.isVersions || options.rewindMs !== undefined)
-    yield* removeMany(place, options);
-  else yield* removeOne(place, options);
+    yield* removeMany(location, options);
+  else yield* removeOne(location, options);
 }
 
 /** Removes all versions and incomplete uploads so that the bucket can be deleted. Throws the first failure. */
 export async function emptyBucket(s3: S3, bucket: string, signal: AbortSignal): Promise<void> {
-  const place: RemotePlace = { kind: 'remote', text: bucket, alias: s3.alias.name, s3, bucket, key: '' };
+  const location: RemoteLocation = { kind: 'remote', text: bucket, alias: s3.alias.name, s3, bucket, key: '' };
   const options = {
     isRecursive: true,
     isVersions: true,
@@ -109,24 +109,24 @@ export async function emptyBucket(s3: S3, bucket: string, signal: AbortSignal): 
     signal,
   };
   for (const isIncomplete of [false, true]) {
-    for await (const { error } of removePlace(place, { ...options, isIncomplete })) if (error) throw error;
+    for await (const { error } of removeLocation(location, { ...options, isIncomplete })) if (error) throw error;
   }
 }
 
-async function* removeOne(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
-  const { s3, bucket, key } = place;
+async function* removeOne(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  const { s3, bucket, key } = location;
   const { versionId, signal } = options;
   if (!options.selects(bucket, key)) return;
   let seen: Victim['seen'];
   try {
-    await refuseOtherKey(place, signal);
+    await refuseOtherKey(location, signal);
     const head = await s3.head(bucket, key, { versionId, signal });
     if (!passesAge(head.modifiedAt.getTime(), options)) return;
     if (isVerified(options, versionId)) seen = head;
   } catch (error) {
-    if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(place, `${key.replace(/\/$/, '')}/`, signal))) {
+    if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(location, `${key.replace(/\/$/, '')}/`, signal))) {
       throw new UsageError(
-        `\`${placeName(place)}\` is a prefix with objects under it, not an object.`,
+        `\`${locationName(location)}\` is a prefix with objects under it, not an object.`,
         'Use --recursive --force to remove all objects under the prefix.',
       );
     }
@@ -135,19 +135,19 @@ async function* removeOne(place: RemotePlace, options: RemoteRemoval): AsyncGene
     if (!isThere) throw error;
     if (options.beforeMs !== undefined || options.afterMs !== undefined)
       throw new UsageError(
-        `The age of \`${placeName(place)}\` is unknown, because it is a delete marker or encrypted with SSE-C.`,
+        `The age of \`${locationName(location)}\` is unknown, because it is a delete marker or encrypted with SSE-C.`,
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
       );
   }
-  yield* removeBatch(place, [{ key, versionId, seen }], undefined, options);
+  yield* removeBatch(location, [{ key, versionId, seen }], undefined, options);
 }
 
-async function* removeMany(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
-  const { s3, bucket, key } = place;
+async function* removeMany(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  const { s3, bucket, key } = location;
   const { signal, rewindMs } = options;
   const withVersions = options.isVersions || rewindMs !== undefined;
   const isNamed = options.isRecursive
-    ? await namedKeys(place, signal, withVersions)
+    ? await namedKeys(location, signal, withVersions)
     : (candidate: string) => candidate === key;
   let isThere = false;
   let other: string | undefined;
@@ -162,7 +162,7 @@ async function* removeMany(place: RemotePlace, options: RemoteRemoval): AsyncGen
   for await (const entry of walk) {
     // However few are selected, a batch spans one page, so that it is recent and can be listed again.
     if (listedCount === LIST_KEYS_MAX) {
-      yield* removeBatch(place, batch, { startAfter, hasVersions: withVersions }, options);
+      yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
       [batch, listedCount] = [[], 0];
     }
     if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
@@ -183,18 +183,18 @@ async function* removeMany(place: RemotePlace, options: RemoteRemoval): AsyncGen
     const seen = isVerified(options, versionId) ? entry : undefined;
     batch.push({ key: entry.key, versionId, modifiedAt: entry.modifiedAt, seen });
   }
-  yield* removeBatch(place, batch, { startAfter, hasVersions: withVersions }, options);
-  if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(place, other);
+  yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
+  if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(location, other);
 }
 
 async function* removeBatch(
-  place: RemotePlace,
+  location: RemoteLocation,
   batch: readonly Victim[],
   range: ListedRange | undefined,
   options: RemovalOptions,
 ): AsyncGenerator<RemovalResult> {
   if (batch.length === 0) return;
-  const nameOf = (key: string): string => placeName(remoteAt(place, place.bucket, key));
+  const nameOf = (key: string): string => locationName(remoteAt(location, location.bucket, key));
   if (options.isDryRun) {
     for (const { key, versionId = '', modifiedAt } of batch) {
       yield { name: nameOf(key), versionId, isDeleteMarker: false, modifiedAt, isDryRun: true };
@@ -202,7 +202,7 @@ async function* removeBatch(
     return;
   }
   const headers = options.isBypassing ? { 'x-amz-bypass-governance-retention': 'true' } : {};
-  for (const outcome of await deleteVerified(place, batch, range, { headers, signal: options.signal })) {
+  for (const outcome of await deleteVerified(location, batch, range, { headers, signal: options.signal })) {
     const { key, versionId, isDeleteMarker, deleteMarkerVersionId, error } = outcome;
     // Deleting a delete marker by version ID does not create one.
     const isMade = isDeleteMarker && versionId === undefined;
@@ -216,17 +216,17 @@ async function* removeBatch(
   }
 }
 
-async function* removeUploads(place: RemotePlace, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
-  const { s3, bucket, key } = place;
+async function* removeUploads(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  const { s3, bucket, key } = location;
   const { signal } = options;
-  const isNamed = options.isRecursive ? await namedKeys(place, signal) : (candidate: string) => candidate === key;
+  const isNamed = options.isRecursive ? await namedKeys(location, signal) : (candidate: string) => candidate === key;
   for await (const page of pages((marker) => s3.listUploads(bucket, { prefix: key, marker, signal }))) {
     for (const upload of page.entries) {
       if (!isNamed(upload.key) || !options.selects(bucket, upload.key)) continue;
       if (!passesAge(upload.startedAt.getTime(), options)) continue;
       if (!options.isDryRun) await s3.abortUpload(bucket, upload.key, upload.uploadId, signal);
       yield {
-        name: placeName(remoteAt(place, bucket, upload.key)),
+        name: locationName(remoteAt(location, bucket, upload.key)),
         versionId: '',
         isDeleteMarker: false,
         isDryRun: options.isDryRun,
@@ -235,10 +235,10 @@ async function* removeUploads(place: RemotePlace, options: RemoteRemoval): Async
   }
 }
 
-async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+async function* removeLocal(location: LocalLocation, options: RemovalOptions): AsyncGenerator<RemovalResult> {
   if (options.isIncomplete || options.isNonCurrent || options.versionId !== undefined || options.rewindMs !== undefined)
     throw new UsageError('--incomplete, --non-current, --version-id and --rewind do not apply to a local path.');
-  const path = resolve(place.text);
+  const path = resolve(location.text);
   const stats = await lstat(path).catch(() => undefined);
   if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
   const remove = async (file: string, name: string, modifiedMs: number): Promise<RemovalResult | undefined> => {
@@ -250,17 +250,17 @@ async function* removeLocal(place: LocalPlace, options: RemovalOptions): AsyncGe
     return { name, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
   };
   if (!stats.isDirectory()) {
-    if (options.filter?.selects(baseName(place)) === false) return;
-    const result = await remove(path, placeName(place), stats.mtimeMs);
+    if (options.filter?.selects(baseName(location)) === false) return;
+    const result = await remove(path, locationName(location), stats.mtimeMs);
     if (result) yield result;
     return;
   }
   if (!options.isRecursive) {
-    throw new UsageError(`\`${place.text}\` is a directory.`, 'Use --recursive --force to remove its contents.');
+    throw new UsageError(`\`${location.text}\` is a directory.`, 'Use --recursive --force to remove its contents.');
   }
   for await (const file of walkFiles(path, options.signal, options.filter)) {
     if (options.filter?.selects(file.name) === false) continue;
-    const result = await remove(file.path, join(placeName(place), file.name), file.modifiedMs);
+    const result = await remove(file.path, join(locationName(location), file.name), file.modifiedMs);
     if (result) yield result;
   }
   const isWhole =

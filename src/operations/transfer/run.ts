@@ -9,7 +9,7 @@ import { moveItem } from './move.js';
 import { forEachParallel, Slots } from '../../base/index.js';
 import { readAhead } from './read-ahead.js';
 import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize, SMALL_BYTES_MAX } from './parts.js';
-import { exists } from './place.js';
+import { exists } from './location.js';
 import type { TransferContext } from './send.js';
 import { SessionStore } from './sessions.js';
 import { transferItem, type TransferOptions } from './transfer.js';

@@ -16,7 +16,7 @@ import {
   type S3Body,
   type Written,
 } from '../../client/index.js';
-import type { ByteSource, ObjectPlace } from './byte-source.js';
+import type { ByteSource, ObjectLocation } from './byte-source.js';
 import type { Checksum } from './checksum.js';
 import { BodyDigest } from './body-digest.js';
 import { Meter } from './metered.js';
@@ -60,7 +60,7 @@ const EMPTY_MD5 = hash('md5', '');
  */
 export async function sendObject(
   source: ByteSource,
-  target: ObjectPlace,
+  target: ObjectLocation,
   headers: Readonly<Record<string, string>>,
   context: TransferContext,
 ): Promise<string> {
@@ -77,7 +77,7 @@ export async function sendObject(
 
 async function sendSmall(
   source: ByteSource,
-  { s3, bucket, key }: ObjectPlace,
+  { s3, bucket, key }: ObjectLocation,
   headers: Readonly<Record<string, string>>,
   { checksum, onBytes, retry, signal, writeCondition = {} }: TransferContext,
 ): Promise<string> {
@@ -96,7 +96,7 @@ async function sendSmall(
 
 async function sendWhole(
   source: ByteSource,
-  target: ObjectPlace,
+  target: ObjectLocation,
   headers: Readonly<Record<string, string>>,
   context: TransferContext,
 ): Promise<string> {
@@ -198,7 +198,7 @@ class MultipartSend {
 
   constructor(
     private readonly source: ByteSource,
-    private readonly target: ObjectPlace,
+    private readonly target: ObjectLocation,
     private readonly headers: Readonly<Record<string, string>>,
     private readonly context: TransferContext,
   ) {

@@ -3,7 +3,7 @@
  */
 import { forEachParallel, PUT_SIZE_MAX } from '../../base/index.js';
 import { isS3Error, withRetry, type CompletedPart, type Written } from '../../client/index.js';
-import type { ObjectDetails, ObjectPlace } from './byte-source.js';
+import type { ObjectDetails, ObjectLocation } from './byte-source.js';
 import { encodeTags, metadataOf, tagCountOf } from './metadata.js';
 import { choosePartSize, planParts } from './parts.js';
 import type { TransferContext } from './send.js';
@@ -22,41 +22,41 @@ const COPY_PART_SIZE = 512 * 1024 * 1024;
 
 /** Resolves to the ETag of the copy. */
 export async function copyOnServer(
-  source: ObjectPlace,
-  facts: ObjectDetails,
-  target: ObjectPlace,
+  source: ObjectLocation,
+  info: ObjectDetails,
+  target: ObjectLocation,
   changes: CopyChanges,
   context: TransferContext,
 ): Promise<string> {
-  if (facts.sizeBytes > PUT_SIZE_MAX) return copyParts(source, facts, target, changes, context);
+  if (info.sizeBytes > PUT_SIZE_MAX) return copyParts(source, info, target, changes, context);
   const headers = await copyHeaders(source, target, changes, context);
   const { etag } = await context.slots.run(() =>
-    copyUnchanged(source, facts, target, context, (condition) =>
+    copyUnchanged(source, info, target, context, (condition) =>
       target.s3.copy(source, target.bucket, target.key, {
         headers: { ...headers, ...condition, ...context.writeCondition },
         signal: context.signal,
       }),
     ),
   );
-  context.onBytes(facts.sizeBytes);
+  context.onBytes(info.sizeBytes);
   return etag;
 }
 
 /**
- * Copies only the source that `facts` describes. Some servers, such as SeaweedFS, compare the condition with another
+ * Copies only the source that `info` describes. Some servers, such as SeaweedFS, compare the condition with another
  * ETag than they report for a multipart object. There, the source is checked before and after an unconditional copy.
  */
 async function copyUnchanged(
-  source: ObjectPlace,
-  facts: ObjectDetails,
-  target: ObjectPlace,
+  source: ObjectLocation,
+  info: ObjectDetails,
+  target: ObjectLocation,
   { signal, retry }: TransferContext,
   copy: (condition: Readonly<Record<string, string>>) => Promise<Written>,
 ): Promise<Written> {
   const isUnchanged = async (): Promise<boolean> =>
-    (await source.s3.head(source.bucket, source.key, { versionId: source.versionId, signal })).etag === facts.etag;
+    (await source.s3.head(source.bucket, source.key, { versionId: source.versionId, signal })).etag === info.etag;
   try {
-    return await withRetry(() => copy({ 'x-amz-copy-source-if-match': `"${facts.etag}"` }), signal, retry);
+    return await withRetry(() => copy({ 'x-amz-copy-source-if-match': `"${info.etag}"` }), signal, retry);
   } catch (error) {
     if (!isS3Error(error, 'PreconditionFailed') || !(await isUnchanged())) throw error;
     const written = await withRetry(() => copy({}), signal, retry);
@@ -66,12 +66,12 @@ async function copyUnchanged(
   }
 }
 
-const isSameKey = (a: ObjectPlace, b: ObjectPlace): boolean => a.bucket === b.bucket && a.key === b.key;
+const isSameKey = (a: ObjectLocation, b: ObjectLocation): boolean => a.bucket === b.bucket && a.key === b.key;
 
 /** S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. */
 async function copyHeaders(
-  source: ObjectPlace,
-  target: ObjectPlace,
+  source: ObjectLocation,
+  target: ObjectLocation,
   changes: CopyChanges,
   context: TransferContext,
 ): Promise<Record<string, string>> {
@@ -88,9 +88,9 @@ async function copyHeaders(
 }
 
 async function copyParts(
-  source: ObjectPlace,
-  facts: ObjectDetails,
-  target: ObjectPlace,
+  source: ObjectLocation,
+  info: ObjectDetails,
+  target: ObjectLocation,
   changes: CopyChanges,
   context: TransferContext,
 ): Promise<string> {
@@ -111,10 +111,10 @@ async function copyParts(
   });
   try {
     const parts: CompletedPart[] = [];
-    const ranges = planParts(facts.sizeBytes, choosePartSize(facts.sizeBytes, COPY_PART_SIZE));
+    const ranges = planParts(info.sizeBytes, choosePartSize(info.sizeBytes, COPY_PART_SIZE));
     await forEachParallel(ranges, context.partParallel, (range) =>
       context.slots.run(async () => {
-        const written = await copyUnchanged(source, facts, target, context, (headers) =>
+        const written = await copyUnchanged(source, info, target, context, (headers) =>
           target.s3.uploadPartCopy(
             { ...source, range },
             { bucket: target.bucket, key: target.key, uploadId, partNumber: range.number },
@@ -126,7 +126,7 @@ async function copyParts(
       }),
     );
     parts.sort((a, b) => a.partNumber - b.partNumber);
-    const options = { sizeBytes: facts.sizeBytes, startedMs: Date.now(), headers: context.writeCondition, signal };
+    const options = { sizeBytes: info.sizeBytes, startedMs: Date.now(), headers: context.writeCondition, signal };
     const { etag } = await withRetry(
       () => target.s3.completeUpload(target.bucket, target.key, uploadId, parts, options),
       signal,

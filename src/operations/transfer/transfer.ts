@@ -5,7 +5,7 @@ import { mkdir, utimes } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { contentTypeOf, UsageError } from '../../base/index.js';
 import { isS3Error, type ObjectHead } from '../../client/index.js';
-import { FileChanged, fileSource, objectSource, stateOf, type ObjectPlace } from './byte-source.js';
+import { FileChanged, fileSource, objectSource, stateOf, type ObjectLocation } from './byte-source.js';
 import type { CopyItem } from './copy-plan.js';
 import {
   applyFileAttributes,
@@ -15,7 +15,7 @@ import {
   metadataOf,
   tagCountOf,
 } from './metadata.js';
-import type { RemotePlace } from './place.js';
+import type { RemoteLocation } from './location.js';
 import { stat } from './quick-files.js';
 import { receiveObject } from './receive.js';
 import { sendObject, type TransferContext } from './send.js';
@@ -49,7 +49,7 @@ export async function transferItem(
     await copyFile(source.text, target.text, options, context);
     return stateAt(target.text);
   }
-  const from: ObjectPlace = { s3: source.s3, bucket: source.bucket, key: source.key, versionId: item.versionId };
+  const from: ObjectLocation = { s3: source.s3, bucket: source.bucket, key: source.key, versionId: item.versionId };
   if (target.kind === 'remote') {
     const isSameServer = source.alias === target.alias;
     if (isSameServer) return copyOnServer(from, item, objectAt(target), options, context);
@@ -61,14 +61,14 @@ export async function transferItem(
 
 const stateAt = async (path: string): Promise<string> => stateOf(await stat(path));
 
-function objectAt(place: RemotePlace): ObjectPlace {
-  if (place.bucket === '' || place.key === '') {
+function objectAt(location: RemoteLocation): ObjectLocation {
+  if (location.bucket === '' || location.key === '') {
     throw new UsageError(
-      `Object name cannot be empty: \`${place.text}\` has no object key.`,
+      `Object name cannot be empty: \`${location.text}\` has no object key.`,
       'Specify ALIAS/BUCKET/KEY.',
     );
   }
-  return { s3: place.s3, bucket: place.bucket, key: place.key };
+  return { s3: location.s3, bucket: location.bucket, key: location.key };
 }
 
 function writeHeaders(options: TransferOptions, own: Readonly<Record<string, string>>): Record<string, string> {
@@ -82,7 +82,7 @@ function writeHeaders(options: TransferOptions, own: Readonly<Record<string, str
 
 async function upload(
   path: string,
-  target: RemotePlace,
+  target: RemoteLocation,
   options: TransferOptions,
   context: TransferContext,
 ): Promise<string> {
@@ -107,12 +107,12 @@ async function upload(
 }
 
 /** Stores an empty directory as S3 consoles do: as an empty object whose key ends with a slash. */
-async function markFolder({ s3, bucket, key }: ObjectPlace, { signal }: TransferContext): Promise<string> {
+async function markFolder({ s3, bucket, key }: ObjectLocation, { signal }: TransferContext): Promise<string> {
   return (await s3.put(bucket, key.endsWith('/') ? key : `${key}/`, new Uint8Array(0), { signal })).etag;
 }
 
 async function download(
-  from: ObjectPlace,
+  from: ObjectLocation,
   item: CopyItem,
   path: string,
   options: TransferOptions,
@@ -131,7 +131,7 @@ async function download(
 
 /** The part size of a multipart object whose parts, but for the last, are equal; undefined when they are not, or unknown. */
 async function uploadPartSize(
-  from: ObjectPlace,
+  from: ObjectLocation,
   item: CopyItem,
   context: TransferContext,
 ): Promise<number | undefined> {
@@ -154,9 +154,9 @@ async function uploadPartSize(
 
 /** Reuses the source's part size so that the copy gets the same ETag, which later shows that the two are equal. */
 async function relay(
-  from: ObjectPlace,
+  from: ObjectLocation,
   item: CopyItem,
-  target: ObjectPlace,
+  target: ObjectLocation,
   options: TransferOptions,
   context: TransferContext,
 ): Promise<string> {

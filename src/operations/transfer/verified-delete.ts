@@ -6,7 +6,7 @@
 import { LIST_KEYS_MAX } from '../../base/index.js';
 import type { DeleteItem, DeleteOutcome, ObjectEntry, VersionEntry, WriteOptions } from '../../client/index.js';
 import { pages } from '../objects/list.js';
-import type { RemotePlace } from './place.js';
+import type { RemoteLocation } from './location.js';
 
 export interface SeenItem extends DeleteItem {
   /** If set, the item is deleted only in this state. */
@@ -25,13 +25,14 @@ const CONDITION_REFUSED = ['NotImplemented', 'AccessDenied'];
 
 /** Without `range`, the items were just read with HEAD. An item that has changed gets an outcome with an error. */
 export async function deleteVerified(
-  place: RemotePlace,
+  location: RemoteLocation,
   items: readonly SeenItem[],
   range: ListedRange | undefined,
   options: WriteOptions,
 ): Promise<DeleteOutcome[]> {
-  const { s3, bucket } = place;
-  const changed = range === undefined ? new Set<SeenItem>() : await changedItems(place, items, range, options.signal);
+  const { s3, bucket } = location;
+  const changed =
+    range === undefined ? new Set<SeenItem>() : await changedItems(location, items, range, options.signal);
   const requested = items
     .filter((item) => !changed.has(item))
     .map(({ key, versionId, seen }) => ({ key, versionId, etag: seen?.etag || undefined }));
@@ -57,7 +58,7 @@ export async function deleteVerified(
 const idOf = ({ key, versionId = '' }: DeleteItem): string => `${versionId}/${key}`;
 
 async function changedItems(
-  { s3, bucket, key: prefix }: RemotePlace,
+  { s3, bucket, key: prefix }: RemoteLocation,
   items: readonly SeenItem[],
   { startAfter, hasVersions }: ListedRange,
   signal: AbortSignal | undefined,

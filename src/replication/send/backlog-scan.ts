@@ -1,8 +1,8 @@
 /** Finds a target's backlog on the drives: after a start, a change of rules, the loss of a node, or an overflow. */
 import { pause } from '../../base/index.js';
 import type { Store } from '../../store/index.js';
-import { keyPages, owedVersions, totalOf } from '../owed.js';
-import { Tally, type Backlog, type Owed } from './backlog.js';
+import { keyPages, pendingVersions, totalOf } from '../pending.js';
+import { Tally, type Backlog, type PendingWork } from './backlog.js';
 
 const ROOM_POLL_MS = 50;
 
@@ -30,38 +30,38 @@ export async function scanBacklog(options: ScanOptions): Promise<void> {
   backlog.parked = new Tally();
   const rest = new Tally();
   let resumeAfter: string | undefined;
-  for await (const { key, previous, owed } of owedKeys(options, '')) {
-    if (resumeAfter === undefined && backlog.offer(key, owed)) options.onQueued();
+  for await (const { key, previous, pending } of pendingKeys(options, '')) {
+    if (resumeAfter === undefined && backlog.offer(key, pending)) options.onQueued();
     else if (!backlog.has(key)) {
       resumeAfter ??= previous;
-      if (rest.add(owed).count > backlog.unlisted.count) backlog.unlisted = rest;
+      if (rest.add(pending).count > backlog.unlisted.count) backlog.unlisted = rest;
     }
   }
   backlog.unlisted = rest;
   options.onCounted();
   if (resumeAfter === undefined) return;
-  for await (const { key, owed } of owedKeys(options, resumeAfter)) {
+  for await (const { key, pending } of pendingKeys(options, resumeAfter)) {
     if (backlog.has(key)) continue;
-    while (!backlog.offer(key, owed)) {
+    while (!backlog.offer(key, pending)) {
       await pause(ROOM_POLL_MS, signal);
       signal.throwIfAborted();
     }
-    rest.add({ ...owed, count: -owed.count, bytes: -owed.bytes });
+    rest.add({ ...pending, count: -pending.count, bytes: -pending.bytes });
     options.onQueued();
   }
   backlog.unlisted = new Tally();
 }
 
-async function* owedKeys(
+async function* pendingKeys(
   { store, bucket, arn, signal }: ScanOptions,
   after: string,
-): AsyncGenerator<{ readonly key: string; readonly previous: string; readonly owed: Owed }, void> {
+): AsyncGenerator<{ readonly key: string; readonly previous: string; readonly pending: PendingWork }, void> {
   let previous = after;
   for await (const page of keyPages(store, bucket, { after, signal })) {
     const settings = await store.bucketSettings(bucket);
     for (const listed of page) {
-      const owed = totalOf(owedVersions(settings, listed, arn));
-      if (owed.count > 0) yield { key: listed.key, previous, owed };
+      const pending = totalOf(pendingVersions(settings, listed, arn));
+      if (pending.count > 0) yield { key: listed.key, previous, pending };
       previous = listed.key;
     }
   }

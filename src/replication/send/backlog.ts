@@ -8,7 +8,7 @@ import type { KeyResult } from './key-sync.js';
 
 /** Keys that wait for their first attempt. */
 const WAITING_MAX = 10_000;
-/** A listing fills only this many places, so that new changes do not wait behind all existing objects. */
+/** A listing fills only this many entries, so that new changes do not wait behind all existing objects. */
 const LISTED_MAX = 2000;
 /** Keys that wait for a retry. */
 const FAILED_MAX = 1000;
@@ -19,19 +19,19 @@ const LARGE_BYTES = 32 * 1024 * 1024;
 const LARGE_ACTIVE_MAX = 8;
 const BACKOFF = { firstMs: 500, maxMs: 60_000 };
 
-export interface Owed extends Amount {
+export interface PendingWork extends Amount {
   readonly sinceMs: number;
 }
 
-const NOTHING: Owed = { count: 0, bytes: 0, sinceMs: Infinity };
+const NOTHING: PendingWork = { count: 0, bytes: 0, sinceMs: Infinity };
 
-/** A sum of what is owed. */
-export class Tally implements Owed {
+/** A sum of pending work. */
+export class Tally implements PendingWork {
   count = 0;
   bytes = 0;
   sinceMs = Infinity;
 
-  add({ count, bytes, sinceMs }: Owed): this {
+  add({ count, bytes, sinceMs }: PendingWork): this {
     this.count = Math.max(0, this.count + count);
     this.bytes = Math.max(0, this.bytes + bytes);
     this.sinceMs = Math.min(this.sinceMs, sinceMs);
@@ -65,7 +65,7 @@ export class Entry extends Tally {
 type Queue = Map<string, Entry>;
 
 export class Backlog {
-  /** Changes whose keys found no place since the current listing began. */
+  /** Changes whose keys did not fit since the current listing began. */
   dropped = new Tally();
   /** True after such a change, which need not have added to the count. */
   hasDropped = false;
@@ -88,7 +88,7 @@ export class Backlog {
     return this.#active.size;
   }
 
-  get hasRoomForListed(): boolean {
+  get canQueueListed(): boolean {
     return this.#waitingCount < LISTED_MAX;
   }
 
@@ -104,31 +104,31 @@ export class Backlog {
     return this.#active.has(key) || this.#failed.has(key) || this.#waiting(key) !== undefined;
   }
 
-  /** Queues a change, or only counts it if there is no place. */
-  add(key: string, owed: Owed): void {
-    if (this.#waitingCount < WAITING_MAX || this.has(key)) this.force(key, owed);
+  /** Queues a change, or only counts it if the queue is full. */
+  add(key: string, pending: PendingWork): void {
+    if (this.#waitingCount < WAITING_MAX || this.has(key)) this.force(key, pending);
     else {
-      this.dropped.add(owed);
+      this.dropped.add(pending);
       this.hasDropped = true;
     }
   }
 
-  /** Queues a key that a listing found, unless it is known. Returns false if there is no place. */
-  offer(key: string, owed: Owed): boolean {
+  /** Queues a key that a listing found, unless it is known. Returns false if the queue is full. */
+  offer(key: string, pending: PendingWork): boolean {
     if (this.has(key)) {
       this.#estimated.add(key);
       return true;
     }
-    if (!this.hasRoomForListed) return false;
-    this.force(key, owed).mayBeSent = true;
+    if (!this.canQueueListed) return false;
+    this.force(key, pending).mayBeSent = true;
     return true;
   }
 
   /** Queues a key regardless of the bound, for a caller that waits for it. */
-  force(key: string, owed: Owed = NOTHING, isUrgent = false): Entry {
-    if (owed !== NOTHING && this.has(key)) this.#estimated.add(key);
+  force(key: string, pending: PendingWork = NOTHING, isUrgent = false): Entry {
+    if (pending !== NOTHING && this.has(key)) this.#estimated.add(key);
     const waiting = this.#waiting(key);
-    const entry = (waiting ?? this.#failed.get(key) ?? new Entry(key)).add(owed);
+    const entry = (waiting ?? this.#failed.get(key) ?? new Entry(key)).add(pending);
     if (waiting !== undefined && !isUrgent) return entry;
     for (const queue of [this.#failed, this.#small, this.#large]) queue.delete(key);
     (isUrgent ? this.#urgent : this.#queueOf(entry)).set(key, entry);
@@ -154,16 +154,16 @@ export class Backlog {
     const waiting = this.#waiting(entry.key);
     if (waiting === undefined) this.#estimated.delete(entry.key);
     if (remaining?.count === 0 && failure === undefined) return;
-    const owed = remaining ?? entry;
+    const pending = remaining ?? entry;
     const next = waiting ?? new Entry(entry.key);
-    next.add(owed);
+    next.add(pending);
     next.mayBeSent = true;
     next.failures = entry.failures + (failure === undefined ? 0 : 1);
     next.retryMs = nowMs + backoffMs(entry.failures + 1, BACKOFF);
     if (waiting !== undefined) return;
     next.isRepeated = failure === undefined;
     if ((failure !== undefined || entry.isRepeated) && this.#failed.size < FAILED_MAX) this.#failed.set(next.key, next);
-    else if (failure?.isRejection === true) this.parked.add(owed);
+    else if (failure?.isRejection === true) this.parked.add(pending);
     else this.#queueOf(next).set(next.key, next);
   }
 
@@ -179,7 +179,7 @@ export class Backlog {
   }
 
   /** Replaces the amounts of some estimated keys with what the drives say. */
-  async recount(read: (key: string) => Promise<Owed>): Promise<void> {
+  async recount(read: (key: string) => Promise<PendingWork>): Promise<void> {
     for (const key of [...this.#estimated].filter((one) => !this.#active.has(one)).slice(0, RECOUNTED_MAX)) {
       this.#estimated.delete(key);
       const { count, bytes, sinceMs } = await read(key);
@@ -195,7 +195,7 @@ export class Backlog {
     this.#urgent.clear();
   }
 
-  totals(): { readonly all: Owed; readonly failing: Owed } {
+  totals(): { readonly all: PendingWork; readonly failing: PendingWork } {
     const failing = new Tally().add(this.parked);
     const all = new Tally().add(this.parked).add(this.dropped).add(this.unlisted);
     for (const queue of [...this.#queues, this.#failed, this.#active])

@@ -38,7 +38,7 @@ import {
   type XlVersionEntry,
 } from '../../format/index.js';
 import { exportVersion, type Store } from '../../store/index.js';
-import { owedVersions, sizeOf, type OwedVersion } from '../owed.js';
+import { pendingVersions, sizeOf, type PendingVersion } from '../pending.js';
 import type { Amount } from '../status.js';
 import { TransferRefusal, type Destination } from '../transfer/destination.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
@@ -125,18 +125,20 @@ export class KeySync {
   async #sendAll(settings: BucketSettings, versions: readonly XlVersionEntry[]): Promise<void> {
     const { arn, clock } = this.options;
     const { key, resyncBeforeMs } = this.request;
-    const owed = new Map(owedVersions(settings, { key, versions }, arn).map((one) => [one.version.versionId, one]));
+    const pending = new Map(
+      pendingVersions(settings, { key, versions }, arn).map((one) => [one.version.versionId, one]),
+    );
     const needsAll = this.#isPlain || resyncBeforeMs !== undefined;
     const all = needsAll
       ? versions.map((entry) => decodeVersion(entry)).reverse()
-      : [...owed.values()].map((one) => one.version);
+      : [...pending.values()].map((one) => one.version);
     if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
     let isStopped = false;
     for (const version of all) {
       const isResynced =
         nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);
       const isExtra = isResynced || this.#isSuperseded(version);
-      const work = owed.get(version.versionId) ?? (isExtra ? { version, sinceMs: clock.now() } : undefined);
+      const work = pending.get(version.versionId) ?? (isExtra ? { version, sinceMs: clock.now() } : undefined);
       if (work === undefined) continue;
       const failure: KeyFailure | undefined = isStopped ? undefined : await this.#sendOne(settings, work);
       if (isStopped) this.#keep(work);
@@ -151,13 +153,13 @@ export class KeySync {
     return this.#hasAppended && !isPurged(version.metaSys) && remoteVersionOf(version, this.options.arn) !== undefined;
   }
 
-  #keep({ version, sinceMs }: OwedVersion): void {
+  #keep({ version, sinceMs }: PendingVersion): void {
     this.#remaining.count++;
     this.#remaining.bytes += sizeOf(version);
     this.#remaining.sinceMs = Math.min(this.#remaining.sinceMs, sinceMs);
   }
 
-  async #sendOne(settings: BucketSettings, work: OwedVersion): Promise<KeyFailure | undefined> {
+  async #sendOne(settings: BucketSettings, work: PendingVersion): Promise<KeyFailure | undefined> {
     const { store, kms, bucket, arn, destination, onOutcome, clock, counts } = this.options;
     const { key } = this.request;
     const { version } = work;

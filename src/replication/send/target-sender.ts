@@ -4,12 +4,12 @@ import { errorMessage, scheduleByTimers, type Log } from '../../base/index.js';
 import { RateLimit, type S3 } from '../../client/index.js';
 import { PeriodicTask } from '../../jobs/index.js';
 import { LoadMeter, type LoadSample } from '../load-meter.js';
-import { owedVersions, totalOf } from '../owed.js';
+import { pendingVersions, totalOf } from '../pending.js';
 import type { Amount, TargetStatus } from '../status.js';
 import { checkVersioning } from '../target-checks.js';
 import { targetName, targetUrl, type RemoteTarget } from '../targets.js';
 import { scanBacklog } from './backlog-scan.js';
-import { Backlog, type Entry, type Owed } from './backlog.js';
+import { Backlog, type Entry, type PendingWork } from './backlog.js';
 import { KeySync, type KeyResult, type KeySyncOptions } from './key-sync.js';
 import { TargetHealth } from './target-health.js';
 import { TransferCounts } from './transfer-counts.js';
@@ -106,18 +106,18 @@ export class TargetSender {
 
   /** In synchronous mode, resolves when the change has been sent, has failed, or the target is offline. */
   async add(key: string, amount: Amount): Promise<void> {
-    const owed = { ...amount, sinceMs: this.options.clock.now() };
+    const pending = { ...amount, sinceMs: this.options.clock.now() };
     if (this.target.replicationSync === true && this.#isSending) {
-      await this.#attempted(this.#backlog.force(key, owed, true));
+      await this.#attempted(this.#backlog.force(key, pending, true));
       return;
     }
-    this.#backlog.add(key, owed);
+    this.#backlog.add(key, pending);
     this.#pump();
   }
 
   /** For a key that the scanner found. */
-  offer(key: string, owed: Owed): void {
-    if (!this.#backlog.offer(key, owed) && this.#scan === undefined) this.#needsScan = true;
+  offer(key: string, pending: PendingWork): void {
+    if (!this.#backlog.offer(key, pending) && this.#scan === undefined) this.#needsScan = true;
     this.#pump();
   }
 
@@ -293,13 +293,13 @@ export class TargetSender {
     const checkMs = Math.max(this.#health.checkedMs + Math.max(intervalMs, CHECK_SOON_MS), this.#firstCheckMs);
     if (nowMs >= checkMs) await this.#check(signal);
     // While the target is online, each attempt corrects the amounts. A key that cannot be read keeps its estimate.
-    if (!this.#health.isOnline) await this.#backlog.recount((key) => this.#owedOf(key)).catch(() => undefined);
+    if (!this.#health.isOnline) await this.#backlog.recount((key) => this.#pendingOf(key)).catch(() => undefined);
   }
 
-  async #owedOf(key: string): Promise<Owed> {
+  async #pendingOf(key: string): Promise<PendingWork> {
     const { store, bucket } = this.options;
     const versions = await store.records.ofKey(bucket, key);
-    return totalOf(owedVersions(await store.bucketSettings(bucket), { key, versions }, this.target.arn));
+    return totalOf(pendingVersions(await store.bucketSettings(bucket), { key, versions }, this.target.arn));
   }
 
   async #check(stopped: AbortSignal): Promise<void> {

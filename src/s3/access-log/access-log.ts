@@ -15,7 +15,7 @@ import { AccessLogBuffer, type AccessLogBatch } from './buffer.js';
 import { accessLine, errorCodeOf, type LoggedOperation } from './line.js';
 import { loggedName } from './operation-name.js';
 import { mayReceive } from './permission.js';
-import { placeOf, type LogPlace } from './place.js';
+import { destinationOf, type LogDestination } from './destination.js';
 
 interface AccessLogTools {
   readonly clock: Clock;
@@ -24,15 +24,15 @@ interface AccessLogTools {
 }
 
 export class AccessLog {
-  readonly #books: AccessLogBuffer<LogPlace>;
+  readonly #buffer: AccessLogBuffer<LogDestination>;
   #hasLost = false;
 
   constructor(
     private readonly context: S3Context,
     private readonly tools: AccessLogTools,
   ) {
-    this.#books = new AccessLogBuffer({
-      write: (book) => this.#write(book),
+    this.#buffer = new AccessLogBuffer({
+      write: (batch) => this.#write(batch),
       clock: tools.clock,
       onLost: () => (this.#hasLost = true),
     });
@@ -52,7 +52,7 @@ export class AccessLog {
 
   /** Flushes the buffered records. */
   close(): Promise<void> {
-    return this.#books.close();
+    return this.#buffer.close();
   }
 
   async #note(exchange: Exchange, target: RequestTarget, endedMs: number): Promise<void> {
@@ -63,9 +63,13 @@ export class AccessLog {
     const durationMs = endedMs - exchange.startedMs;
     const startedMs = this.tools.clock.now() - durationMs;
     const add = (where: BucketLogging, loggedOperation: LoggedOperation): void => {
-      const place = placeOf(where, { source: loggedOperation.bucket, region: this.context.region, startedMs });
+      const destination = destinationOf(where, {
+        source: loggedOperation.bucket,
+        region: this.context.region,
+        startedMs,
+      });
       const line = accessLine(exchange, target, loggedOperation, { startedMs, durationMs });
-      this.#books.add(`${place.bucket}/${place.folder}`, place, loggedOperation.bucket, line);
+      this.#buffer.add(`${destination.bucket}/${destination.folder}`, destination, loggedOperation.bucket, line);
     };
     const { status, error } = exchange;
     const outcome = { status, errorCode: errorCodeOf(error) };
@@ -83,20 +87,20 @@ export class AccessLog {
   }
 
   /** Never rejects. */
-  async #write({ place, lines }: AccessLogBatch<LogPlace>): Promise<void> {
+  async #write({ destination, lines }: AccessLogBatch<LogDestination>): Promise<void> {
     const { log, clock, random } = this.tools;
-    const about = { target: place.bucket, buckets: [...lines.keys()].join(' ') };
+    const about = { target: destination.bucket, buckets: [...lines.keys()].join(' ') };
     if (this.#hasLost)
       log.warn('access log records were dropped: requests arrived faster than they could be written', about);
     this.#hasLost = false;
     try {
-      const settings = await this.context.store.bucketSettings(place.bucket);
-      const allowed = [...lines].filter(([source]) => mayReceive(settings, place.logging, source));
+      const settings = await this.context.store.bucketSettings(destination.bucket);
+      const allowed = [...lines].filter(([source]) => mayReceive(settings, destination.logging, source));
       if (allowed.length < lines.size)
         log.warn("an access log was not written: the target bucket's policy denies it", about);
       if (allowed.length === 0) return;
       const text = allowed.flatMap(([, ofSource]) => ofSource.map((line) => `${line}\n`)).join('');
-      await writeLogObject(this.context, place, Buffer.from(text), { nowMs: clock.now(), random });
+      await writeLogObject(this.context, destination, Buffer.from(text), { nowMs: clock.now(), random });
     } catch (cause) {
       log.warn('an access log could not be written', { ...about, cause });
     }

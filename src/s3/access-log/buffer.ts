@@ -14,7 +14,7 @@ const HELD_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Lines that go into the same object. */
 export interface AccessLogBatch<P> {
-  readonly place: P;
+  readonly destination: P;
   /** Keyed by source bucket. */
   readonly lines: ReadonlyMap<string, readonly string[]>;
 }
@@ -28,7 +28,7 @@ interface OpenBatch<P> extends AccessLogBatch<P> {
 
 interface AccessLogBufferOptions<P> {
   /** Never rejects. */
-  readonly write: (book: AccessLogBatch<P>) => Promise<void>;
+  readonly write: (batch: AccessLogBatch<P>) => Promise<void>;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly onLost: () => void;
 }
@@ -41,43 +41,43 @@ export class AccessLogBuffer<P> {
 
   constructor(private readonly options: AccessLogBufferOptions<P>) {}
 
-  /** @param name identifies `place` */
-  add(name: string, place: P, source: string, line: string): void {
+  /** @param name identifies `destination` */
+  add(name: string, destination: P, source: string, line: string): void {
     if (this.#heldBytes + line.length > HELD_BYTES_MAX) return this.options.onLost();
     const nowMs = this.options.clock.monotonicMs();
-    let book = this.#open.get(name);
-    if (book === undefined) {
-      book = { place, lines: new Map(), firstMs: nowMs, lastMs: nowMs, bytes: 0 };
-      this.#open.set(name, book);
-      this.#watch(name, book);
+    let batch = this.#open.get(name);
+    if (batch === undefined) {
+      batch = { destination, lines: new Map(), firstMs: nowMs, lastMs: nowMs, bytes: 0 };
+      this.#open.set(name, batch);
+      this.#watch(name, batch);
     }
-    const lines = book.lines.get(source);
-    if (lines === undefined) book.lines.set(source, [line]);
+    const lines = batch.lines.get(source);
+    if (lines === undefined) batch.lines.set(source, [line]);
     else lines.push(line);
-    book.lastMs = nowMs;
-    book.bytes += line.length;
+    batch.lastMs = nowMs;
+    batch.bytes += line.length;
     this.#heldBytes += line.length;
-    if (book.bytes >= BYTES_MAX) this.#close(name, book);
+    if (batch.bytes >= BYTES_MAX) this.#close(name, batch);
   }
 
   /** Resolves when all lines are written. */
   async close(): Promise<void> {
-    for (const [name, book] of this.#open) this.#close(name, book);
+    for (const [name, batch] of this.#open) this.#close(name, batch);
     await Promise.all(this.#writing);
   }
 
-  #watch(name: string, book: OpenBatch<P>): void {
-    if (this.#open.get(name) !== book) return;
-    const dueMs = Math.min(book.lastMs + QUIET_MS, book.firstMs + OPEN_MS_MAX);
+  #watch(name: string, batch: OpenBatch<P>): void {
+    if (this.#open.get(name) !== batch) return;
+    const dueMs = Math.min(batch.lastMs + QUIET_MS, batch.firstMs + OPEN_MS_MAX);
     const leftMs = dueMs - this.options.clock.monotonicMs();
-    if (leftMs <= 0) this.#close(name, book);
-    else setTimeout(() => this.#watch(name, book), leftMs).unref();
+    if (leftMs <= 0) this.#close(name, batch);
+    else setTimeout(() => this.#watch(name, batch), leftMs).unref();
   }
 
-  #close(name: string, book: OpenBatch<P>): void {
+  #close(name: string, batch: OpenBatch<P>): void {
     this.#open.delete(name);
-    const writing = this.options.write(book).finally(() => {
-      this.#heldBytes -= book.bytes;
+    const writing = this.options.write(batch).finally(() => {
+      this.#heldBytes -= batch.bytes;
       this.#writing.delete(writing);
     });
     this.#writing.add(writing);

@@ -4,7 +4,7 @@ import { publishEvent } from '../response/events.js';
 import type { S3Context } from '../handler.js';
 import { putObject } from '../handlers/put-object.js';
 import type { Random } from '../../base/index.js';
-import { logKey, type LogPlace } from './place.js';
+import { logKey, type LogDestination } from './destination.js';
 
 const CAUSE = {
   principal: 'logging.s3.amazonaws.com',
@@ -18,13 +18,13 @@ const CAUSE = {
 /** @throws the same errors as PutObject */
 export async function writeLogObject(
   context: S3Context,
-  place: LogPlace,
+  destination: LogDestination,
   text: Uint8Array,
   { nowMs, random }: { readonly nowMs: number; readonly random: Random },
 ): Promise<void> {
-  const { bucket } = place;
+  const { bucket } = destination;
   const { events } = context;
-  const key = logKey(place, nowMs, Buffer.from(random.bytes(8)).toString('hex').toUpperCase());
+  const key = logKey(destination, nowMs, Buffer.from(random.bytes(8)).toString('hex').toUpperCase());
   const body = {
     uploadSize: () => text.length,
     // eslint-disable-next-line @typescript-eslint/require-await
@@ -43,7 +43,7 @@ export async function writeLogObject(
       body,
       permission: OWNER,
       signal: new AbortController().signal,
-      tell: (name, about) =>
+      publish: (name, about) =>
         events === undefined || events.isIdle
           ? undefined
           : publishEvent(context, events, { bucket, name, about }, CAUSE),

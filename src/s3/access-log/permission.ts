@@ -21,7 +21,7 @@ export function mayReceive(
 ): boolean {
   const ofServices = documents.get('ServicePolicyJSON');
   if (ofServices === undefined) return false;
-  const told: Readonly<Record<string, readonly string[]>> = {
+  const conditionValues: Readonly<Record<string, readonly string[]>> = {
     SourceArn: [`arn:aws:s3:::${source}`],
     SourceAccount: [OWNER_ID],
     SecureTransport: ['true'],
@@ -30,7 +30,7 @@ export function mayReceive(
     action: 's3:PutObject',
     bucket: targetBucket,
     key: targetPrefix,
-    facts: (name) => told[name],
+    conditionValues: (name) => conditionValues[name],
   };
   if (decideForService(parseServicePolicy(read(ofServices), targetBucket), SERVICE, options) !== 'allowed')
     return false;

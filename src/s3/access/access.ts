@@ -105,8 +105,15 @@ export class Access {
         turnEnd = budget.spent + STEPS_PER_TURN;
       }
       const meaning = meaningOf(action, bucket, operation, request);
-      const evaluate = (facts: ConditionValues): Decision =>
-        decideWithBucketPolicy(this.authority, who, policy, { action, bucket, key, facts, budget, ...meaning });
+      const evaluate = (conditionValues: ConditionValues): Decision =>
+        decideWithBucketPolicy(this.authority, who, policy, {
+          action,
+          bucket,
+          key,
+          conditionValues,
+          budget,
+          ...meaning,
+        });
       const tags: ExistingTags = { known: undefined, isNeeded: false };
       const first = context.decide(evaluate, details, tags);
       if (!tags.isNeeded || key === '') return first;

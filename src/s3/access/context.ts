@@ -73,7 +73,11 @@ export class AuthorizationContext {
    * Runs `evaluate` with this context. If it depends on the source address and that is in doubt, it runs for every
    * candidate address and the strictest decision wins.
    */
-  decide(evaluate: (facts: ConditionValues) => Decision, details: RequestDetails = {}, tags?: ExistingTags): Decision {
+  decide(
+    evaluate: (conditionValues: ConditionValues) => Decision,
+    details: RequestDetails = {},
+    tags?: ExistingTags,
+  ): Decision {
     let usesAddress = false;
     const decideFor = (address?: string): Decision =>
       evaluate((name) => {

@@ -76,10 +76,10 @@ export async function currentDelegate(
       const operation = prefix === undefined ? undefined : 'ListObjectVersions';
       const existing = { known: tags, isNeeded: false };
       const decision = new AuthorizationContext({ message, method: 'GET', target }, who, clock, operation).decide(
-        (facts) =>
+        (conditionValues) =>
           bucket === ''
-            ? authority.decide(who, { action, bucket, key, facts })
-            : decideWithBucketPolicy(authority, who, policy, { action, bucket, key, facts }),
+            ? authority.decide(who, { action, bucket, key, conditionValues })
+            : decideWithBucketPolicy(authority, who, policy, { action, bucket, key, conditionValues }),
         { versionId },
         existing,
       );

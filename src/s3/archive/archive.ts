@@ -6,7 +6,7 @@ import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
 import { extractFile, listZipFiles, rangeOf, ZipError, type ZipFile } from '../../zip/index.js';
 
-export interface ArchivePlace {
+export interface ArchiveLocation {
   readonly bucket: string;
   /** The key of the archive itself. */
   readonly key: string;
@@ -29,8 +29,8 @@ export function splitArchivePath(path: string): { readonly key: string; readonly
 }
 
 /** @throws S3Error InvalidRequest, and what the store throws */
-export async function openArchive(context: S3Context, place: ArchivePlace): Promise<Archive> {
-  const { bucket, key, versionId, customer } = place;
+export async function openArchive(context: S3Context, location: ArchiveLocation): Promise<Archive> {
+  const { bucket, key, versionId, customer } = location;
   const choice = versionId === undefined ? {} : { versionId };
   const info = await context.store.stat(bucket, key, choice);
   const size = clientSize(info);

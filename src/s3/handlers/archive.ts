@@ -5,7 +5,7 @@ import { openArchive, splitArchivePath, type Archive } from '../archive/archive.
 import type { ZipFile } from '../../zip/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
-import { failed, judgeRead } from '../parameters/conditions.js';
+import { failed, evaluateReadConditions } from '../parameters/conditions.js';
 import type { ObjectsV2Parameters } from '../parameters/list.js';
 import { modTimeMs } from '../parameters/metadata.js';
 import type { ReadParameters } from '../parameters/read.js';
@@ -39,19 +39,19 @@ async function findFile(
   if (range !== undefined || part !== undefined)
     throw new S3Error('InvalidRange', 'Range and part requests are not supported for files in archives.');
   if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
-  const place = { bucket, key, versionId, customer: customer?.key };
-  const archive = await openArchive(context, place).catch(asMethodNotAllowed(versionId));
+  const location = { bucket, key, versionId, customer: customer?.key };
+  const archive = await openArchive(context, location).catch(asMethodNotAllowed(versionId));
   await permission.confirm(bucket, archive.info);
   const file = archive.files.find((one) => one.name === name);
   if (file === undefined) throw new S3Error('NoSuchKey');
-  const verdict = judgeRead(conditions, archive.info);
-  if (verdict === 'failed') throw failed('If-Match or If-Unmodified-Since');
+  const conditionResult = evaluateReadConditions(conditions, archive.info);
+  if (conditionResult === 'failed') throw failed('If-Match or If-Unmodified-Since');
   const headers = {
     'Last-Modified': new Date(modTimeMs(archive.info)).toUTCString(),
     'Content-Type': 'application/octet-stream',
     ...overrides,
   };
-  if (verdict === 'not-modified') return { archive, file, status: 304, headers };
+  if (conditionResult === 'not-modified') return { archive, file, status: 304, headers };
   return { archive, file, status: 200, headers: { ...headers, 'Content-Length': String(file.size) } };
 }
 

@@ -6,7 +6,7 @@ import { checksumBase64, storedChecksum, type ObjectChecksum } from '../response
 import { visible } from '../response/presented.js';
 import type { Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';
-import { failed, judgeRead } from '../parameters/conditions.js';
+import { failed, evaluateReadConditions } from '../parameters/conditions.js';
 import { etagOf, modTimeMs, storageClassOf } from '../parameters/metadata.js';
 import type { AttributesParameters } from '../parameters/read.js';
 import { integerOf, LONG_PAGE_MAX } from '../parameters/values.js';
@@ -23,8 +23,9 @@ export const getObjectAttributes: Handler<AttributesParameters> = async (context
   for (const action of ['GetObjectAttributes', 'GetObject'])
     await request.permission.confirm(bucket, stored, {}, action);
   const info = await visible(context, bucket, stored, customer?.key);
-  if (judgeRead(parameters.conditions, info) !== 'proceed') throw failed('If-Match or If-Unmodified-Since');
-  await request.tell('s3:ObjectAccessed:Attributes', stored);
+  if (evaluateReadConditions(parameters.conditions, info) !== 'proceed')
+    throw failed('If-Match or If-Unmodified-Since');
+  await request.publish('s3:ObjectAccessed:Attributes', stored);
   const checksum = storedChecksum(info);
   const body =
     (wanted.has('ETag') ? element('ETag', etagOf(info)) : '') +

@@ -48,7 +48,7 @@ export const createBucket: Handler<CreateBucketParameters> = async (context, req
       documents: new Map([['OwnershipControlsXML', Buffer.from(ownershipDocument(ownership))]]),
     }),
   });
-  await request.tell('s3:BucketCreated:*', { key: '' });
+  await request.publish('s3:BucketCreated:*', { key: '' });
   return { status: 200, headers: { Location: `/${request.bucket}` } };
 };
 
@@ -72,7 +72,7 @@ export const deleteBucket: Handler<DeleteBucketParameters> = async (context, req
       throw new S3Error('MethodNotAllowed', 'A bucket with object lock enabled cannot be force-deleted.');
   }
   await context.store.deleteBucket(bucket, { force });
-  await request.tell('s3:BucketRemoved:*', { key: '' });
+  await request.publish('s3:BucketRemoved:*', { key: '' });
   return { status: 204 };
 };
 

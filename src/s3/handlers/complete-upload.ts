@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { isStorageError, PART_NUMBER_MAX } from '../../base/index.js';
 import { isReplica } from '../../bucket/index.js';
 import { encryptionKind, etagOpener, NewContent } from '../../content/index.js';
-import type { BodyVerdict, CompletePart, ObjectInfo, PartInfo, UploadInfo } from '../../store/index.js';
+import type { BodyMetadata, CompletePart, ObjectInfo, PartInfo, UploadInfo } from '../../store/index.js';
 import {
   childText,
   malformed,
@@ -51,7 +51,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   const precondition = writePrecondition(context, bucket, parameters.conditions);
   const origin = originOf(claim, await context.store.bucketSettings(bucket), key);
   let checksum: ObjectChecksum | undefined;
-  const judge = async (chosen: readonly PartInfo[], upload: UploadInfo): Promise<BodyVerdict> => {
+  const finalize = async (chosen: readonly PartInfo[], upload: UploadInfo): Promise<BodyMetadata> => {
     refuseForeignUpload(upload);
     await authorizeUpload(request, upload, claim);
     await refuseOlderUpload(context, request, claim, upload);
@@ -80,12 +80,12 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   let info: ObjectInfo;
   try {
     info = await context.store.completeUpload(request.bucket, request.key, uploadId, parts, {
-      judge,
+      finalize,
       etags: ({ metaSys }) => etagOpener(metaSys, request, context),
       ...(precondition === undefined ? {} : { precondition }),
       ...(origin === undefined ? {} : { origin }),
     });
-    if (claim?.isReplication !== true) await request.tell('s3:ObjectCreated:CompleteMultipartUpload', info);
+    if (claim?.isReplication !== true) await request.publish('s3:ObjectCreated:CompleteMultipartUpload', info);
   } catch (error) {
     if (!isStorageError(error, 'upload-not-found')) throw error;
     info = await completedBefore(context, request, uploadId, claim?.etag ?? multipartEtag(parts), error);

@@ -4,7 +4,7 @@ import type { BucketSettings, VersionLock } from '../../bucket/index.js';
 import { clientSize, etagOpener, NewContent, type Content, type Encryption } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { createCrc, type DigestName } from '../../hash/index.js';
-import { type BodyVerdict, type ByteRange, type ObjectInfo, type OpenedObject } from '../../store/index.js';
+import { type BodyMetadata, type ByteRange, type ObjectInfo, type OpenedObject } from '../../store/index.js';
 import { element, etagElement, xmlDocument } from '../../xml/index.js';
 import { expirationHeader } from '../response/expiration.js';
 import { checksumMetadata, checksumText, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
@@ -12,7 +12,7 @@ import { readable, readBytes, visible } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { Handler, S3Context, S3Request } from '../handler.js';
 import { ALGORITHMS, digestBase64, digestHex, parseChecksumName, type ChecksumName } from '../parameters/checksums.js';
-import { failed, judgeRead, writePrecondition } from '../parameters/conditions.js';
+import { failed, evaluateReadConditions, writePrecondition } from '../parameters/conditions.js';
 import { replaces, type CopyParameters, type PartCopyParameters } from '../parameters/copy.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
 import { copiedMetadata, etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY } from '../parameters/metadata.js';
@@ -52,7 +52,7 @@ async function openSource(
   try {
     await permission.confirm(bucket, object.info, { versionId });
     const { info, content } = await readable(context, bucket, object.info, customer?.key);
-    if (judgeRead(parameters.sourceConditions, info) !== 'proceed') throw failed('x-amz-copy-source-if');
+    if (evaluateReadConditions(parameters.sourceConditions, info) !== 'proceed') throw failed('x-amz-copy-source-if');
     return { bucket, key, versionId, object, info, content };
   } catch (error) {
     object.close();
@@ -102,7 +102,7 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
             { settings, metaUser, storageClass, lock, checksumName, encryption },
             precondition,
           );
-    await request.tell('s3:ObjectCreated:Copy', stored);
+    await request.publish('s3:ObjectCreated:Copy', stored);
     const info = await visible(context, bucket, stored, encryption?.kind === 'SSE-C' ? encryption.key : undefined);
     return {
       status: 200,
@@ -150,9 +150,9 @@ async function copyBytes(
   const { settings, metaUser } = plan;
   const keeping = contentEncodingFor(context, plan.encryption, { settings, key: request.key, metaUser, size });
   const newContent = await NewContent.ofObject(keeping, request, context.kms);
-  const { body, judge } = newContent.keep(
+  const { body, finalize } = newContent.keep(
     { size, stream: readBytes(object, content), digests },
-    (computed): BodyVerdict => ({
+    (computed): BodyMetadata => ({
       etag: digestHex(computed, 'md5'),
       metaSys: checksumMetadata(computedChecksum(plan.checksumName, computed)),
     }),
@@ -163,7 +163,7 @@ async function copyBytes(
     ...(plan.lock === undefined ? {} : { lock: plan.lock }),
     ...(precondition === undefined ? {} : { precondition }),
     signal: request.signal,
-    judge,
+    finalize,
   });
 }
 
@@ -237,9 +237,9 @@ export const uploadPartCopy: Handler<PartCopyParameters> = async (context, reque
   try {
     const range = copyRange(parameters.range, clientSize(info));
     const digests: DigestName[] = wanted ? ['md5', ALGORITHMS[wanted.name].digest] : ['md5'];
-    const { body, judge } = newContent.keep(
+    const { body, finalize } = newContent.keep(
       { size: range.length, stream: readBytes(object, content, range), digests },
-      (computed): BodyVerdict => {
+      (computed): BodyMetadata => {
         const etag = digestHex(computed, 'md5');
         if (!wanted) return { etag };
         return {
@@ -249,7 +249,7 @@ export const uploadPartCopy: Handler<PartCopyParameters> = async (context, reque
       },
       number,
     );
-    const part = await context.store.putPart(bucket, key, uploadId, number, body, { signal: request.signal, judge });
+    const part = await context.store.putPart(bucket, key, uploadId, number, body, { signal: request.signal, finalize });
     const etag = (await etagOpener(begun.metaSys, request, context))(part.etag);
     const checksum = wanted ? element(ALGORITHMS[wanted.name].element, part.checksums.get(wanted.name)) : '';
     return {

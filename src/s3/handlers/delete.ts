@@ -28,7 +28,7 @@ import { checkKey, trimKey } from '../parameters/values.js';
 import type { RequestBody } from '../request/body.js';
 import { DOCUMENT_BYTES_MAX, verifyDocument } from '../request/document-body.js';
 import { ownTurn } from '../request/large-documents.js';
-import { deleteEverywhere } from './delete-unarrived.js';
+import { deleteEverywhere } from './delete-absent.js';
 import { forceDelete } from './force-delete.js';
 import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
@@ -148,11 +148,11 @@ async function deleteOne(
       ...(versionId !== undefined && { versionId }),
       ...((isConditional(conditions) || permission.dependsOnTags()) && { precondition }),
     });
-    await request.tell(removalEvent(deleted, versionId), { key, versionId: deleted.versionId });
+    await request.publish(removalEvent(deleted, versionId), { key, versionId: deleted.versionId });
     return deleted;
   } catch (error) {
     if (!isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) throw error;
-    await request.tell('s3:ObjectRemoved:NoOP', { key, versionId });
+    await request.publish('s3:ObjectRemoved:NoOP', { key, versionId });
     return { isDeleteMarker: false, ...(versionId !== undefined && { versionId }) };
   }
 }

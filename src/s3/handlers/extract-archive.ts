@@ -73,9 +73,9 @@ async function putFile(
     trailerNames: [],
     trailers: new Map(),
   };
-  const tell: S3Request['tell'] = (name, about) => request.tell(name, about);
+  const publish: S3Request['publish'] = (name, about) => request.publish(name, about);
   const parameters = { ...writeParameters(own), claims: NO_CLAIMS };
-  await putObject(context, { bucket, key, body, permission, signal, tell }, parameters);
+  await putObject(context, { bucket, key, body, permission, signal, publish }, parameters);
 }
 
 /** The request that would upload this file alone: the file's own headers override those of the archive. */

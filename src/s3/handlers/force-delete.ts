@@ -51,7 +51,7 @@ async function removeListed(
     await refuseVersionDeletion(permission, bucket, key, versionId);
     try {
       await store.delete(bucket, key, { versionId });
-      await request.tell('s3:ObjectRemoved:Delete', { key, versionId });
+      await request.publish('s3:ObjectRemoved:Delete', { key, versionId });
     } catch (error) {
       if (!isStorageError(error, 'object-not-found', 'version-not-found')) throw error;
     }

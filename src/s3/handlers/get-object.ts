@@ -9,7 +9,7 @@ import { tagsHeader, withReadiness } from '../response/replication.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';
-import { failed, judgeRead } from '../parameters/conditions.js';
+import { failed, evaluateReadConditions } from '../parameters/conditions.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
 import { objectHeaders } from '../parameters/metadata.js';
 import { parseRange, partIndex, partRange } from '../parameters/ranges.js';
@@ -35,7 +35,7 @@ export const getObject: Handler<ReadParameters> = async (context, request, param
     if (answer.status !== 304) Object.assign(answer.headers, await expirationHeader(context, bucket, info));
     if (parameters.wantsTags) Object.assign(answer.headers, await tagsHeader(request, info));
     await hideLock(permission, answer.headers);
-    if (answer.status !== 304) await request.tell('s3:ObjectAccessed:Get', object.info);
+    if (answer.status !== 304) await request.publish('s3:ObjectAccessed:Get', object.info);
     if (answer.range.length === 0 || answer.status === 304) {
       object.close();
       return { status: answer.status, headers: answer.headers };
@@ -74,7 +74,7 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
   if (status !== 304) Object.assign(headers, await expirationHeader(context, bucket, info));
   if (parameters.wantsTags) Object.assign(headers, await tagsHeader(request, info));
   await hideLock(permission, headers);
-  if (status !== 304) await request.tell('s3:ObjectAccessed:Head', info);
+  if (status !== 304) await request.publish('s3:ObjectAccessed:Head', info);
   return { status, headers };
 };
 
@@ -98,10 +98,11 @@ interface Answer {
 /** @throws S3Error PreconditionFailed, InvalidRange, InvalidPartNumber */
 function describe(parameters: ReadParameters, info: ObjectInfo): Answer {
   const size = clientSize(info);
-  const verdict = judgeRead(parameters.conditions, info);
-  if (verdict === 'failed') throw failed('If-Match or If-Unmodified-Since');
+  const conditionResult = evaluateReadConditions(parameters.conditions, info);
+  if (conditionResult === 'failed') throw failed('If-Match or If-Unmodified-Since');
   const headers = Object.assign(objectHeaders(info), encryptionHeaders(info, parameters.customer));
-  if (verdict === 'not-modified') return { status: 304, headers, range: { start: 0, length: 0 }, isWhole: false };
+  if (conditionResult === 'not-modified')
+    return { status: 304, headers, range: { start: 0, length: 0 }, isWhole: false };
   headers['Accept-Ranges'] = 'bytes';
   const range = wantedRange(parameters, info, size, headers);
   if (parameters.wantsChecksum) addChecksum(parameters, headers, info, range);

@@ -49,7 +49,10 @@ export function shownKey(key: string, options: Pick<EntryOptions, 'isUrlEncoded'
 export function objectEntry(info: ObjectInfo, options: EntryOptions, metadata = ''): string {
   return wrap(
     'Contents',
-    keyAndTime(info.key, modTimeMs(info), options) + facts(info) + (options.withOwner ? OWNER : '') + metadata,
+    keyAndTime(info.key, modTimeMs(info), options) +
+      conditionValues(info) +
+      (options.withOwner ? OWNER : '') +
+      metadata,
   );
 }
 
@@ -72,7 +75,10 @@ export function versionEntry(info: VersionInfo, options: EntryOptions, metadata 
   const version = element('VersionId', info.versionId) + element('IsLatest', info.isLatest);
   if (info.kind === 'delete-marker')
     return wrap('DeleteMarker', keyAndTime(info.key, modTimeMs(info), options) + MARKER_CLASS + version + OWNER);
-  return wrap('Version', keyAndTime(info.key, modTimeMs(info), options) + facts(info) + version + OWNER + metadata);
+  return wrap(
+    'Version',
+    keyAndTime(info.key, modTimeMs(info), options) + conditionValues(info) + version + OWNER + metadata,
+  );
 }
 
 export function prefixEntries(prefixes: readonly string[], options: Pick<EntryOptions, 'isUrlEncoded'>): string {
@@ -83,7 +89,7 @@ function keyAndTime(key: string, modTimeMs: number, options: EntryOptions): stri
   return element('Key', shownKey(key, options)) + element('LastModified', isoTime(modTimeMs));
 }
 
-function facts(info: ObjectInfo): string {
+function conditionValues(info: ObjectInfo): string {
   return describe({
     etag: etagOf(info),
     size: clientSize(info),
@@ -92,14 +98,14 @@ function facts(info: ObjectInfo): string {
   });
 }
 
-interface Facts {
+interface ObjectSummary {
   readonly etag: string;
   readonly size: number;
   readonly storageClass: string;
   readonly checksum: ObjectChecksum | undefined;
 }
 
-function describe({ etag, size, storageClass, checksum }: Facts): string {
+function describe({ etag, size, storageClass, checksum }: ObjectSummary): string {
   const algorithm = checksum
     ? element('ChecksumAlgorithm', checksum.name) + element('ChecksumType', checksum.scope)
     : '';

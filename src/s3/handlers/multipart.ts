@@ -2,7 +2,7 @@
 import { isStorageError } from '../../base/index.js';
 import { isReplica } from '../../bucket/index.js';
 import { encryptionKind, etagOpener, NewContent } from '../../content/index.js';
-import type { BodyVerdict, UploadInfo } from '../../store/index.js';
+import type { BodyMetadata, UploadInfo } from '../../store/index.js';
 import { element, etagElement, wrap, xmlDocument } from '../../xml/index.js';
 import { authorizeOrigin } from '../access/replica.js';
 import { S3Error } from '../errors.js';
@@ -98,11 +98,11 @@ export const uploadPart: Handler<PartParameters> = async (
     );
   }
   const answer: Record<string, string> = {};
-  const { body, judge } = content.keep(
+  const { body, finalize } = content.keep(
     computed === undefined
       ? upload.body
       : { ...upload.body, digests: [...new Set([...upload.body.digests, ALGORITHMS[computed].digest])] },
-    (digests): BodyVerdict => {
+    (digests): BodyMetadata => {
       const { etag, checksum: sent } = upload.verify(digests);
       const checksum =
         computed === undefined ? sent : { name: computed, base64: digestBase64(digests, ALGORITHMS[computed].digest) };
@@ -112,7 +112,7 @@ export const uploadPart: Handler<PartParameters> = async (
     },
     number,
   );
-  const part = await context.store.putPart(bucket, key, uploadId, number, body, { signal: request.signal, judge });
+  const part = await context.store.putPart(bucket, key, uploadId, number, body, { signal: request.signal, finalize });
   const etag = (await etagOpener(begun.metaSys, { bucket, key }, context))(part.etag);
   return { status: 200, headers: { ETag: `"${etag}"`, ...encryptionHeaders(begun, encryption), ...answer } };
 };

@@ -56,7 +56,7 @@ function shownLock(
     await request.permission.confirm(bucket, info, {}, action);
     const body = show(lockOf(info.metaUser));
     if (body === undefined) throw new S3Error('NoSuchObjectLockConfiguration');
-    await request.tell(event, info);
+    await request.publish(event, info);
     return { status: 200, headers: XML, body };
   };
 }
@@ -86,7 +86,7 @@ export const putObjectRetention: Handler<PutRetentionParameters> = async (contex
   const info = await context.store
     .setLock(bucket, key, { mayBypass, precondition, ...(versionId !== undefined && { versionId }) }, { retention })
     .catch(asMethodNotAllowed(versionId));
-  await request.tell('s3:ObjectCreated:PutRetention', info);
+  await request.publish('s3:ObjectCreated:PutRetention', info);
   return { status: 200 };
 };
 
@@ -100,6 +100,6 @@ export const putObjectLegalHold: Handler<PutVersionDocumentParameters> = async (
   const info = await context.store
     .setLock(bucket, key, { precondition, ...(versionId !== undefined && { versionId }) }, { legalHold })
     .catch(asMethodNotAllowed(versionId));
-  await request.tell('s3:ObjectCreated:PutLegalHold', info);
+  await request.publish('s3:ObjectCreated:PutLegalHold', info);
   return { status: 200 };
 };

@@ -76,7 +76,7 @@ export const getBucketPolicyStatus: Handler = async (context, { bucket }) => {
     if (document === undefined) return false;
     try {
       const policy = parseBucketPolicy(parsed(document), bucket);
-      return decideForBucket(policy, '', { action, bucket, key: '', facts: () => undefined }) === 'allowed';
+      return decideForBucket(policy, '', { action, bucket, key: '', conditionValues: () => undefined }) === 'allowed';
     } catch (error) {
       if (error instanceof S3Error || isStorageError(error, 'policy-invalid')) return false;
       throw error;

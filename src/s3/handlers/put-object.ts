@@ -47,7 +47,7 @@ export async function putObject(
     sealedContent(claim, encryption) ?? (await NewContent.ofObject(keeping, { bucket, key }, context.kms));
   const upload = receiveUpload(request.body, claims);
   let checksum: ObjectChecksum | undefined;
-  const { body, judge } = content.keep(upload.body, (digests) => {
+  const { body, finalize } = content.keep(upload.body, (digests) => {
     const received = upload.verify(digests);
     checksum = fullChecksum(received);
     return { etag: etag ?? received.etag, isEtagForeign: etag !== undefined, metaSys: checksumMetadata(checksum) };
@@ -59,10 +59,10 @@ export async function putObject(
     ...(precondition === undefined ? {} : { precondition }),
     ...(origin === undefined ? {} : { origin }),
     signal: request.signal,
-    judge,
+    finalize,
   });
   // As with MinIO, only the source of a replicated change sends notifications.
-  if (claim?.isReplication !== true) await request.tell(event, info);
+  if (claim?.isReplication !== true) await request.publish(event, info);
   return {
     status: 200,
     headers: {

@@ -47,7 +47,7 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
     const mayBeStale = claim.isFromSite && claim.source === undefined && versionId !== NULL_VERSION_ID;
     if (mayBeStale && (await context.proxy?.isOnNoSite(settings, bucket, key, versionId)) === true)
       await context.store.delete(bucket, key, { versionId, isLocal: true });
-    if (!claim.isReplication) await request.tell('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
+    if (!claim.isReplication) await request.publish('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
   } catch (error) {
     if (error instanceof Superseded) return { status: 204 };
     if (!(error instanceof MarkerExists)) throw error;

@@ -14,7 +14,7 @@ export const restoreObject: Handler<PutVersionDocumentParameters> = async ({ sto
     .requestRestore(request.bucket, request.key, {
       days,
       versionId,
-      onAccepted: (info) => request.tell('s3:ObjectRestore:Post', info),
+      onAccepted: (info) => request.publish('s3:ObjectRestore:Post', info),
     })
     .catch(asMethodNotAllowed(versionId));
   if (before === 'local')

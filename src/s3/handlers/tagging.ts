@@ -60,7 +60,7 @@ async function changeTags(
     if (response === undefined) throw error;
     return response;
   }
-  await request.tell(`s3:ObjectCreated:${tags === undefined ? 'Delete' : 'Put'}Tagging`, changed);
+  await request.publish(`s3:ObjectCreated:${tags === undefined ? 'Delete' : 'Put'}Tagging`, changed);
   return { status: tags === undefined ? 204 : 200, headers: versionHeader(changed.versionId) };
 }
 

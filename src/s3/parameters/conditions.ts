@@ -8,7 +8,7 @@ import type { S3Context } from '../handler.js';
 import type { RawRequest } from '../request/request.js';
 import { etagOf, modTimeMs } from './metadata.js';
 
-type ReadVerdict = 'proceed' | 'not-modified' | 'failed';
+type ReadConditionResult = 'proceed' | 'not-modified' | 'failed';
 
 /** If-Match, If-Unmodified-Since, If-None-Match, If-Modified-Since, and their equivalents for a copy source. */
 const READ_NAMES = {
@@ -44,7 +44,10 @@ export function readConditions(
   };
 }
 
-export function judgeRead(conditions: ReadConditions | undefined, object: ObjectInfo): ReadVerdict {
+export function evaluateReadConditions(
+  conditions: ReadConditions | undefined,
+  object: ObjectInfo,
+): ReadConditionResult {
   if (conditions === undefined) return 'proceed';
   const { ifMatch, unmodifiedSinceMs, ifNoneMatch, modifiedSinceMs } = conditions;
   const changedMs = wholeSeconds(modTimeMs(object));

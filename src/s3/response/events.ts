@@ -16,8 +16,10 @@ export function publishEvent(
 ): Promise<void> {
   const { key, versionId } = about;
   const happening = { name, bucket, key, versionId: versionId === NULL_VERSION_ID ? undefined : versionId };
-  if (!('kind' in about)) return dispatcher.tell(happening, cause);
-  return dispatcher.tell({ ...happening, modTimeNs: about.modTimeNs }, cause, () => contentOf(context, bucket, about));
+  if (!('kind' in about)) return dispatcher.publish(happening, cause);
+  return dispatcher.publish({ ...happening, modTimeNs: about.modTimeNs }, cause, () =>
+    contentOf(context, bucket, about),
+  );
 }
 
 /** Stored with the user metadata, but omitted from events. */

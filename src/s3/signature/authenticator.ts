@@ -63,10 +63,13 @@ export function createAuthenticator(
       target,
       body: new RequestBody(message, response, payloadKind(verified)),
       decide: (action, { bucket = '', details } = {}) =>
-        context.decide((facts) => authority.decide(who, { action, bucket, key: '', facts }), details),
+        context.decide(
+          (conditionValues) => authority.decide(who, { action, bucket, key: '', conditionValues }),
+          details,
+        ),
       mayManageOwnKeys: (action) =>
-        context.decide((facts) =>
-          authority.mayManageOwnKeys(who, { action, bucket: '', key: '', facts }) ? 'allowed' : 'denied',
+        context.decide((conditionValues) =>
+          authority.mayManageOwnKeys(who, { action, bucket: '', key: '', conditionValues }) ? 'allowed' : 'denied',
         ) === 'allowed',
     };
   };

@@ -142,7 +142,7 @@ export class JsonParser {
     try {
       return JSON.parse(literal) as string;
     } catch {
-      return invalidData(`Invalid JSON${this.#place()}: invalid escape sequence in ${quoted(literal.slice(1, -1))}`);
+      return invalidData(`Invalid JSON${this.#position()}: invalid escape sequence in ${quoted(literal.slice(1, -1))}`);
     }
   }
 
@@ -185,7 +185,7 @@ export class JsonParser {
     return this.#fail('a value');
   }
 
-  #place(): string {
+  #position(): string {
     return this.knowsLines && this.line !== this.recordLine ? ` on line ${this.line}` : '';
   }
 
@@ -194,7 +194,7 @@ export class JsonParser {
     if (this.at >= bytes.length && !isLast) throw NEEDS_INPUT;
     const [rest = ''] = bytes.toString('utf8', this.at, this.at + 20).split(/[\r\n]/);
     const found = this.at >= bytes.length ? 'the end of the object' : rest === '' ? 'a line break' : quoted(rest);
-    return invalidData(`Invalid JSON${this.#place()}: expected ${expected} but found ${found}`);
+    return invalidData(`Invalid JSON${this.#position()}: expected ${expected} but found ${found}`);
   }
 }
 

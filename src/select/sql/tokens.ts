@@ -38,7 +38,7 @@ export function tokenize(expression: string): readonly Token[] {
 }
 
 export function syntaxError(expression: string, at: number, reason: string): never {
-  const place =
+  const position =
     at >= expression.length ? 'at its end' : `at position ${at + 1}, ${quoted(expression.slice(at, at + 20))}`;
-  throw new SelectError('ParseUnexpectedToken', `Invalid SQL expression ${place}: ${reason}`);
+  throw new SelectError('ParseUnexpectedToken', `Invalid SQL expression ${position}: ${reason}`);
 }

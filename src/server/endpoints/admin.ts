@@ -90,7 +90,7 @@ function clusterState(cluster: AdminOptions['cluster']): Pick<NodeReport, 'locks
 export function openAdmin(options: AdminOptions): OpenAdmin {
   const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
   const startedMs = clock.now();
-  const facts = {
+  const conditionValues = {
     endpoint,
     version,
     startedMs,
@@ -112,7 +112,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       ...clusterState(options.cluster),
     }),
   };
-  const report = (): Promise<NodeReport> => localReport(facts);
+  const report = (): Promise<NodeReport> => localReport(conditionValues);
   const { healing } = store;
   // A single drive has no other drives to heal from.
   const sequences = allSets(opened.deployment).some((set) => set.size > 1)
@@ -130,7 +130,13 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
   const nodes =
     cluster === undefined
       ? soleNode(endpoint, report)
-      : peerNodes({ self: endpoint, report, peers: cluster.peers, statuses: facts.statuses, now: () => clock.now() });
+      : peerNodes({
+          self: endpoint,
+          report,
+          peers: cluster.peers,
+          statuses: conditionValues.statuses,
+          now: () => clock.now(),
+        });
   const handler = createAdminHandler({
     context: {
       nodes,
@@ -144,7 +150,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
         ...options.targets.deadLetterSources,
         ...options.records.deadLetterSources,
       ]),
-      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses: facts.statuses }),
+      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses: conditionValues.statuses }),
       healing,
       tiers: clusterTiers(options),
       batch: { ...options, deployment: opened.deployment },

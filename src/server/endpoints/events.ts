@@ -8,7 +8,7 @@ import type { Expired, Store, TierEvent } from '../../store/index.js';
 import type { OpenAdmin } from './admin.js';
 
 interface Options {
-  readonly targets: Pick<EventTargets, 'names' | 'tell'>;
+  readonly targets: Pick<EventTargets, 'names' | 'publish'>;
   readonly store: Pick<Store, 'bucketSettings'>;
   /** `http://host:port` of this node. */
   readonly endpoint: string;
@@ -32,7 +32,7 @@ export function openEventDispatcher({
 }: Options): EventDispatcher {
   return new EventDispatcher({
     ...tools,
-    place: { endpoint, region, deploymentId },
+    origin: { endpoint, region, deploymentId },
     rulesOf: async (bucket) => {
       try {
         return notificationRules(await store.bucketSettings(bucket));
@@ -58,7 +58,7 @@ export const publishExpiration = (
   dispatcher: EventDispatcher,
   { bucket, key, asked, result }: Expired,
 ): Promise<void> =>
-  dispatcher.tell({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
+  dispatcher.publish({ name: removalEvent(result, asked), bucket, key, versionId: asked ?? result.versionId }, SCANNER);
 
 export function publishTierEvent(
   dispatcher: EventDispatcher,
@@ -66,7 +66,7 @@ export function publishTierEvent(
   kms: Kms | undefined,
 ): Promise<void> {
   const { key, versionId, modTimeNs, metaUser } = info;
-  return dispatcher.tell(
+  return dispatcher.publish(
     { name, bucket, key, modTimeNs, versionId: versionId === NULL_VERSION_ID ? undefined : versionId },
     { ...SCANNER, userAgent: 'Internal: [ILM-Transition]' },
     async () => ({

@@ -1,7 +1,7 @@
 /** Holds S3 requests while the service is frozen. */
 export class FreezeGate {
   #waiting: (() => void)[] | undefined;
-  #tell: (isShut: boolean) => void = () => undefined;
+  #listener: (isShut: boolean) => void = () => undefined;
 
   get isOpen(): boolean {
     return this.#waiting === undefined;
@@ -13,20 +13,20 @@ export class FreezeGate {
   }
 
   /** Sets the callback for whenever the gate is shut or opened. */
-  onChange(tell: (isShut: boolean) => void): void {
-    this.#tell = tell;
+  onChange(listener: (isShut: boolean) => void): void {
+    this.#listener = listener;
   }
 
   shut(): void {
     this.#waiting ??= [];
-    this.#tell(true);
+    this.#listener(true);
   }
 
   open(): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;
     for (const go of waiting) go();
-    this.#tell(false);
+    this.#listener(false);
   }
 
   /** Calls back when the gate is open. */

@@ -76,7 +76,7 @@ export function openNodeDeployment(
       remakeFolder: ({ path }: DriveEndpoint, deviceId: number | undefined) =>
         recreateDirectory(path, deviceId, allowRootDrive),
     }),
-    onFormatted: () => void peers?.tell('drives.changed', undefined),
+    onFormatted: () => void peers?.broadcast('drives.changed', undefined),
     readPoolList: (pool) => readPoolList(pool, tools),
     monitor: DRIVE_MONITOR,
   });

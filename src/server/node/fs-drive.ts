@@ -30,9 +30,9 @@ export function fsDeployment({ path, format }: FsDrive, drive: Drive): OpenedDep
     setHealing: () => undefined,
   };
   const status = (): DriveStatus => {
-    const place = { poolIndex: 0, setIndex: 0, slot: 0 };
+    const slotPosition = { poolIndex: 0, setIndex: 0, slot: 0 };
     return {
-      ...place,
+      ...slotPosition,
       path,
       drive,
       isOnline: drive.state === 'online',

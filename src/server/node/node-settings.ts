@@ -31,7 +31,7 @@ export async function openNodeSettings(options: Options): Promise<SettingsDocume
   peers?.followSettings(refresh);
   caches.follow(SETTINGS_PATH, { reload: (paths) => served.reload(paths), reloadAll: refresh });
   const settings = new SettingsDocument(documents, locker, async () => {
-    await Promise.all([caches.record([SETTINGS_PATH]), refresh(), peers?.tell('settings.changed', undefined)]);
+    await Promise.all([caches.record([SETTINGS_PATH]), refresh(), peers?.broadcast('settings.changed', undefined)]);
   });
   if (oldConfig !== undefined && !isReadOnly) await adoptOldConfig(oldConfig, settings, log);
   return settings;

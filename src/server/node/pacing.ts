@@ -56,7 +56,7 @@ class ForegroundLoad {
     const others = (peers?.all ?? []).filter(({ state }) => state.kind === 'connected');
     const results = await Promise.allSettled([
       this.#isNodeBusy(),
-      ...others.map((peer) => peer.call('jobs.load', undefined, { lane: 'control', deadlineMs: SAMPLE_MS })),
+      ...others.map((peer) => peer.call('jobs.load', undefined, { connectionKind: 'control', deadlineMs: SAMPLE_MS })),
     ]);
     this.#isBusy = results.some((result) => result.status === 'fulfilled' && result.value === true);
     this.#nextSampleMs = clock.monotonicMs() + SAMPLE_MS;

@@ -45,7 +45,10 @@ export function internodeOptions(options: Omit<PeersOptions, 'random'>, processI
     formerKey: former && internodeKey(former.accessKey, former.secretKey),
     clock,
     log,
-    facts: { own: () => layoutInfo(layout), check: (node, facts) => layoutDifference(layout, node, facts) },
+    clusterInfo: {
+      own: () => layoutInfo(layout),
+      check: (node, clusterInfo) => layoutDifference(layout, node, clusterInfo),
+    },
   };
 }
 
@@ -138,7 +141,7 @@ export class Peers {
       peer.onChange((state) => state.kind === 'connected' && void opened.checkDrives());
     await this.#settled();
     await opened.checkDrives();
-    await this.tell('drives.changed', undefined);
+    await this.broadcast('drives.changed', undefined);
   }
 
   /** Subscribes to changes of IAM documents on other nodes. */
@@ -163,13 +166,13 @@ export class Peers {
   }
 
   /** Notifies all connected nodes; resolves when each has responded or timed out. */
-  async tell(
+  async broadcast(
     what: `${'bucket' | 'drives' | 'identities' | 'jobs' | 'scanner' | 'settings'}.changed`,
     payload: unknown,
   ): Promise<void> {
     const connected = [...this.#peers.values()].filter((peer) => peer.state.kind === 'connected');
     await Promise.allSettled(
-      connected.map((peer) => peer.call(what, payload, { lane: 'control', deadlineMs: ANNOUNCE_MS })),
+      connected.map((peer) => peer.call(what, payload, { connectionKind: 'control', deadlineMs: ANNOUNCE_MS })),
     );
   }
 

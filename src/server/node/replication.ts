@@ -54,6 +54,6 @@ export async function publishReplicationOutcome(
         }
       : undefined;
   await events
-    .tell({ name, bucket, key, versionId }, SOURCE, content)
+    .publish({ name, bucket, key, versionId }, SOURCE, content)
     .catch((cause: unknown) => log.error('a replication event could not be queued', { cause }));
 }

@@ -17,7 +17,7 @@ interface Options {
   readonly caches: CacheSync;
   /** The root user's access key. */
   readonly root: string;
-  readonly peers: Pick<Peers, 'tell' | 'followIdentities'> | undefined;
+  readonly peers: Pick<Peers, 'broadcast' | 'followIdentities'> | undefined;
   readonly workers: RequestWorkers | undefined;
   readonly locker: Locker;
   readonly clock: Clock;
@@ -80,7 +80,7 @@ export function shareIdentities(options: Options): SharedIdentities {
       announce: async (paths) => {
         await Promise.all([
           caches.record(paths.map((path) => IDENTITIES + path)),
-          peers?.tell('identities.changed', paths),
+          peers?.broadcast('identities.changed', paths),
           workers?.learnIdentities(paths),
         ]);
       },

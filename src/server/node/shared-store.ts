@@ -31,7 +31,7 @@ export async function openSharedStore({ opened, peers, workers, services, ...opt
   readonly announceBucket: (bucket: string) => Promise<void>;
 }> {
   const announceBucket = async (bucket: string): Promise<void> => {
-    await Promise.all([peers?.tell('bucket.changed', bucket), workers?.forgetBucket(bucket)]);
+    await Promise.all([peers?.broadcast('bucket.changed', bucket), workers?.forgetBucket(bucket)]);
   };
   const { layout, kms, authorities, isReadOnly, clock, log } = options;
   const tiers = openTiers(() => store, { kms, authorities, clock, services });
@@ -41,9 +41,9 @@ export async function openSharedStore({ opened, peers, workers, services, ...opt
     tiers,
     deployment: opened.deployment,
     announceBucket: peers === undefined && workers === undefined ? undefined : announceBucket,
-    announceDrives: peers && (() => peers.tell('drives.changed', undefined)),
+    announceDrives: peers && (() => peers.broadcast('drives.changed', undefined)),
     announcePools: pools.announce,
-    cluster: peers && { node: peers.self, announce: (what) => peers.tell(`${what}.changed`, undefined) },
+    cluster: peers && { node: peers.self, announce: (what) => peers.broadcast(`${what}.changed`, undefined) },
   });
   pools.follow(store.pools);
   peers?.server.handle('jobs.changed', () => store.jobs.wake());

@@ -87,7 +87,7 @@ export class SystemDocuments {
       { size: bytes.length, stream, digests: ['md5'] },
       {
         metaUser: new Map([['content-type', 'application/octet-stream']]),
-        judge: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
+        finalize: (digests) => ({ etag: Buffer.from(digests.get('md5') ?? []).toString('hex') }),
       },
     );
   }

@@ -34,18 +34,18 @@ function endpointUrls({ address, scheme, port }: Pick<BannerInfo, 'address' | 's
 }
 
 /** The human-readable banner. Test suites that launch MinIO wait for the line that begins with `API: `. */
-export function bannerLines(facts: BannerInfo): string[] {
-  const { version, keys, drives } = facts;
-  const urls = endpointUrls(facts);
+export function bannerLines(conditionValues: BannerInfo): string[] {
+  const { version, keys, drives } = conditionValues;
+  const urls = endpointUrls(conditionValues);
   const { online, offline, healing } = countDrives(drives);
   const lines = [`mts ${version}`, `API: ${urls.join('  ')}`];
-  if (facts.consolePort !== undefined)
-    lines.push(`WebUI: ${endpointUrls({ ...facts, port: facts.consolePort }).join('  ')}`);
+  if (conditionValues.consolePort !== undefined)
+    lines.push(`WebUI: ${endpointUrls({ ...conditionValues, port: conditionValues.consolePort }).join('  ')}`);
   if (keys.areDefaults) lines.push(`   RootUser: ${keys.accessKey}`, `   RootPass: ${keys.secretKey}`);
   lines.push(
     `Drives: ${plural(online, 'drive')} online, ${plural(offline, 'drive')} offline${healing > 0 ? `, ${healing} to heal` : ''}`,
   );
-  if (facts.notice !== undefined) lines.push(`NOTE: ${facts.notice}`);
+  if (conditionValues.notice !== undefined) lines.push(`NOTE: ${conditionValues.notice}`);
   if (keys.areDefaults)
     lines.push('WARNING: the default credentials are in use; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
   const shown = keys.areDefaults ? `${keys.accessKey} ${keys.secretKey}` : 'ACCESS_KEY SECRET_KEY';
@@ -54,17 +54,19 @@ export function bannerLines(facts: BannerInfo): string[] {
 }
 
 /** The same as one log record; it includes credentials only if they are the defaults. */
-export function bannerFields(facts: BannerInfo): Record<string, unknown> {
-  const { version, keys, drives } = facts;
+export function bannerFields(conditionValues: BannerInfo): Record<string, unknown> {
+  const { version, keys, drives } = conditionValues;
   const { online, offline, healing } = countDrives(drives);
   return {
     version,
-    api: endpointUrls(facts),
-    ...(facts.consolePort !== undefined && { webUI: endpointUrls({ ...facts, port: facts.consolePort }) }),
+    api: endpointUrls(conditionValues),
+    ...(conditionValues.consolePort !== undefined && {
+      webUI: endpointUrls({ ...conditionValues, port: conditionValues.consolePort }),
+    }),
     drivesOnline: online,
     drivesOffline: offline,
     drivesHealing: healing,
-    ...(facts.notice !== undefined && { notice: facts.notice }),
+    ...(conditionValues.notice !== undefined && { notice: conditionValues.notice }),
     ...(keys.areDefaults && { rootUser: keys.accessKey, rootPassword: keys.secretKey }),
   };
 }

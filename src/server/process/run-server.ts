@@ -17,7 +17,7 @@ import {
   driveArguments,
   isSwitchedOn,
   validateEnvironment,
-  logJudgement,
+  logEnvironmentReport,
   requestWorkers,
   readOldConfig,
   rootKeys,
@@ -120,7 +120,7 @@ async function openUnlessStopped(
 async function open(options: OpenOptions, address: string, log: Log, stopped: Promise<void>): Promise<Opened> {
   const { environment, isJson, isQuiet } = options;
   const keys = await rootKeys(environment);
-  const judgement = validateEnvironment(environment, { changes: !options.isReadOnly });
+  const environmentReport = validateEnvironment(environment, { changes: !options.isReadOnly });
   const found = await findCertificate(options, environment['MINIO_CERT_PASSWD'], log);
   const server = await openServer({
     drives: driveArguments(options.drives, environment),
@@ -141,7 +141,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     stopped,
     requestWorkers: requestWorkers(environment),
   });
-  const facts = {
+  const conditionValues = {
     version: VERSION,
     address: server.address,
     scheme: server.scheme,
@@ -151,11 +151,11 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     drives: server.drives(),
     notice: server.notice,
   };
-  if (isJson) log.info('server is up', bannerFields(facts));
-  else if (!isQuiet) process.stdout.write(`${bannerLines(facts).join('\n')}\n`);
+  if (isJson) log.info('server is up', bannerFields(conditionValues));
+  else if (!isQuiet) process.stdout.write(`${bannerLines(conditionValues).join('\n')}\n`);
   if (isQuiet && server.notice !== undefined) log.warn(server.notice);
   if (keys.areDefaults && (isJson || isQuiet)) log.warn(DEFAULT_KEYS_WARNING);
-  logJudgement(judgement, log);
+  logEnvironmentReport(environmentReport, log);
   void server.logUnsupportedRules({ isWhole: isJson });
   for (const flag of options.ignored) log.info(`${flag} is accepted for compatibility with MinIO and has no effect`);
   return { server, certificate: found };

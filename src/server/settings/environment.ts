@@ -59,11 +59,11 @@ async function withSecrets(environment: Environment, secretsFolder: string): Pro
 
 /** Returns undefined if the file is missing and is one of those that MinIO's image names by default. */
 async function textOf(path: string, variable: string, secretsFolder: string): Promise<string | undefined> {
-  const places = isAbsolute(path) ? [path] : [join(secretsFolder, path), path];
+  const locations = isAbsolute(path) ? [path] : [join(secretsFolder, path), path];
   let failure: unknown;
-  for (const place of places) {
+  for (const location of locations) {
     try {
-      return decode(await readFile(place), place);
+      return decode(await readFile(location), location);
     } catch (error) {
       if (error instanceof UsageError) throw error;
       failure = error;

@@ -1,6 +1,6 @@
 /** Environment variables for external identities. */
 import type { Environment } from './environment.js';
-import { isSwitchedOn } from './judge.js';
+import { isSwitchedOn } from './validate.js';
 
 /**
  * The CAs for verifying client certificates; undefined if none is requested. With an empty list, clients send any

@@ -3,7 +3,7 @@ import { parseGoDurationMs, switchOf, UsageError, type Log } from '../../base/in
 import type { RootUser } from '../../iam/index.js';
 import { TrustedProxies } from '../../net/index.js';
 import { missingFile, withFiles, type Environment } from './environment.js';
-import { isSwitchedOn } from './judge.js';
+import { isSwitchedOn } from './validate.js';
 import { wordsOf } from './words.js';
 
 export { checkCompression, compressionIn } from './compression.js';
@@ -14,7 +14,14 @@ export { withFiles } from './environment.js';
 export { clientCaCertificates } from './identities.js';
 export * from './old-config.js';
 export * from './served.js';
-export { givenVariables, isFulfilled, isSwitchedOn, validateEnvironment, knownSetting, logJudgement } from './judge.js';
+export {
+  givenVariables,
+  isFulfilled,
+  isSwitchedOn,
+  validateEnvironment,
+  knownSetting,
+  logEnvironmentReport,
+} from './validate.js';
 export { splitWords, wordsOf } from './words.js';
 export type { Environment } from './environment.js';
 

@@ -1,6 +1,6 @@
 /** Interprets settings that can come from the environment or from the drives. */
 import type { Settings } from '../../config/index.js';
-import { isSwitchedOn } from './judge.js';
+import { isSwitchedOn } from './validate.js';
 
 /** The variables that can override stored settings. */
 export const configured = (environment: Settings['environment']): Settings['environment'] =>

@@ -30,13 +30,15 @@ export function sendLogs({ served, deploymentId, node, tracer, log, ...options }
     const stopPrevious = stop;
     // Audit records are not even built if there is no audit target.
     stop = targets.takes('request')
-      ? tracer.listen(['request'], ({ record }) => targets.tell('request', { deploymentid: deploymentId, ...record }))
+      ? tracer.listen(['request'], ({ record }) =>
+          targets.publish('request', { deploymentid: deploymentId, ...record }),
+        )
       : undefined;
     // In this order, request workers never stop recording in between.
     stopPrevious?.();
   });
   const endLog = log.listen((record) => {
-    if (targets.takes('log')) targets.tell('log', logEntry(deploymentId, node, record));
+    if (targets.takes('log')) targets.publish('log', logEntry(deploymentId, node, record));
   });
   return {
     states: () => targets.states(),

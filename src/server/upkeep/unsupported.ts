@@ -15,7 +15,7 @@ const READ_AT_ONCE = 16;
 
 const UNHEARD = 'bucket notifications for targets that are not configured: the events are not delivered';
 
-type Asked = Pick<Store, 'listBuckets' | 'bucketSettings' | 'configuredTiers'>;
+type InspectedStore = Pick<Store, 'listBuckets' | 'bucketSettings' | 'configuredTiers'>;
 
 interface UnservedOptions {
   readonly isWhole: boolean;
@@ -26,7 +26,7 @@ interface UnservedOptions {
 
 /** One line for each rule: with `isWhole` it names every bucket, else a few. Never rejects. */
 export async function logUnsupportedRules(
-  store: Asked,
+  store: InspectedStore,
   documents: SystemDocuments,
   log: Log,
   { isWhole, targets, onPolicy, sites }: UnservedOptions,
@@ -71,7 +71,7 @@ async function hasAny(documents: SystemDocuments, prefix: string): Promise<boole
 }
 
 async function bucketsWithUnknownTargets(
-  store: Asked,
+  store: InspectedStore,
   targets: readonly string[],
   onPolicy: PolicyListener | undefined,
 ): Promise<string[]> {

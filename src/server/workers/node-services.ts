@@ -33,7 +33,7 @@ export function serveWorkers(
     store.forgetBucket(payload as string);
     await announceBucket(payload as string);
   });
-  service.handle('event.tell', ({ payload }) => targets.tell(...(payload as Parameters<EventTargets['tell']>)));
+  service.handle('event.tell', ({ payload }) => targets.publish(...(payload as Parameters<EventTargets['publish']>)));
   service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
   service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));
   service.handle('replication.proxied', ({ payload }) =>

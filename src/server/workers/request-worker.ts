@@ -98,10 +98,10 @@ export class RequestWorker implements WorkerCalls {
   #isDraining = false;
   #isClosing = false;
 
-  /** @param tell returns false to signal backpressure */
-  constructor(private readonly tell: (message: WorkerMessage) => boolean) {
+  /** @param sendToMain returns false to signal backpressure */
+  constructor(private readonly sendToMain: (message: WorkerMessage) => boolean) {
     const line = (level: keyof Log) => (message: string, fields?: Record<string, unknown>) =>
-      void tell({ kind: 'log', level, message, fields });
+      void sendToMain({ kind: 'log', level, message, fields });
     this.#log = { info: line('info'), warn: line('warn'), error: line('error') };
   }
 
@@ -159,13 +159,13 @@ export class RequestWorker implements WorkerCalls {
       onRecorded: reportingTo(node),
       announceBucket: async (bucket) =>
         void (await node
-          .call('bucket.changed', bucket, { lane: 'control', deadlineMs: 2 * ANNOUNCE_MS })
+          .call('bucket.changed', bucket, { connectionKind: 'control', deadlineMs: 2 * ANNOUNCE_MS })
           .catch(() => undefined)),
       forwardTierWork: (...key) => void node.call('tier.work', key).catch(() => undefined),
       notices: {
         damaged: ({ poolIndex, setIndex }, ...object) =>
           void node
-            .call('object.damaged', [poolIndex, setIndex, ...object], { lane: 'control' })
+            .call('object.damaged', [poolIndex, setIndex, ...object], { connectionKind: 'control' })
             .catch(() => undefined),
       },
     });
@@ -196,7 +196,7 @@ export class RequestWorker implements WorkerCalls {
       targets: {
         names: targetNames(served.atStart),
         // The operation is complete, so it must succeed even if the event is lost.
-        tell: async (names, record) => {
+        publish: async (names, record) => {
           await node
             .call('event.tell', [names, record])
             .catch((error: unknown) =>
@@ -279,7 +279,7 @@ export class RequestWorker implements WorkerCalls {
     this.#stopTracing = this.#tracer.listen(kinds, (event) => {
       // Under backpressure, trace events are dropped so as not to delay requests. Events with a record are always sent.
       if (isFull && event.record === undefined) return;
-      isFull = !this.tell({ kind: 'trace', event });
+      isFull = !this.sendToMain({ kind: 'trace', event });
       if (isFull) setImmediate(() => (isFull = false));
     });
   }

@@ -76,8 +76,8 @@ export class RequestWorkers implements Listener {
     );
     endpoint.service.handle('node.expected', ({ payload }) => dispatcher.expectNode(String(payload)));
     peers?.handle(RECONNECT_CALL, () => dispatcher.hasWorkers);
-    gate.onChange((isShut) => void this.#tellAll('freeze', isShut));
-    this.#stopTracing = tracer.onWanted((kinds) => void this.#tellAll('trace', kinds));
+    gate.onChange((isShut) => void this.#callAll('freeze', isShut));
+    this.#stopTracing = tracer.onWanted((kinds) => void this.#callAll('trace', kinds));
   }
 
   /** Listens. The main process serves until there are workers. Throws a UsageError if it cannot listen. */
@@ -107,24 +107,24 @@ export class RequestWorkers implements Listener {
   setCertificate(certificate: Certificate): void {
     this.#settings = { ...this.#settings, certificate };
     this.#dispatcher.setCertificate(certificate);
-    void this.#tellAll('setCertificate', certificate);
+    void this.#callAll('setCertificate', certificate);
   }
 
   /** Resolves when all responsive workers know that a bucket changed. */
   forgetBucket(bucket: string): Promise<void> {
-    return this.#tellAll('forgetBucket', bucket);
+    return this.#callAll('forgetBucket', bucket);
   }
 
   /** Resolves when all responsive workers have reloaded these documents. */
   learnIdentities(paths: readonly string[]): Promise<void> {
-    return this.#tellAll('learnIdentities', paths);
+    return this.#callAll('learnIdentities', paths);
   }
 
   /** True if every worker has reloaded the state of the pools. */
   async refreshPools(): Promise<boolean> {
     const confirmations = [...this.#supervisor.links.values()].map((link) =>
       Promise.race([
-        link.ask('refreshPools').then(
+        link.call('refreshPools').then(
           () => true,
           () => false,
         ),
@@ -136,13 +136,13 @@ export class RequestWorkers implements Listener {
 
   /** Resolves when all responsive workers have reloaded the stored settings. */
   refreshSettings(): Promise<void> {
-    return this.#tellAll('refreshSettings');
+    return this.#callAll('refreshSettings');
   }
 
   /** Omits workers that start or exit during profiling. */
   async cpuProfiles(durationMs: number): Promise<ProcessProfile[]> {
     const profiles = [...this.#supervisor.links].map(async ([number, link]) => {
-      const profile = await link.ask('cpuProfile', durationMs).catch(() => undefined);
+      const profile = await link.call('cpuProfile', durationMs).catch(() => undefined);
       return profile === undefined ? [] : [{ process: `worker-${number}`, profile }];
     });
     return (await Promise.all(profiles)).flat();
@@ -184,17 +184,17 @@ export class RequestWorkers implements Listener {
     assert(deployment !== undefined, 'workers start when the drives are open');
     const node = this.endpoint.address;
     await Promise.all([
-      link.ask('configure', { ...this.#settings, number, count, node, isClustered: peers !== undefined }),
-      link.ask('freeze', !gate.isOpen),
-      link.ask('trace', tracer.wanted),
-      link.ask('serve', deployment),
+      link.call('configure', { ...this.#settings, number, count, node, isClustered: peers !== undefined }),
+      link.call('freeze', !gate.isOpen),
+      link.call('trace', tracer.wanted),
+      link.call('serve', deployment),
     ]);
   }
 
-  async #tellAll<Name extends keyof WorkerCalls>(name: Name, ...args: Parameters<WorkerCalls[Name]>): Promise<void> {
+  async #callAll<Name extends keyof WorkerCalls>(name: Name, ...args: Parameters<WorkerCalls[Name]>): Promise<void> {
     await Promise.allSettled(
       [...this.#supervisor.links.values()].map((link) =>
-        Promise.race([link.ask(name, ...args), pause(RESPONSE_TIMEOUT_MS, undefined)]),
+        Promise.race([link.call(name, ...args), pause(RESPONSE_TIMEOUT_MS, undefined)]),
       ),
     );
   }

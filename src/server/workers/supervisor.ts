@@ -21,7 +21,7 @@ const TOGETHER_MS = 30_000;
 /** The time that a worker has to exit after its last request. */
 const END_MS = 15_000;
 
-export type SupervisedLink = Pick<WorkerLink, 'ask' | 'kill' | 'ended' | 'loaded' | 'lastOffer'>;
+export type SupervisedLink = Pick<WorkerLink, 'call' | 'kill' | 'ended' | 'loaded' | 'lastOffer'>;
 
 export interface SupervisorOptions<Link extends SupervisedLink> {
   readonly count: number;
@@ -114,7 +114,7 @@ export class Supervisor<Link extends SupervisedLink> {
 
   #setWanted(isWanted: boolean): void {
     this.#isWanted = isWanted && !this.#closing.signal.aborted;
-    for (const link of this.links.values()) link.ask('setDraining', !isWanted).catch(() => undefined);
+    for (const link of this.links.values()) link.call('setDraining', !isWanted).catch(() => undefined);
   }
 
   #publish(): void {
@@ -128,7 +128,7 @@ export class Supervisor<Link extends SupervisedLink> {
   async #check(worker: Worker<Link>): Promise<void> {
     const { link } = worker;
     const { lastOffer } = link;
-    const status: WorkerStatus | undefined = await link.ask('status').catch(() => undefined);
+    const status: WorkerStatus | undefined = await link.call('status').catch(() => undefined);
     if (status === undefined || !status.isConnected) return;
     worker.missed = 0;
     worker.utilization = status.utilization;
@@ -142,7 +142,7 @@ export class Supervisor<Link extends SupervisedLink> {
     const { link } = worker;
     if (worker.state === 'starting') return link.kill('stopped');
     worker.state = 'closing';
-    link.ask('close', limitMs).catch(() => undefined);
+    link.call('close', limitMs).catch(() => undefined);
     await withLimit(link.ended, limitMs + END_MS);
     link.kill('stopped');
   }

@@ -45,7 +45,7 @@ export class WorkerLink {
     return this.#offerId;
   }
 
-  ask<Name extends keyof WorkerCalls>(
+  call<Name extends keyof WorkerCalls>(
     name: Name,
     ...args: Parameters<WorkerCalls[Name]>
   ): Promise<Awaited<ReturnType<WorkerCalls[Name]>>> {

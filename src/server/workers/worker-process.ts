@@ -10,9 +10,12 @@ assert(process.send !== undefined, 'this module is the entry of a process that t
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 
 /** Returns false if the IPC channel is full. If it is broken, the process is about to exit. */
-const tell = (message: WorkerMessage): boolean =>
+const sendToMain = (message: WorkerMessage): boolean =>
   process.send?.(message, undefined, undefined, () => undefined) === true;
-const calls = new RequestWorker(tell) as unknown as Record<keyof WorkerCalls, (...args: readonly unknown[]) => unknown>;
+const calls = new RequestWorker(sendToMain) as unknown as Record<
+  keyof WorkerCalls,
+  (...args: readonly unknown[]) => unknown
+>;
 limitHeaps();
 
 // A worker cannot lock or commit without its main process.
@@ -22,12 +25,12 @@ process.on('message', ({ id, name, args }: WorkerCall, handle: unknown) => {
   Promise.resolve()
     .then(() => calls[name](...args, handle))
     .then(
-      (value) => tell({ kind: 'answer', id, value }),
+      (value) => sendToMain({ kind: 'answer', id, value }),
       (error: unknown) => {
         const { message, hint } = error as Error & { readonly hint?: string };
-        tell({ kind: 'failure', id, message, hint });
+        sendToMain({ kind: 'failure', id, message, hint });
       },
     );
 });
 if (!process.connected) process.exit(0);
-tell({ kind: 'ready' });
+sendToMain({ kind: 'ready' });

@@ -16,7 +16,7 @@ export class WorkerReports {
 
   /** Keeps the previous report if the worker does not respond within `limitMs`. */
   update(link: WorkerLink, limitMs: number): Promise<void> {
-    const updated = link.ask('report').then(
+    const updated = link.call('report').then(
       (report) => this.#running.set(link, report),
       () => undefined,
     );

@@ -7,7 +7,7 @@ import {
   bucketSiteState,
   hasExcludedPrefix,
   isReplica,
-  owedSinceMs,
+  pendingSinceMs,
   replaces,
   siteStateDocuments,
 } from '../../bucket/index.js';
@@ -139,7 +139,7 @@ async function deleteReplicated(
   const wasSent = (key: string, version: Version): boolean =>
     !hasExcludedPrefix(settings, key) &&
     arns.every((arn) =>
-      arn === undefined ? isReplica(version) : owedSinceMs(settings, key, version, arn) === undefined,
+      arn === undefined ? isReplica(version) : pendingSinceMs(settings, key, version, arn) === undefined,
     );
   const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
     // Markers stay with the objects that they may hide.

@@ -46,7 +46,7 @@ export function* ownIdentities(directory: Directory, root: string, nowMs: number
     yield one('group', name, group.updatedAt, groupContent(group.isEnabled, group.members));
   const mappings = [
     ['attachedToUser', directory.userAttachments],
-    ['attachedToOutsider', directory.outsiderAttachments],
+    ['attachedToOutsider', directory.externalAttachments],
     ['attachedToGroup', directory.groupAttachments],
   ] as const;
   for (const [kind, all] of mappings)

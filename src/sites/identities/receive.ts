@@ -180,7 +180,7 @@ function refuseLocalKey({ root }: Draft, accessKey: string, parent: string | und
 
 /** True for credentials of a built-in user who does not exist. Users of identity providers have no documents. */
 export function isOrphan(directory: Directory, user: string, claims: Claims): boolean {
-  if (directory.users.has(user) || directory.outsiderAttachments.has(user) || isExternalGroup(user)) return false;
+  if (directory.users.has(user) || directory.externalAttachments.has(user) || isExternalGroup(user)) return false;
   return !['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
 }
 

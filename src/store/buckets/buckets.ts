@@ -90,7 +90,7 @@ export class Buckets {
       if (present + lacking.length < majorityOf(set.size))
         throw quorumError('write-quorum', 'Creating the bucket', bucket, set, outcomes);
       const absent = lacking.filter(({ drive }) => drive !== undefined && !set.isHealing(drive)).length;
-      if (judgeBucket(set, present, absent) === 'present') return true;
+      if (bucketPresence(set, present, absent) === 'present') return true;
       isDoubtful ||= present > 0 && set.size - absent >= halfOf(set.size);
     }
     // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
@@ -130,9 +130,9 @@ export class Buckets {
           ({ value, drive }) =>
             value !== undefined && drive !== undefined && !drives.has(drive) && !set.isHealing(drive),
         ).length;
-        const verdict = judgeBucket(set, drives.size, absent);
-        if (verdict === 'present') names.add(name);
-        else if (verdict === 'unknown') doubtful.add(name);
+        const presence = bucketPresence(set, drives.size, absent);
+        if (presence === 'present') names.add(name);
+        else if (presence === 'unknown') doubtful.add(name);
       }
     }
     for (const name of doubtful) if (!names.has(name) && (await this.#options.settings.isThere(name))) names.add(name);
@@ -165,11 +165,11 @@ export class Buckets {
       const absent = outcomes.filter(
         ({ error, drive }) => isStorageError(error, 'volume-not-found') && drive !== undefined && !set.isHealing(drive),
       ).length;
-      const verdict = judgeBucket(set, present, absent);
-      if (verdict === 'present') return;
-      if (verdict === 'unknown' && present === 0)
+      const presence = bucketPresence(set, present, absent);
+      if (presence === 'present') return;
+      if (presence === 'unknown' && present === 0)
         throw quorumError('read-quorum', 'Looking up the bucket', bucket, set, outcomes);
-      isDoubtful ||= verdict === 'unknown';
+      isDoubtful ||= presence === 'unknown';
     }
     if (isDoubtful && (await this.#options.settings.isThere(bucket))) return;
     throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
@@ -192,7 +192,7 @@ export class Buckets {
     const sets = await this.#sets();
     for (const [index, set] of sets.entries()) {
       // Wait for the cleanup that object deletions do after their response.
-      await context.lanes.settled(set.drives, bucket);
+      await context.driveQueues.settled(set.drives, bucket);
       const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
       const gone = outcomes.filter(
         ({ error }) => error === undefined || isStorageError(error, 'volume-not-found'),
@@ -268,7 +268,7 @@ async function isEmpty(context: StoreContext, bucket: string): Promise<boolean> 
  * Fewer than half having it may be left over from a removal, unless no drive lacks it: the others are then new, slow or
  * offline.
  */
-function judgeBucket(set: ErasureSet, present: number, absent: number): 'present' | 'absent' | 'unknown' {
+function bucketPresence(set: ErasureSet, present: number, absent: number): 'present' | 'absent' | 'unknown' {
   if (present >= halfOf(set.size) || (present > 0 && absent === 0)) return 'present';
   return absent >= halfOf(set.size) ? 'absent' : 'unknown';
 }

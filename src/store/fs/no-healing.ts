@@ -11,7 +11,7 @@ export const NO_HEALING: Healing = {
     return;
   },
   driveHeals: () => [],
-  troubles: () => [],
+  problems: () => [],
   background: () => ({ itemsHealed: 0, bytesHealed: 0, itemsFailed: 0, queued: 0, failures: [] }),
   scanner: () => ({
     isLeader: false,

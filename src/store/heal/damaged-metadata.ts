@@ -92,5 +92,5 @@ export async function healRemnants(
     };
   const holders = slots.filter((slot) => missedBy?.has(slot) !== true);
   if (holders.length === 0) return { outcome: 'healed', reason: 'the orphaned data of the deleted object was removed' };
-  return onRemnant === undefined ? REMNANT : onRemnant({ subject, lock, holders, verdict: REMNANT });
+  return onRemnant === undefined ? REMNANT : onRemnant({ subject, lock, holders, result: REMNANT });
 }

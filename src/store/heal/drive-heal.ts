@@ -41,7 +41,7 @@ export interface DriveHealOptions {
   /** Objects that are healed concurrently. */
   readonly workers: () => number;
   readonly queue: HealQueue;
-  readonly troubles: DriveProblems;
+  readonly problems: DriveProblems;
   /** Newest first. Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly string[]>;
   readonly healBucket: (bucket: string) => Promise<HealItem>;
@@ -53,7 +53,7 @@ export interface DriveHealOptions {
     signal: AbortSignal,
   ) => Promise<HealItem[]>;
   /** Called when the drive has all data, before it is marked healthy. */
-  readonly onFilled: (set: ErasureSet, slot: number, drive: Drive) => Promise<void>;
+  readonly onRebuilt: (set: ErasureSet, slot: number, drive: Drive) => Promise<void>;
   /**
    * Called after the tracker is marked finished and before this node marks the drive healthy, so that a healthy status
    * here holds on every node.
@@ -92,7 +92,7 @@ export class DriveHeal {
    * offline. Throws aborted.
    */
   async run(signal: AbortSignal): Promise<boolean> {
-    const { locker, log, troubles } = this.options;
+    const { locker, log, problems } = this.options;
     const { set } = this;
     // One drive of a set at a time, whichever node owns it.
     const lease = await tryLease(locker, `new-drive-healing/${set.poolIndex}/${set.setIndex}`, signal);
@@ -101,7 +101,7 @@ export class DriveHeal {
     this.#task = task;
     try {
       await this.#begin();
-      if (!troubles.isBlocked(this.drive))
+      if (!problems.isBlocked(this.drive))
         log.info(`healing drive ${this.drive.endpoint}`, {
           drive: this.drive.endpoint,
           queued: this.#known.queuedBuckets.length,
@@ -118,7 +118,7 @@ export class DriveHeal {
       if (signal.aborted) throw error;
       if (error.code === 'drive-full' || error.code === 'file-access-denied') {
         const room = error.code === 'drive-full' ? await capacityOf(this.set, this.drive) : undefined;
-        troubles.block(this.drive, {
+        problems.block(this.drive, {
           kind: error.code === 'drive-full' ? 'full' : 'denied',
           reason: room === undefined ? error.message : fullTooSoon(this.drive, room),
         });
@@ -166,8 +166,8 @@ export class DriveHeal {
     if (room === undefined) return;
     const needsBytes = Math.min(room.needsBytes, this.options.total().bytes / (set.size - set.defaultParity));
     const reason = needsBytes > room.hasBytes ? tooSmall(drive, room) : undefined;
-    if (reason !== undefined && !this.options.troubles.isBlocked(drive))
-      this.options.troubles.block(drive, { kind: 'small', reason });
+    if (reason !== undefined && !this.options.problems.isBlocked(drive))
+      this.options.problems.block(drive, { kind: 'small', reason });
   }
 
   async #healQueued(task: Task): Promise<void> {
@@ -268,11 +268,11 @@ export class DriveHeal {
   }
 
   async #finish(): Promise<void> {
-    await this.options.onFilled(this.set, this.slot, this.drive);
+    await this.options.onRebuilt(this.set, this.slot, this.drive);
     this.#tracker = { ...this.#known, isFinished: true };
     await this.#save();
     await this.options.onHealthy();
-    this.options.troubles.block(this.drive, undefined);
+    this.options.problems.block(this.drive, undefined);
     this.set.setHealing(this.drive, false);
     const { counters } = this.#known;
     const [healed = 0, failed = 0, skipped = 0] = (['ItemsHealed', 'ItemsFailed', 'ItemsSkipped'] as const).map(

@@ -20,7 +20,7 @@ export class DriveHeals {
   ) {}
 
   status(): DriveHealStatus[] {
-    const { clock, node, troubles } = this.options;
+    const { clock, node, problems } = this.options;
     return allSets(this.deployment).flatMap(({ drives }) =>
       drives.flatMap((drive): DriveHealStatus[] => {
         if (drive === undefined) return [];
@@ -28,7 +28,7 @@ export class DriveHeals {
         const tracker = heal?.tracker ?? this.#trackers.get(drive);
         if (tracker === undefined) return [];
         const status = statusOf(tracker, heal?.failures ?? []);
-        const live = { node, task: heal?.record, problem: troubles.of(drive)?.reason };
+        const live = { node, task: heal?.record, problem: problems.of(drive)?.reason };
         return [drive.isLocal ? { ...status, job: healJob(status, live, clock.now()) } : status];
       }),
     );
@@ -45,7 +45,7 @@ export class DriveHeals {
       const heal = new DriveHeal(this.options, set, slot, drive);
       this.#heals.set(drive, heal);
       await heal.run(signal);
-      if (this.options.troubles.isBlocked(drive)) retries.failed(drive.endpoint);
+      if (this.options.problems.isBlocked(drive)) retries.failed(drive.endpoint);
       else retries.succeeded(drive.endpoint);
     }
   }
@@ -55,7 +55,7 @@ export class DriveHeals {
     const retries = this.#retries.get(set) ?? new Retries();
     this.#retries.set(set, retries);
     const rooms = set.drives.map(async (drive) => {
-      if (drive === undefined || !this.options.troubles.isBlocked(drive)) return '';
+      if (drive === undefined || !this.options.problems.isBlocked(drive)) return '';
       const info = await outcomeOf(drive.info());
       return info.ok ? Math.floor((info.value.freeBytes * 100) / Math.max(1, info.value.totalBytes)) : '';
     });

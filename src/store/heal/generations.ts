@@ -35,7 +35,7 @@ export class Generations {
   constructor(private readonly options: GenerationsOptions) {}
 
   /** Checks the local drives that have newly come online. Never rejects for drive errors. */
-  async judge(): Promise<void> {
+  async checkDrives(): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
       // Counted once, before any drive of the set is given a number.
       let majority: Promise<boolean> | undefined;
@@ -46,9 +46,9 @@ export class Generations {
           continue;
         }
         if (!drive.isLocal) continue;
-        const judged = await outcomeOf(this.#judgeOne(set, slot, drive, canSpare));
-        if (judged.ok) this.#known.set(drive, judged.value);
-        else if (!(judged.error instanceof StorageError)) throw judged.error;
+        const assessed = await outcomeOf(this.#checkDrive(set, slot, drive, canSpare));
+        if (assessed.ok) this.#known.set(drive, assessed.value);
+        else if (!(assessed.error instanceof StorageError)) throw assessed.error;
       }
     }
   }
@@ -73,7 +73,7 @@ export class Generations {
   }
 
   /** Returns the drive's own generation. */
-  async #judgeOne(set: ErasureSet, slot: number, drive: Drive, canSpare: () => Promise<boolean>): Promise<number> {
+  async #checkDrive(set: ErasureSet, slot: number, drive: Drive, canSpare: () => Promise<boolean>): Promise<number> {
     const known = this.#known.get(drive);
     const own = await read(drive, slot);
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;

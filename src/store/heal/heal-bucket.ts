@@ -58,7 +58,7 @@ async function lookAtBucket(context: BucketContext, bucket: string, options: Buc
       const { drive } = outcome;
       const failure = repaired?.get(slot);
       const isDone = repaired?.has(slot) === true && failure === undefined;
-      const place = {
+      const location = {
         poolIndex: set.poolIndex,
         setIndex: set.setIndex,
         slot,
@@ -66,7 +66,7 @@ async function lookAtBucket(context: BucketContext, bucket: string, options: Buc
         driveId: drive?.id ?? '',
       };
       drives.push({
-        ...place,
+        ...location,
         before,
         after: isDone ? (exists ? 'ok' : 'missing') : before,
         ...(failure !== undefined && failureReason(failure)),
@@ -83,7 +83,7 @@ async function lookAtBucket(context: BucketContext, bucket: string, options: Buc
     dataShards: 0,
     parityShards: 0,
     drives,
-    ...(isUndecided ? UNDECIDED : verdict(drives, exists, options)),
+    ...(isUndecided ? UNDECIDED : bucketOutcome(drives, exists, options)),
   };
 }
 
@@ -122,7 +122,7 @@ function stateOf({ error }: DriveOutcome<unknown>): HealDriveState {
   return isStorageError(error, 'drive-not-found') ? 'offline' : 'unknown';
 }
 
-function verdict(
+function bucketOutcome(
   drives: readonly HealDrive[],
   exists: boolean,
   { isDryRun, remove }: BucketHealOptions,

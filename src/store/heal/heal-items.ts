@@ -37,7 +37,7 @@ export function healItems(
       const isHealed = result.healed?.has(slot) === true;
       const failure = result.failures?.get(slot);
       return {
-        ...placeOf(subject, slot),
+        ...locationOf(subject, slot),
         before: was,
         after: isHealed ? 'ok' : stateOn(version, slot),
         ...(failure !== undefined && failureReason(failure)),
@@ -77,7 +77,7 @@ function unreadableItem(
   const drives = before.answers.map((answer, slot): HealDrive => {
     const after = now.answers[slot] ?? answer;
     return {
-      ...placeOf(subject, slot),
+      ...locationOf(subject, slot),
       before: unversionedState(answer),
       after: unversionedState(after),
       ...('reason' in after && { reason: after.reason }),
@@ -111,7 +111,7 @@ function named({ volume, path }: HealSubject): Pick<HealItem, 'type' | 'bucket' 
   return { type: volume === SYSTEM_VOLUME ? 'metadata' : 'object', bucket: volume, object: decodeObjectPath(path) };
 }
 
-function placeOf(
+function locationOf(
   { set }: HealSubject,
   slot: number,
 ): Pick<HealDrive, 'poolIndex' | 'setIndex' | 'slot' | 'endpoint' | 'driveId'> {

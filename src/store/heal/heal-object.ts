@@ -11,17 +11,17 @@ import { healItems, type VersionResult } from './heal-items.js';
 import type { MetaResponse } from './object-state.js';
 import { survey, type HealSubject, type Survey, type SurveyedVersion } from './survey.js';
 import type { HealItem } from './types.js';
-import { isCertain, isHealthy, judge } from './verdict.js';
+import { isCertain, isHealthy, classifyVersion } from './classify.js';
 import type { LockedHealOptions, ObjectHealOptions } from './heal-options.js';
 
 /**
  * Returns an item for each version on any drive, or none if no drive has the object. Never rejects for drive errors;
  * throws aborted, timed-out.
  */
-export async function healObject({ set, ...place }: HealSubject, options: ObjectHealOptions): Promise<HealItem[]> {
+export async function healObject({ set, ...location }: HealSubject, options: ObjectHealOptions): Promise<HealItem[]> {
   const { confirm } = options;
   if (confirm === undefined && options.isLikely !== true) {
-    const subject = { ...place, set: withCurrentDrives(set) };
+    const subject = { ...location, set: withCurrentDrives(set) };
     const look = await survey(subject, options.scan);
     // Most objects are healthy, and checking needs no lock.
     const isRemnant = remnantsOf(look).length > 0;
@@ -32,17 +32,17 @@ export async function healObject({ set, ...place }: HealSubject, options: Object
       return healItems(
         subject,
         look,
-        isRemnant ? [REMNANT] : look.versions.map((version) => judge(version, look, subject.set.size)),
+        isRemnant ? [REMNANT] : look.versions.map((version) => classifyVersion(version, look, subject.set.size)),
         look,
       );
     }
   }
   const work = async (lock: LockHandle): Promise<HealItem[]> => {
-    const { items, silent } = await healLocked({ ...place, set: withCurrentDrives(set) }, { ...options, lock });
+    const { items, silent } = await healLocked({ ...location, set: withCurrentDrives(set) }, { ...options, lock });
     await confirm?.(items, silent);
     return items;
   };
-  return withLock(place.context, `${place.volume}/${place.path}`, work, options.signal);
+  return withLock(location.context, `${location.volume}/${location.path}`, work, options.signal);
 }
 
 interface Healed {
@@ -102,13 +102,13 @@ async function healVersion(
   const modTimeNs = state.kind === 'agreed' ? state.agreed.version.modTimeNs : state.entry.header.modTimeNs;
   if (options.modTimeMaxNs !== undefined && modTimeNs > options.modTimeMaxNs)
     return { outcome: 'skipped', reason: 'it was written after the heal began' };
-  const verdict = judge(version, look, subject.set.size);
-  if (verdict.outcome === 'healable' && state.kind === 'agreed')
+  const result = classifyVersion(version, look, subject.set.size);
+  if (result.outcome === 'healable' && state.kind === 'agreed')
     return healVersionOnDrives(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
-  if ((verdict.outcome !== 'dangling' && state.kind !== 'stray') || options.onDangling === undefined) return verdict;
+  if ((result.outcome !== 'dangling' && state.kind !== 'stray') || options.onDangling === undefined) return result;
   const holders = look.answers.flatMap((answer, slot) => (holds(answer, entry) ? [slot] : []));
-  return options.onDangling({ subject, lock: options.lock, entry, holders, isCertain: isCertain(version), verdict });
+  return options.onDangling({ subject, lock: options.lock, entry, holders, isCertain: isCertain(version), result });
 }
 
 function holds(answer: MetaResponse, { header }: XlVersionEntry): boolean {

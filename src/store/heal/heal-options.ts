@@ -19,7 +19,7 @@ export interface ObjectHealOptions {
   readonly missedBy?: ReadonlySet<number> | undefined;
   /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
   readonly onDangling?:
-    ((stray: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
+    ((dangling: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
   /** Handles a deletion's remnant. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
 }
@@ -35,7 +35,7 @@ export interface DanglingVersion {
   /** False while some drive is unreachable or inconclusive: it may still have what is missing. */
   readonly isCertain: boolean;
   /** The result to report if no action is taken. */
-  readonly verdict: Pick<VersionResult, 'outcome' | 'reason'>;
+  readonly result: Pick<VersionResult, 'outcome' | 'reason'>;
 }
 
 /** Unreadable metadata of an object that all other drives confirm as deleted. */
@@ -44,7 +44,7 @@ export interface Remnant {
   readonly lock: LockHandle;
   /** Slots of the drives that have it. */
   readonly holders: readonly number[];
-  readonly verdict: Pick<VersionResult, 'outcome' | 'reason'>;
+  readonly result: Pick<VersionResult, 'outcome' | 'reason'>;
 }
 
 /** The options while the object's lock is held. */

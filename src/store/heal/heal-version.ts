@@ -15,7 +15,7 @@ import { makeMissingFolder } from './lost-buckets.js';
 import { driveState } from './object-state.js';
 import { rebuildParts } from './rebuild.js';
 import type { AgreedState, HealSubject, SurveyedVersion } from './survey.js';
-import { isFine } from './verdict.js';
+import { isFine } from './classify.js';
 
 export async function healVersionOnDrives(
   subject: HealSubject,

@@ -24,7 +24,7 @@ import type { UnreadableObjects } from './unreadable-objects.js';
 export interface HealerOptions {
   readonly context: StoreContext;
   readonly quarantine: DriveQuarantine;
-  readonly troubles: DriveProblems;
+  readonly problems: DriveProblems;
   readonly unreadable: UnreadableObjects;
 }
 
@@ -46,9 +46,9 @@ export class Healer {
         isDryRun,
         scan,
         signal,
-        onDangling: async (stray) => {
-          if (stray.isCertain && (await missedRemoval(set, name, stray.holders))) return removeStale(stray);
-          return remove ? quarantine.put(stray) : stray.verdict;
+        onDangling: async (dangling) => {
+          if (dangling.isCertain && (await missedRemoval(set, name, dangling.holders))) return removeStale(dangling);
+          return remove ? quarantine.put(dangling) : dangling.result;
         },
         ...(remove && { onRemnant: (remnant) => quarantine.putRemnant(remnant) }),
       },
@@ -65,7 +65,7 @@ export class Healer {
     if (isListingCache(subject.volume, subject.path)) return [];
     return this.#object(subject, {
       isDryRun: false,
-      onDangling: (stray) => this.options.quarantine.judge(stray),
+      onDangling: (dangling) => this.options.quarantine.handleDangling(dangling),
       ...options,
     });
   }
@@ -75,11 +75,11 @@ export class Healer {
     { set, volume, path, slots }: MissedObject,
     confirm: NonNullable<ObjectHealOptions['confirm']>,
   ): Promise<HealItem[]> {
-    const onDangling: ObjectHealOptions['onDangling'] = async (stray) => {
+    const onDangling: ObjectHealOptions['onDangling'] = async (dangling) => {
       const isStale =
-        stray.holders.every((slot) => slots.has(slot)) &&
-        (stray.isCertain || !(await mayBeLost(set, { volume, path }, stray.holders)));
-      return isStale ? removeStale(stray) : this.options.quarantine.judge(stray);
+        dangling.holders.every((slot) => slots.has(slot)) &&
+        (dangling.isCertain || !(await mayBeLost(set, { volume, path }, dangling.holders)));
+      return isStale ? removeStale(dangling) : this.options.quarantine.handleDangling(dangling);
     };
     return this.#object(
       { set, volume, path },
@@ -91,9 +91,9 @@ export class Healer {
     bucket: string,
     { isDryRun, remove }: Pick<HealOptions, 'isDryRun' | 'remove'> = { isDryRun: false, remove: false },
   ): Promise<HealItem> {
-    const { context, troubles } = this.options;
+    const { context, problems } = this.options;
     const item = await healBucket(context, bucket, { isDryRun, remove, onLostBucket: this.#onLostBucket });
-    if (!isDryRun) for (const set of allSets(context.deployment)) troubles.learn(set, bucket, [item]);
+    if (!isDryRun) for (const set of allSets(context.deployment)) problems.learn(set, bucket, [item]);
     return item;
   }
 
@@ -109,11 +109,11 @@ export class Healer {
   readonly #onLostBucket: OnLostBucket = (set, slot, bucket) =>
     this.losses(set, slot, `the directory of the bucket ${bucket}`);
 
-  async #object(place: Omit<HealSubject, 'context'>, options: ObjectHealOptions): Promise<HealItem[]> {
-    const { context, troubles } = this.options;
-    const items = await healObject({ ...place, context, onLostBucket: this.#onLostBucket }, options);
-    if (!options.isDryRun) troubles.learn(place.set, `${place.volume}/${place.path}`, items);
-    this.options.unreadable.learn(place, options.scan, items);
+  async #object(location: Omit<HealSubject, 'context'>, options: ObjectHealOptions): Promise<HealItem[]> {
+    const { context, problems } = this.options;
+    const items = await healObject({ ...location, context, onLostBucket: this.#onLostBucket }, options);
+    if (!options.isDryRun) problems.learn(location.set, `${location.volume}/${location.path}`, items);
+    this.options.unreadable.learn(location, options.scan, items);
     return items;
   }
 }

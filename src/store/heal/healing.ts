@@ -80,7 +80,7 @@ export class StoreHealing implements Healing {
   readonly noticed: BackgroundHeals;
   readonly #deployment: Deployment;
   readonly #queue = new HealQueue(SET_OBJECTS_AT_ONCE);
-  readonly #troubles: DriveProblems;
+  readonly #problems: DriveProblems;
   readonly #healer: Healer;
   readonly #requested: RequestedHeals;
   readonly #generations: Generations;
@@ -106,9 +106,9 @@ export class StoreHealing implements Healing {
       });
     this.#deployment = deployment;
     this.quarantine = new DriveQuarantine(context);
-    const troubles = (this.#troubles = new DriveProblems(log));
+    const problems = (this.#problems = new DriveProblems(log));
     const unreadable = (this.unreadable = new UnreadableObjects(context));
-    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, troubles, unreadable }));
+    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, problems, unreadable }));
     this.#requested = new RequestedHeals(healer, deployment, listBuckets);
     const noticed = (this.noticed = new BackgroundHeals({
       notices,
@@ -154,7 +154,7 @@ export class StoreHealing implements Healing {
       log,
       locker,
       queue,
-      troubles,
+      problems,
       listBuckets,
       healBucket: (bucket) => healer.bucket(bucket),
       heal: (set, volume, path, modTimeMaxNs, signal) =>
@@ -163,7 +163,7 @@ export class StoreHealing implements Healing {
       workers: () => speeds().healWorkers,
       schedule,
       node,
-      onFilled: (set, slot, drive) => generations.catchUp(set, slot, drive),
+      onRebuilt: (set, slot, drive) => generations.catchUp(set, slot, drive),
       onHealthy: async () => options.announceDrives?.(),
       total: () => {
         const { objects: versions, bytes } = totalOf(scanner.usage());
@@ -176,7 +176,7 @@ export class StoreHealing implements Healing {
       queue,
       locker,
       log,
-      troubles,
+      problems,
       heal: async (missed, confirm) => noticed.count(await healer.missed(missed, confirm)),
       healWholeDrive: (set, slot) => healWholeDrive(set, slot, clock),
     }));
@@ -184,7 +184,7 @@ export class StoreHealing implements Healing {
       new PeriodicTask(schedule, pauseMs, round, onFailure);
     this.#rounds = [
       rounds(JOURNAL_PAUSE_MS, async (signal) => {
-        await generations.judge();
+        await generations.checkDrives();
         await journal.round(signal);
       }),
       rounds(DRIVES_PAUSE_MS, () => this.#findLostBuckets()),
@@ -197,9 +197,9 @@ export class StoreHealing implements Healing {
     return this.#requested.heal(target, options);
   }
 
-  troubles(): DriveProblem[] {
+  problems(): DriveProblem[] {
     return allSets(this.#deployment).flatMap(({ drives }) =>
-      drives.flatMap((drive) => (drive && this.#troubles.of(drive)) ?? []),
+      drives.flatMap((drive) => (drive && this.#problems.of(drive)) ?? []),
     );
   }
 
@@ -234,7 +234,7 @@ export class StoreHealing implements Healing {
   /** Checks the drives before the first request: a stale drive must not prove an object absent. */
   async prepare(): Promise<void> {
     await this.#scanner.learn();
-    await this.#generations.judge();
+    await this.#generations.checkDrives();
   }
 
   start(): void {

@@ -27,7 +27,7 @@ export interface JournalOptions {
   readonly queue: HealQueue;
   readonly locker: Locker;
   readonly log: Log;
-  readonly troubles: DriveProblems;
+  readonly problems: DriveProblems;
   /** Heals an object whose change the drives in `slots` missed. `confirm` gets the outcome under the object's lock. */
   readonly heal: (missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>) => Promise<void>;
   /** Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once it is guaranteed. */
@@ -100,7 +100,7 @@ export class Journal {
       else await this.#healAll(set, slot);
     }
     this.#retriesOf(set).nextRound(
-      set.drives.map((drive) => drive && `${drive.state} ${this.options.troubles.of(drive)?.reason ?? ''}`).join(),
+      set.drives.map((drive) => drive && `${drive.state} ${this.options.problems.of(drive)?.reason ?? ''}`).join(),
     );
     let isMoving = slots.size > 0;
     let brought = 0;
@@ -179,7 +179,7 @@ export class Journal {
         const { locker } = this.options;
         if (path === '')
           await withLock({ locker }, `${SYSTEM_VOLUME}/buckets/${volume}`, async () =>
-            forget(await bringBucket(set, volume, slots, this.options.troubles)),
+            forget(await bringBucket(set, volume, slots, this.options.problems)),
           );
         else
           await this.options.heal(missed, async (items, silent) => {
@@ -224,7 +224,7 @@ async function bringBucket(
   set: ErasureSet,
   bucket: string,
   slots: ReadonlySet<number>,
-  troubles: DriveProblems,
+  problems: DriveProblems,
 ): Promise<number[]> {
   const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
   const others = looks.filter((_, slot) => !slots.has(slot));
@@ -240,7 +240,7 @@ async function bringBucket(
     // Nothing in a deleted bucket is readable any more: its objects were deleted with it.
     const outcome = await outcomeOf(isThere ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
     const isDone = outcome.ok || isStorageError(outcome.error, isThere ? 'volume-exists' : 'volume-not-found');
-    troubles.tried(drive, bucket, isDone ? undefined : failureReason(outcome.error));
+    problems.tried(drive, bucket, isDone ? undefined : failureReason(outcome.error));
     if (!isDone) continue;
     if (!isThere) await outcomeOf(drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
     done.push(slot);

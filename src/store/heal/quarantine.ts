@@ -63,7 +63,7 @@ const UNKNOWN = { bucket: '', object: '', versionId: '', size: 0, quarantinedMs:
 
 const aboutPath = (id: string): string => `${FOLDER}/${id}/about.json`;
 
-type Judgement = DanglingVersion['verdict'];
+type DanglingResult = DanglingVersion['result'];
 
 export class DriveQuarantine implements Quarantine {
   /** When each dangling version was first seen, in monotonic time. */
@@ -72,43 +72,45 @@ export class DriveQuarantine implements Quarantine {
   constructor(private readonly context: Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'>) {}
 
   /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
-  async judge(stray: DanglingVersion): Promise<Judgement> {
+  async handleDangling(dangling: DanglingVersion): Promise<DanglingResult> {
     const { clock } = this.context;
-    if (!isPast(stray)) return stray.verdict;
-    const id = idOf(stray);
+    if (!isPast(dangling)) return dangling.result;
+    const id = idOf(dangling);
     const nowMs = clock.monotonicMs();
     const firstMs = this.#seen.get(id);
     if (firstMs === undefined) {
       if (this.#seen.size >= SEEN_MAX) this.#seen.clear();
       this.#seen.set(id, nowMs);
-      return stray.verdict;
+      return dangling.result;
     }
-    const ageMs = clock.now() - Number(stray.entry.header.modTimeNs / 1_000_000n);
-    return nowMs - firstMs < SECOND_LOOK_MS || ageMs < AGE_MIN_MS ? stray.verdict : this.put(stray);
+    const ageMs = clock.now() - Number(dangling.entry.header.modTimeNs / 1_000_000n);
+    return nowMs - firstMs < SECOND_LOOK_MS || ageMs < AGE_MIN_MS ? dangling.result : this.put(dangling);
   }
 
   /** Quarantines a version if it is certain to be dangling. The caller holds the object's lock. */
-  async put(stray: DanglingVersion): Promise<Judgement> {
-    if (!isPast(stray)) return stray.verdict;
-    const { subject, entry } = stray;
-    const id = idOf(stray);
+  async put(dangling: DanglingVersion): Promise<DanglingResult> {
+    if (!isPast(dangling)) return dangling.result;
+    const { subject, entry } = dangling;
+    const id = idOf(dangling);
     const about: About = {
       bucket: subject.volume,
       object: decodeObjectPath(subject.path),
       versionId: entry.header.versionId,
       size: sizeOf(entry),
       quarantinedMs: this.context.clock.now(),
-      reason: stray.verdict.reason,
+      reason: dangling.result.reason,
     };
     this.#seen.delete(id);
-    return this.#moveAll(stray, id, about, (drive) => this.#move(stray, drive, entry.header.versionId, id, about));
+    return this.#moveAll(dangling, id, about, (drive) =>
+      this.#move(dangling, drive, entry.header.versionId, id, about),
+    );
   }
 
   /** Quarantines a deletion's remnant. The caller holds the object's lock. */
-  async putRemnant(remnant: Remnant): Promise<Judgement> {
+  async putRemnant(remnant: Remnant): Promise<DanglingResult> {
     const {
       subject: { volume, path },
-      verdict,
+      result,
     } = remnant;
     const quarantinedMs = this.context.clock.now();
     const about: About = {
@@ -117,7 +119,7 @@ export class DriveQuarantine implements Quarantine {
       versionId: '',
       size: 0,
       quarantinedMs,
-      reason: verdict.reason,
+      reason: result.reason,
     };
     const id = hashOf(`${volume}/${path}\0\0${quarantinedMs}`);
     return this.#moveAll(remnant, id, about, (drive) => this.#moveUnreadable(remnant, drive, id, about));
@@ -128,7 +130,7 @@ export class DriveQuarantine implements Quarantine {
     id: string,
     about: About,
     move: (drive: Drive) => Promise<void>,
-  ): Promise<Judgement> {
+  ): Promise<DanglingResult> {
     // A retry continues the entry that has its ID.
     const earlier = await aboutOf(
       holders.flatMap((slot) => subject.set.drives[slot] ?? []),

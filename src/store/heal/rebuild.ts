@@ -121,9 +121,9 @@ async function rebuildStripe(
   memory: ReadMemory,
   wanted: readonly number[],
 ): Promise<Frames> {
-  const place = memory.block(block.shardSize);
+  const buffer = memory.block(block.shardSize);
   try {
-    const shards = await readShards(block, erasure, readers, place, latency);
+    const shards = await readShards(block, erasure, readers, buffer, latency);
     const frames = new Map<number, Uint8Array>();
     const targets = wanted.map((shard) => {
       // A separate buffer: a hung drive may still write from it when it recovers.
@@ -136,7 +136,7 @@ async function rebuildStripe(
       highwayHash256Into(frame.subarray(0, FRAME_HASH_SIZE), frame.subarray(FRAME_HASH_SIZE));
     return frames;
   } finally {
-    place.release();
+    buffer.release();
   }
 }
 

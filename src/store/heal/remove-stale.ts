@@ -11,7 +11,7 @@ export async function removeStale({
   lock,
   entry,
   holders,
-  verdict,
+  result,
 }: DanglingVersion): Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>> {
   const { context, set } = subject;
   const transaction = context.random.uuid();
@@ -31,7 +31,7 @@ export async function removeStale({
   if (failed === undefined) return { outcome: 'healed', reason: 'the missed deletion was applied' };
   return {
     outcome: 'failed',
-    reason: `${verdict.reason}; removing it failed: ${errorMessage(failed)}`,
+    reason: `${result.reason}; removing it failed: ${errorMessage(failed)}`,
     failures,
   };
 }

@@ -15,7 +15,7 @@ export interface CheckedShard extends DriveShard {
   readonly goodParts: ReadonlySet<number>;
 }
 
-type Place = Pick<StoredVersion, 'volume' | 'path'>;
+type ObjectDirectory = Pick<StoredVersion, 'volume' | 'path'>;
 type Check = Pick<CheckedShard, 'state' | 'goodParts'>;
 
 /** Bytes that one call verifies. */
@@ -24,10 +24,10 @@ const VERIFY_BYTES = 16 * 1024 * 1024;
 const NO_PARTS: ReadonlySet<number> = new Set();
 
 /** A `normal` scan checks the hashes of inline data and the sizes of part files; the others check every hash. */
-export async function checkShard(place: Place, shard: DriveShard, scan: HealScan): Promise<CheckedShard> {
+export async function checkShard(location: ObjectDirectory, shard: DriveShard, scan: HealScan): Promise<CheckedShard> {
   const { drive, own, inline } = shard;
   const isInline = inline !== undefined || own.size === 0;
-  return { ...shard, ...(isInline ? checkInline(inline, own) : await checkParts(place, drive, own, scan)) };
+  return { ...shard, ...(isInline ? checkInline(inline, own) : await checkParts(location, drive, own, scan)) };
 }
 
 /** The number of different intact shards of the part that has the fewest. */
@@ -52,7 +52,12 @@ function checkInline(stream: Uint8Array = new Uint8Array(), { size, erasure, par
   }
 }
 
-async function checkParts({ volume, path }: Place, drive: Drive, own: ObjectVersion, scan: HealScan): Promise<Check> {
+async function checkParts(
+  { volume, path }: ObjectDirectory,
+  drive: Drive,
+  own: ObjectVersion,
+  scan: HealScan,
+): Promise<Check> {
   const shapes = partShapes(own);
   try {
     const sizes = await drive.statParts(

@@ -17,7 +17,7 @@ import { compareShards } from '../read/compare-shards.js';
 import {
   describeShards,
   indexOfSlot,
-  isInPlace,
+  isOnExpectedDrive,
   type DriveShard,
   type RecordedVersion,
   type StoredVersion,
@@ -33,7 +33,7 @@ import type { HealScan } from './types.js';
 
 /** The directory of an object in a set. */
 export interface HealSubject {
-  readonly context: Pick<StoreContext, 'lanes' | 'locker' | 'clock' | 'random' | 'log' | 'deployment'>;
+  readonly context: Pick<StoreContext, 'driveQueues' | 'locker' | 'clock' | 'random' | 'log' | 'deployment'>;
   readonly set: ErasureSet;
   readonly volume: string;
   readonly path: string;
@@ -79,10 +79,10 @@ export async function survey(subject: HealSubject, scan: HealScan): Promise<Surv
 
 async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
-  const busy = context.lanes.underWay(drive, `${volume}/${path}`);
+  const busy = context.driveQueues.underWay(drive, `${volume}/${path}`);
   if (busy !== undefined) {
     await withLimit(busy, BUSY_WAIT_MS);
-    if (context.lanes.underWay(drive, `${volume}/${path}`) === busy)
+    if (context.driveQueues.underWay(drive, `${volume}/${path}`) === busy)
       return { kind: 'offline', reason: 'the drive is still busy with an earlier change' };
   }
   const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline: true }).then(parseXlMeta));
@@ -158,7 +158,7 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
     const shard = stored.shards.find(({ source }) => source === slot);
     const isRight =
       shard !== undefined &&
-      isInPlace(shard, version) &&
+      isOnExpectedDrive(shard, version) &&
       (isNumberedBySlot || shard.recordedIndex === indexOfSlot(version, slot));
     return meta === 'ok' && !isRight ? 'outdated' : meta;
   });
@@ -192,7 +192,9 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
 
 /** True where the agreed record can be written over the drive's data as it is. */
 function isReusable(shard: DriveShard, version: ObjectVersion): boolean {
-  return isInPlace(shard, version) && shard.own.dataDir === version.dataDir && version.dataDir !== LEGACY_DATA_DIR;
+  return (
+    isOnExpectedDrive(shard, version) && shard.own.dataDir === version.dataDir && version.dataDir !== LEGACY_DATA_DIR
+  );
 }
 
 /**

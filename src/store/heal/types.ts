@@ -242,7 +242,7 @@ export interface Healing {
   /** Drives with a healing tracker. */
   driveHeals(): DriveHealStatus[];
   /** Drives that cannot be healed until an operator intervenes. */
-  troubles(): DriveProblem[];
+  problems(): DriveProblem[];
   background(): BackgroundHealStatus;
   scanner(): ScannerStatus;
   /** The scan cycle in progress on all nodes, else the last one; undefined before the first. Throws read-quorum. */

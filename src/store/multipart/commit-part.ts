@@ -30,14 +30,14 @@ export async function commitPart(
       return Promise.resolve({ ok: false, error: failure });
     }
     return new Promise((resolve) => {
-      context.lanes.run(drive, `${folder}/${meta.number}`, async () => {
+      context.driveQueues.run(drive, `${folder}/${meta.number}`, async () => {
         resolve(await outcomeOf(drive.commitPart(transaction, folder, version.dataDir, meta.number, bytes)));
         await outcomeOf(drive.settle(transaction));
       });
     });
   });
   const late = new StorageError('drive-timeout', 'The drive was slower than the others');
-  const outcomes = (await context.lanes.outcomes(set.drives, votes, quorum)).map(
+  const outcomes = (await context.driveQueues.outcomes(set.drives, votes, quorum)).map(
     (outcome): Outcome<void> => outcome ?? { ok: false, error: late },
   );
   const gone = outcomes.filter(

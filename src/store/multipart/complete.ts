@@ -10,7 +10,7 @@ import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
 import { runTransaction, type DriveChange } from '../write/transaction.js';
-import type { BodyVerdict, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
+import type { BodyMetadata, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
 import { removeWithSuccessor } from './abort.js';
 import {
   healParts,
@@ -42,7 +42,7 @@ const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
 type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4] &
   RemovalObserver & { readonly versioning: ReadVersioning; readonly recorder?: ChangeRecorder };
 
-/** Throws upload-not-found, part-order-invalid, part-invalid, part-too-small, object-locked, write-quorum, and what `judge` and the precondition throw. */
+/** Throws upload-not-found, part-order-invalid, part-invalid, part-too-small, object-locked, write-quorum, and what `finalize` and the precondition throw. */
 export async function completeUpload(
   context: StoreContext,
   bucket: string,
@@ -78,12 +78,12 @@ async function complete(
   const there = await readParts(context, upload);
   if (there.size === 0) await refuseCompleted(context, upload);
   const chosen = choose(upload, parts, await asClientsKnow(upload, there, options));
-  const verdict = await options.judge(
+  const bodyMetadata = await options.finalize(
     chosen.map(({ info }) => info),
     upload.info,
   );
   const info = await withLock(context, lockName(upload.ref), (lock) =>
-    commit(context, upload, chosen, verdict, options, lock),
+    commit(context, upload, chosen, bodyMetadata, options, lock),
   );
   const isReplaced = await tidy(context, upload, chosen);
   await restoreRedundancy(context, upload, chosen, isReplaced);
@@ -95,14 +95,14 @@ async function complete(
  * The object would have less redundancy than its storage class promises until the next pass of the heal journal.
  */
 async function restoreRedundancy(
-  { lanes, notices }: StoreContext,
+  { driveQueues, notices }: StoreContext,
   { set, ref }: Upload,
   chosen: readonly AgreedPart[],
   isReplaced: boolean,
 ): Promise<void> {
   const isLacking = set.drives.some(
     (drive, slot) =>
-      drive?.state === 'online' && !lanes.isOverdue(drive) && chosen.some(({ slots }) => !slots.includes(slot)),
+      drive?.state === 'online' && !driveQueues.isOverdue(drive) && chosen.some(({ slots }) => !slots.includes(slot)),
   );
   if (!isLacking && !isReplaced) return;
   if (notices.healNow === undefined) notices.damaged(set, ref.bucket, ref.path, 'normal');
@@ -118,7 +118,7 @@ async function successorWith(
 ): Promise<Upload> {
   const chosen = choose(old, parts, await asClientsKnow(old, await partsOf(context, old), options));
   // Any rejection of the upload must come before anything is written.
-  await options.judge(
+  await options.finalize(
     chosen.map(({ info }) => info),
     old.info,
   );
@@ -222,7 +222,7 @@ async function commit(
   context: StoreContext,
   upload: Upload,
   chosen: readonly AgreedPart[],
-  verdict: BodyVerdict,
+  bodyMetadata: BodyMetadata,
   options: CompleteOptions,
   lock: LockHandle,
 ): Promise<ObjectInfo> {
@@ -232,7 +232,7 @@ async function commit(
   const versionId = await versionIdOf(context, upload, options);
   await refuseReplacing(context, ref, versionId);
   const modTimeNs = options.origin?.modTimeNs ?? (await nextModTime(context, ref));
-  let version = { ...finalVersion(upload, chosen, verdict, modTimeNs), versionId };
+  let version = { ...finalVersion(upload, chosen, bodyMetadata, modTimeNs), versionId };
   if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
@@ -266,7 +266,7 @@ async function commit(
   };
   const write = (): Promise<unknown> =>
     runTransaction(
-      context.lanes,
+      context.driveQueues,
       {
         ...request,
         changes,
@@ -295,7 +295,7 @@ async function contributionsOf(
   const quorum = writeQuorum(upload.version.erasure.dataShards, upload.version.erasure.parityShards);
   if (whole.filter(Boolean).length >= quorum) return whole.map((isWhole) => (isWhole ? 'parts' : 'nothing'));
   const removals = whole.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot)));
-  const outcomes = await context.lanes.outcomes(upload.set.drives, removals, quorum);
+  const outcomes = await context.driveQueues.outcomes(upload.set.drives, removals, quorum);
   return outcomes.map((outcome) => (outcome?.ok !== true ? 'nothing' : outcome.value ? 'parts' : 'record'));
 }
 
@@ -309,7 +309,7 @@ async function versionIdOf(context: StoreContext, { version }: Upload, options: 
 function finalVersion(
   { version, info }: Upload,
   chosen: readonly AgreedPart[],
-  verdict: BodyVerdict,
+  bodyMetadata: BodyMetadata,
   modTimeNs: bigint,
 ): ObjectVersion {
   const actualSize = chosen.reduce((sum, { info: part }) => sum + part.actualSize, 0);
@@ -325,8 +325,8 @@ function finalVersion(
       actualSize: meta.actualSize,
       ...(meta.index !== undefined && { index: meta.index }),
     })),
-    metaUser: new Map([...metaUser, ...(verdict.metaUser ?? []), ['etag', verdict.etag]]),
-    metaSys: new Map([...metaSys, ...(verdict.metaSys ?? []), [ACTUAL_SIZE_KEY, Buffer.from(String(actualSize))]]),
+    metaUser: new Map([...metaUser, ...(bodyMetadata.metaUser ?? []), ['etag', bodyMetadata.etag]]),
+    metaSys: new Map([...metaSys, ...(bodyMetadata.metaSys ?? []), [ACTUAL_SIZE_KEY, Buffer.from(String(actualSize))]]),
   };
 }
 
@@ -338,7 +338,7 @@ async function tidy(context: StoreContext, upload: Upload, chosen: readonly Agre
   const { set, ref, version } = upload;
   const votes = set.drives.map((drive) =>
     outcomeOf(
-      drive === undefined || context.lanes.refuse(drive) !== undefined
+      drive === undefined || context.driveQueues.refuse(drive) !== undefined
         ? Promise.resolve(false)
         : removeUnlistedFiles(drive, upload, chosen),
     ),

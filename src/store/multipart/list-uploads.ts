@@ -196,20 +196,20 @@ async function onAnyDrive(
   ask: (drive: Drive) => Promise<readonly string[]>,
 ): Promise<string[]> {
   const questions = set.drives.map(async (drive): Promise<Outcome<readonly string[]>> => {
-    const refusal = context.lanes.refuse(drive);
+    const refusal = context.driveQueues.refuse(drive);
     if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
     const answer = await outcomeOf(ask(drive));
     return !answer.ok && versionsOfError(answer.error) === 'absent' ? { ok: true, value: [] } : answer;
   });
   const enough = halfOf(set.size);
   return decideInTime(questions, enough, SHORT_GRACE, (answers) => {
-    const told = answers.flatMap((answer) => (answer?.ok === true ? [answer.value] : []));
-    if (told.length < enough)
+    const responses = answers.flatMap((answer) => (answer?.ok === true ? [answer.value] : []));
+    if (responses.length < enough)
       throw new StorageError(
         'read-quorum',
         `Too few drives of set ${set.setIndex + 1} responded to list the multipart uploads`,
       );
-    return [...new Set(told.flat())].sort();
+    return [...new Set(responses.flat())].sort();
   });
 }
 

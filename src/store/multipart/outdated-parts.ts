@@ -15,7 +15,7 @@ import type { Upload } from './upload.js';
  * Returns false if it has none of the parts left. Throws drive errors; the drive must then be left out.
  */
 export async function removeOutdatedParts(
-  { lanes }: StoreContext,
+  { driveQueues }: StoreContext,
   { set, folder, version }: Upload,
   chosen: readonly AgreedPart[],
   slot: number,
@@ -23,7 +23,7 @@ export async function removeOutdatedParts(
   const doubtful = chosen.filter(({ slots }) => !slots.includes(slot));
   if (doubtful.length === 0) return true;
   const drive = set.drives[slot];
-  const refusal = lanes.refuse(drive);
+  const refusal = driveQueues.refuse(drive);
   if (drive === undefined || refusal !== undefined) throw refusal ?? new StorageError('drive-not-found', 'No drive');
   const dataFolder = `${folder}/${version.dataDir}`;
   const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataFolder));

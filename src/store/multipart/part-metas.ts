@@ -53,7 +53,7 @@ export function readParts(
 ): Promise<Map<number, AgreedPart>> {
   return acrossCommits(async () => {
     const questions = upload.set.drives.map(async (drive): Promise<Outcome<HeldParts>> => {
-      const refusal = context.lanes.refuse(drive);
+      const refusal = context.driveQueues.refuse(drive);
       if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
       return outcomeOf(partsOn(drive, upload, range));
     });

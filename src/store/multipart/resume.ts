@@ -105,7 +105,7 @@ export async function findSuccessor(context: StoreContext, upload: Upload): Prom
 export async function isCompleted(context: StoreContext, { ref, set, version }: Upload): Promise<boolean> {
   const { bucket, key, path } = ref;
   const found = await findVersion(
-    { set, bucket, key, versionId: undefined, volume: bucket, path, inline: false, askAll: true },
+    { set, bucket, key, versionId: undefined, volume: bucket, path, inline: false, queryAll: true },
     context.metaLatency,
   );
   return found?.metas.some((meta) => meta?.versions.some((entry) => entryDataDir(entry) === version.dataDir)) === true;
@@ -154,7 +154,7 @@ async function migratePart(
   const etag = part.etag ?? '';
   try {
     await writePart(context, successor, part.number, bodyReader, body, {
-      judge: (digests) => {
+      finalize: (digests) => {
         if (Buffer.from(digests.get('md5') ?? []).toString('hex') !== etag)
           throw new StorageError('checksum-mismatch', 'the data read does not match the ETag');
         return { etag };
@@ -185,11 +185,11 @@ function findFolder(
   context: StoreContext,
   { ref, set }: Upload,
   folder: string,
-  askAll = false,
+  queryAll = false,
 ): Promise<FoundVersion | undefined> {
   const { bucket, key } = ref;
   return findVersion(
-    { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false, askAll },
+    { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false, queryAll },
     context.metaLatency,
   );
 }

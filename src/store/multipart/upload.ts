@@ -104,7 +104,7 @@ export async function writeUploadRecord(
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
   const request = { bucket, key, id: context.random.uuid(), drives: set.drives, volume: SYSTEM_VOLUME, path: folder };
   await runTransaction(
-    context.lanes,
+    context.driveQueues,
     { ...request, changes: () => changes, quorum, what: `Starting an upload of ${key}` },
     context.log,
   );
@@ -247,7 +247,7 @@ export async function removeUpload(
   { set, folder, ref }: Pick<Upload, 'set' | 'folder' | 'ref'>,
 ): Promise<void> {
   const votes = set.drives.map(async (drive): Promise<Outcome<void>> => {
-    const refusal = context.lanes.refuse(drive);
+    const refusal = context.driveQueues.refuse(drive);
     if (refusal !== undefined || drive === undefined) return { ok: false, error: refusal };
     const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, folder));
     if (folder.startsWith(oldUploadsFolder(ref.bucket, '')))

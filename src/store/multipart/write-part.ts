@@ -4,16 +4,16 @@ import type { PartMeta } from '../../format/index.js';
 import type { BodyReader } from '../write/body-reader.js';
 import { withLock, type StoreContext } from '../context.js';
 import { copyPart } from '../transfer/copy-part.js';
-import { stagedPlace } from '../transfer/stage-part.js';
+import { stagedLocation } from '../transfer/stage-part.js';
 import { ShardWriters } from '../write/shard-writers.js';
 import { writeStripes } from '../write/stripe-writer.js';
-import type { Body, JudgeBody, PartInfo } from '../types.js';
+import type { Body, FinalizeBody, PartInfo } from '../types.js';
 import { commitPart } from './commit-part.js';
 import { partInfo } from './part-metas.js';
 import { movedUpload, uploadLock, type Upload } from './upload.js';
 
 interface WritePartOptions {
-  readonly judge: JudgeBody;
+  readonly finalize: FinalizeBody;
   readonly signal?: AbortSignal;
   /** Called under the part's lock; false discards what was written. */
   readonly isWanted?: () => Promise<boolean>;
@@ -21,7 +21,7 @@ interface WritePartOptions {
 
 /**
  * Writes a part and adds it to the upload. Throws size-mismatch, upload-not-found, write-quorum, storage-full, and
- * errors of the body and `judge`.
+ * errors of the body and `finalize`.
  */
 export async function writePart(
   context: StoreContext,
@@ -36,7 +36,7 @@ export async function writePart(
   const { erasure, dataDir } = version;
   const transaction = context.random.uuid();
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
-  const writers = new ShardWriters(context.lanes, {
+  const writers = new ShardWriters(context.driveQueues, {
     bucket,
     key,
     drives: set.drives,
@@ -48,16 +48,16 @@ export async function writePart(
   let isDone = false;
   try {
     const { size, digests } = await writeStripes(reader, body, erasure, writers);
-    const verdict = options.judge(digests, size);
+    const bodyMetadata = options.finalize(digests, size);
     await writers.close();
     const meta: PartMeta = {
       number: partNumber,
-      etag: verdict.etag,
+      etag: bodyMetadata.etag,
       size,
-      actualSize: verdict.clientSize ?? size,
+      actualSize: bodyMetadata.clientSize ?? size,
       modTimeNs: context.clock.nextModTimeNs(),
-      checksums: verdict.partChecksums ?? new Map<string, string>(),
-      ...(verdict.index !== undefined && { index: verdict.index }),
+      checksums: bodyMetadata.partChecksums ?? new Map<string, string>(),
+      ...(bodyMetadata.index !== undefined && { index: bodyMetadata.index }),
     };
     const commit = async (lock: LockHandle): Promise<void> => {
       await lock.check();
@@ -69,7 +69,7 @@ export async function writePart(
         return;
       }
       const slots = writers.failures.flatMap((failure, slot) => (failure === undefined ? [slot] : []));
-      const files = { ...stagedPlace({ transaction, dataDir }), set, version, slots };
+      const files = { ...stagedLocation({ transaction, dataDir }), set, version, slots };
       await copyPart(context, files, meta, moved, options.signal);
     };
     // Parts commit concurrently. Complete and abort wait for them, and parts with the same number are serialized.

@@ -19,7 +19,7 @@ import { LockTime } from '../lock-time.js';
 import { outcomeOf } from '../outcomes.js';
 import { Latency } from '../read/latency.js';
 import { systemObjects } from '../system-objects.js';
-import { DriveLanes } from '../write/drive-lanes.js';
+import { DriveQueues } from '../write/drive-queues.js';
 
 export const POOL_LIST_PATH = 'pool.bin';
 export const REBALANCE_PATH = 'rebalance.bin';
@@ -32,7 +32,7 @@ export async function readPoolList(
   const context = {
     ...tools,
     locker: new LocalLocker(),
-    lanes: new DriveLanes(),
+    driveQueues: new DriveQueues(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     notices: { damaged: () => undefined },

@@ -91,7 +91,7 @@ export function indexOfSlot({ erasure }: ObjectVersion, slot: number | undefined
 }
 
 /** False for a shard that is known to belong on another drive. */
-export function isInPlace({ index, slot }: DriveShard, version: ObjectVersion): boolean {
+export function isOnExpectedDrive({ index, slot }: DriveShard, version: ObjectVersion): boolean {
   return slot === undefined || index === indexOfSlot(version, slot);
 }
 

@@ -39,7 +39,7 @@ export async function openObject(
   const ref = objectRef(bucket, key, options.versionId);
   let found = await requireLocated(context, ref, { inline: true });
   // Only each drive's own record has the hash of its legacy part file.
-  if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, askAll: true });
+  if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
   for (let tries = 1; ; tries++) {
     const info = objectInfo(ref, found);
     if (whereOnTier(info) !== undefined) return openOnTier(context, info, options.signal);
@@ -49,7 +49,7 @@ export async function openObject(
       (await openStriped(context, found.set, stored, info, options));
     if (opened !== undefined) return opened;
     // Shards are missing or corrupted on the queried drives, or the version was just replaced: query all drives.
-    const next = await locate(context, ref, { inline: true, askAll: true });
+    const next = await locate(context, ref, { inline: true, queryAll: true });
     if (next === undefined) throw notFoundError(ref);
     const isSame =
       next.version.modTimeNs === found.version.modTimeNs && next.version.versionId === found.version.versionId;

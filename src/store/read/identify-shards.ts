@@ -11,7 +11,7 @@ import type { ObjectVersion } from '../../format/index.js';
 import { describeShards, distinctShards, indexOfSlot, type DriveShard, type StoredVersion } from './drive-shard.js';
 import { etagCheckOf } from './etag-check.js';
 import { heldStripes, rangesOfStripe, stripeOf, type HeldStripe } from './held-stripes.js';
-import { judgeStripe } from './parity.js';
+import { checkStripe } from './parity.js';
 import type { FoundVersion } from './read-version.js';
 
 export interface IdentifiedVersion extends StoredVersion {
@@ -106,14 +106,14 @@ async function chooseAssignment(stored: StoredVersion): Promise<Assignment | und
     break;
   }
   if (possible.length < 2 || !etagCheckOf(version).isKnown) return possible[0];
-  const verdicts: ContentVerdict[] = [];
+  const results: ContentCheck[] = [];
   for (const assignment of possible) {
-    const verdict = await checkContent({ ...stored, shards: assignment });
-    if (verdict === 'matches') return assignment;
-    verdicts.push(verdict);
+    const result = await checkContent({ ...stored, shards: assignment });
+    if (result === 'matches') return assignment;
+    results.push(result);
   }
   // An ETag that no assignment matches is not an MD5.
-  return verdicts.includes('unreadable') ? undefined : possible[verdicts.indexOf('differs')];
+  return results.includes('unreadable') ? undefined : possible[results.indexOf('differs')];
 }
 
 /** False where the stripe disproves the assignment. */
@@ -123,13 +123,13 @@ function isConsistent({ pieces }: HeldStripe, assignment: Assignment, version: O
     const [piece, first] = [pieces.get(source), stripe[index]];
     return piece === undefined || first === undefined || Buffer.compare(piece, first) === 0;
   });
-  const { kind } = judgeStripe(stripe, version.erasure.dataShards);
+  const { kind } = checkStripe(stripe, version.erasure.dataShards);
   return duplicatesAgree && (kind === 'fits' || kind === 'unproven');
 }
 
-type ContentVerdict = 'matches' | 'differs' | 'inconsistent' | 'unreadable';
+type ContentCheck = 'matches' | 'differs' | 'inconsistent' | 'unreadable';
 
-async function checkContent(stored: StoredVersion): Promise<ContentVerdict> {
+async function checkContent(stored: StoredVersion): Promise<ContentCheck> {
   const { version, shards } = stored;
   if (distinctShards(shards).length < version.erasure.dataShards) return 'differs';
   const check = etagCheckOf(version);

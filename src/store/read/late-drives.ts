@@ -2,19 +2,19 @@
 import type { Drive } from '../../drive/index.js';
 
 /** The number of overdue responses per drive. */
-const owed = new WeakMap<Drive, number>();
+const outstanding = new WeakMap<Drive, number>();
 
 export function isLate(drive: Drive | undefined): boolean {
-  return drive !== undefined && owed.has(drive);
+  return drive !== undefined && outstanding.has(drive);
 }
 
 /** Counts the drive as late until `answer` settles. */
 export function markLate(drive: Drive, answer: Promise<unknown>): void {
-  owed.set(drive, (owed.get(drive) ?? 0) + 1);
+  outstanding.set(drive, (outstanding.get(drive) ?? 0) + 1);
   const settled = (): void => {
-    const left = (owed.get(drive) ?? 0) - 1;
-    if (left > 0) owed.set(drive, left);
-    else owed.delete(drive);
+    const left = (outstanding.get(drive) ?? 0) - 1;
+    if (left > 0) outstanding.set(drive, left);
+    else outstanding.delete(drive);
   };
   answer.then(settled, settled);
 }

@@ -7,18 +7,18 @@ import { heldStripes } from './held-stripes.js';
  * `fits`: all present shards agree. `odd`: the others agree without these (0-based). `unclear`: they disagree, and too
  * few are left to identify the wrong one. `unproven`: there is no spare shard to compare with.
  */
-export type StripeVerdict =
+export type StripeCheck =
   { readonly kind: 'fits' | 'unclear' | 'unproven' } | { readonly kind: 'odd'; readonly shards: readonly number[] };
 
 /** True if every stripe of a version has a spare shard, and all its shards agree. */
 export async function areStripesProven(read: StoredVersion): Promise<boolean> {
   for await (const { shards } of heldStripes(read))
-    if (judgeStripe(shards, read.version.erasure.dataShards).kind !== 'fits') return false;
+    if (checkStripe(shards, read.version.erasure.dataShards).kind !== 'fits') return false;
   return true;
 }
 
 /** `shards` by 0-based index, of one size; undefined where there is none. */
-export function judgeStripe(shards: readonly (Uint8Array | undefined)[], dataShards: number): StripeVerdict {
+export function checkStripe(shards: readonly (Uint8Array | undefined)[], dataShards: number): StripeCheck {
   const present = shards.flatMap((shard, i) => (shard === undefined ? [] : [i]));
   if (present.length <= dataShards) return { kind: 'unproven' };
   if (firstMismatch(shards, present, dataShards) === undefined) return { kind: 'fits' };

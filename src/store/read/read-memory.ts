@@ -14,26 +14,26 @@ export class ReadMemory {
   private constructor(
     slab: Slab,
     readonly dataShards: readonly number[],
-    readonly places: number,
+    readonly bufferCount: number,
   ) {
     this.#add(slab);
   }
 
   /**
-   * Memory for `places` blocks with pieces of up to `shardSize` bytes.
+   * Memory for `bufferCount` blocks with pieces of up to `shardSize` bytes.
    * @param dataShards all data shard indexes (from 0) in read order; parity is read into the buffers of the last ones
    */
-  static async open(dataShards: readonly number[], shardSize: number, places: number): Promise<ReadMemory> {
-    return new ReadMemory(await acquireSlab(dataShards.length * shardSize * places), dataShards, places);
+  static async open(dataShards: readonly number[], shardSize: number, bufferCount: number): Promise<ReadMemory> {
+    return new ReadMemory(await acquireSlab(dataShards.length * shardSize * bufferCount), dataShards, bufferCount);
   }
 
   get isReleased(): boolean {
     return this.#isReleased;
   }
 
-  /** True if `places` buffers are free. Takes a second slab if necessary and one is spare. */
+  /** True if `bufferCount` buffers are free. Takes a second slab if necessary and one is spare. */
   hasFreeBuffers(): boolean {
-    if (this.#free.length >= this.places) return true;
+    if (this.#free.length >= this.bufferCount) return true;
     const [first, second] = this.#slabs;
     const spare = first === undefined || second !== undefined ? undefined : trySpareSlab(first.bytes.length);
     if (spare !== undefined) this.#add(spare);
@@ -42,19 +42,19 @@ export class ReadMemory {
 
   #add(slab: Slab): void {
     this.#slabs.push(slab);
-    const placeSize = slab.bytes.length / this.places;
-    for (let end = slab.bytes.length; end > 0; end -= placeSize)
-      this.#free.push(slab.bytes.subarray(end - placeSize, end));
+    const bufferSize = slab.bytes.length / this.bufferCount;
+    for (let end = slab.bytes.length; end > 0; end -= bufferSize)
+      this.#free.push(slab.bytes.subarray(end - bufferSize, end));
   }
 
-  /** A buffer for one block. At most `places` blocks are in flight, but a late call may still occupy a buffer. */
+  /** A buffer for one block. At most `bufferCount` blocks are in flight, but a late call may still occupy a buffer. */
   block(shardSize: number): BlockMemory {
     return new BlockMemory(this, this.#free.pop(), shardSize);
   }
 
   /** Returns a buffer to the free list once nothing writes into it. */
-  giveBack(place: Uint8Array): void {
-    this.#free.push(place);
+  giveBack(buffer: Uint8Array): void {
+    this.#free.push(buffer);
   }
 
   /** Keeps the memory until a call that fills part of it has ended. */
@@ -92,10 +92,10 @@ export class BlockMemory {
 
   constructor(
     readonly memory: ReadMemory,
-    readonly place: Uint8Array | undefined,
+    readonly buffer: Uint8Array | undefined,
     readonly shardSize: number,
   ) {
-    this.#unused = place === undefined ? [] : [...memory.dataShards];
+    this.#unused = buffer === undefined ? [] : [...memory.dataShards];
   }
 
   /**
@@ -123,7 +123,9 @@ export class BlockMemory {
   }
 
   #ownPlace(shard: number | undefined): Uint8Array | undefined {
-    return shard === undefined ? undefined : this.place?.subarray(shard * this.shardSize, (shard + 1) * this.shardSize);
+    return shard === undefined
+      ? undefined
+      : this.buffer?.subarray(shard * this.shardSize, (shard + 1) * this.shardSize);
   }
 
   /** Waits for a call that fills a piece of this block. */
@@ -146,8 +148,8 @@ export class BlockMemory {
   }
 
   #giveBack(): void {
-    if (!this.#isReleased || this.#pending > 0 || this.#isLost || this.place === undefined) return;
+    if (!this.#isReleased || this.#pending > 0 || this.#isLost || this.buffer === undefined) return;
     this.#isLost = true;
-    this.memory.giveBack(this.place);
+    this.memory.giveBack(this.buffer);
   }
 }

@@ -31,7 +31,7 @@ export interface VersionQuery extends Named {
   /** True to get inline data along with the metadata. */
   readonly inline: boolean;
   /** True to query every drive. */
-  readonly askAll?: boolean;
+  readonly queryAll?: boolean;
   /**
    * True if the version will be updated on the drives that report it: waits for late drives until those form a write
    * quorum.
@@ -63,8 +63,8 @@ export function findVersion(query: VersionQuery, latency: Latency): Promise<Foun
   return acrossCommits(async () => {
     const poll = new Poll(query, latency);
     try {
-      const quick = query.askAll === true || query.isForChange === true ? 'undecided' : await poll.askFew();
-      return quick === 'undecided' ? await poll.askAll() : { split: undefined, conclude: () => quick };
+      const quick = query.queryAll === true || query.isForChange === true ? 'undecided' : await poll.queryFew();
+      return quick === 'undecided' ? await poll.queryAll() : { split: undefined, conclude: () => quick };
     } finally {
       poll.isOver = true;
     }
@@ -113,7 +113,7 @@ class Poll {
    * Queries the fewest drives that can decide. They stand for the whole set if all respond in time and agree on a
    * version. If they agree that there is none, the others are queried too: drives that lost their data look the same.
    */
-  async askFew(): Promise<FoundVersion | 'undecided'> {
+  async queryFew(): Promise<FoundVersion | 'undecided'> {
     const slots = this.#order.slice(0, this.#few);
     if (slots.some((slot) => this.#drives[slot]?.state !== 'online' || isLate(this.#drives[slot]))) return 'undecided';
     for (const slot of slots) this.#ask(slot);
@@ -127,7 +127,7 @@ class Poll {
     const decision = this.#decide();
     if (decision.kind !== 'found') return 'undecided';
     const { agreed } = decision;
-    // An unexpected shard index can only be judged with the records of all drives.
+    // An unexpected shard index can only be assessed with the records of all drives.
     if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
     if (this.query.inline && !agreed.entry.header.isInline) await this.#askNearby(slots);
     const latest = first.find(({ header }) => !header.isFreeVersion);
@@ -146,7 +146,7 @@ class Poll {
   }
 
   /** Queries all remaining drives. */
-  async askAll(): Promise<Reading<FoundVersion | undefined>> {
+  async queryAll(): Promise<Reading<FoundVersion | undefined>> {
     for (const slot of this.#order) this.#ask(slot);
     const startedMs = performance.now();
     for (;;) {

@@ -4,7 +4,7 @@ import type { Drive } from '../../drive/index.js';
 import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';
 
-export interface RaceEntrant {
+export interface RaceParticipant {
   readonly drive: Drive;
   /** Set after a late or corrupted read: other entrants are preferred from then on. */
   isSlow: boolean;
@@ -16,7 +16,7 @@ export interface RaceEntrant {
  * Runs `attempt` on entrants in order until `needed` have succeeded, and returns their results. Attempts still in
  * progress continue and keep their memory. Throws read-quorum, with each failure, when too few are left.
  */
-export function raceShards<Entrant extends RaceEntrant, Result>(
+export function raceShards<Entrant extends RaceParticipant, Result>(
   needed: number,
   entrants: readonly Entrant[],
   attempt: (entrant: Entrant) => Promise<Result>,

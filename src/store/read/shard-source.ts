@@ -2,7 +2,7 @@
 import { isStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { BlockMemory } from './read-memory.js';
-import type { RaceEntrant } from './shard-race.js';
+import type { RaceParticipant } from './shard-race.js';
 import type { PartBlock, ShardReader } from './shard-reader.js';
 
 /** Damage to a part file: a hash mismatch, a missing file, or denied access. */
@@ -22,7 +22,7 @@ export interface ShardSourceOptions {
   readonly checkRecord?: (() => Promise<ShardReader | undefined>) | undefined;
 }
 
-export class ShardSource implements RaceEntrant {
+export class ShardSource implements RaceParticipant {
   readonly drive: Drive;
   readonly shard: number;
   isSlow = false;

@@ -84,7 +84,7 @@ export class StripeReader {
     const [part] = parts;
     if (size === 0 || part === undefined) return;
     if (readsAll || size <= erasure.blockSizeBytes) {
-      const blocks = take(planBlocks(this.#version, { start: 0, length: size }), this.#places);
+      const blocks = take(planBlocks(this.#version, { start: 0, length: size }), this.#bufferCount);
       this.#early = await Promise.all(blocks.map(async (block) => ({ ...(await this.#readBlock(block)), block })));
       return;
     }
@@ -94,12 +94,12 @@ export class StripeReader {
   /** The bytes of a range; each slice is valid until the next is requested. Throws range-invalid, read-quorum. */
   async *read(range: ByteRange, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void> {
     const plan = planBlocks(this.#version, range);
-    let blocks = take(plan, this.#places);
+    let blocks = take(plan, this.#bufferCount);
     let next: Promise<ReadyBytes> | undefined;
     try {
       while (blocks.length > 0) {
         const { slices, release } = await (next ?? this.#readBlocks(blocks));
-        blocks = take(plan, this.#places);
+        blocks = take(plan, this.#bufferCount);
         // Read-ahead doubles the memory. With many readers there is none to spare, and the others fill the idle time.
         next =
           blocks.length > 0 && (await this.#memory)?.hasFreeBuffers() === true ? this.#readBlocks(blocks) : undefined;
@@ -138,7 +138,7 @@ export class StripeReader {
     this.#memory ??= ReadMemory.open(
       this.#dataShards(),
       shardSizeOf(Math.min(size, blockSizeBytes), dataShards),
-      this.#places,
+      this.#bufferCount,
     );
     return (await this.#memory).block(block.shardSize);
   }
@@ -151,7 +151,7 @@ export class StripeReader {
   }
 
   /** How many blocks are read at once: as many as a slab holds. */
-  get #places(): number {
+  get #bufferCount(): number {
     const { size, erasure } = this.#version;
     return Math.max(1, Math.min(Math.floor(LARGE_SLAB_SIZE / erasure.blockSizeBytes), blockCount(size, erasure)));
   }

@@ -1,6 +1,6 @@
 /** Reads the stored bytes of a version from its tier. */
 import { StorageError } from '../../base/index.js';
-import { placeOnTier, tierChecksum, type ObjectVersion } from '../../format/index.js';
+import { tierLocation, tierChecksum, type ObjectVersion } from '../../format/index.js';
 import { createCrc } from '../../hash/index.js';
 import type { ByteRange, Tiers } from '../types.js';
 
@@ -13,21 +13,21 @@ export function tierReader(
   version: ObjectVersion,
   signal: AbortSignal | undefined,
 ): (range: ByteRange) => AsyncIterable<Uint8Array> {
-  const place = placeOnTier(version);
+  const buffer = tierLocation(version);
   const expected = tierChecksum(version);
   let sum = { crc: createCrc('crc32'), end: 0 };
   return async function* (range) {
     if (range.start === 0) sum = { crc: createCrc('crc32'), end: 0 };
     if (expected === undefined || range.start !== sum.end) {
-      yield* tiers.read(place, range, signal);
+      yield* tiers.read(buffer, range, signal);
       return;
     }
     const own = sum;
-    for await (const chunk of tiers.read(place, range, signal)) {
+    for await (const chunk of tiers.read(buffer, range, signal)) {
       own.crc.update(chunk);
       own.end += chunk.length;
       if (own.end === version.size && Buffer.from(own.crc.finish()).toString('hex') !== expected)
-        throw new StorageError('tier-data-lost', `The object's data in tier ${place.tier} is corrupted`);
+        throw new StorageError('tier-data-lost', `The object's data in tier ${buffer.tier} is corrupted`);
       yield chunk;
     }
   };

@@ -71,8 +71,8 @@ export class ChangeRecorder {
     if (settings === undefined) return marker;
     const hasTags = replicationRules(settings).some(({ tags, deleteMarkers }) => deleteMarkers && tags.length > 0);
     const hidden = hasTags ? await latest() : undefined;
-    const place = { key: this.key, tags: hidden === undefined ? '' : tagsOf(hidden) };
-    return this.#noted(settings, undefined, afterMarking(settings, place, marker, this.#nowNs));
+    const location = { key: this.key, tags: hidden === undefined ? '' : tagsOf(hidden) };
+    return this.#noted(settings, undefined, afterMarking(settings, location, marker, this.#nowNs));
   }
 
   /** A delete marker that is not replicated. */
@@ -108,7 +108,7 @@ export class ChangeRecorder {
   }
 
   /** The tombstone of a version that only the targets may have; undefined if no rule replicates its deletion. */
-  async deletedUnarrived(versionId: string): Promise<DeleteMarker | undefined> {
+  async deletedAbsent(versionId: string): Promise<DeleteMarker | undefined> {
     const unknown = { kind: 'delete-marker', versionId, modTimeNs: 0n, metaSys: new Map(), isFree: false } as const;
     const outcome = await this.deleted(unknown, {});
     return typeof outcome === 'object' ? outcome : undefined;

@@ -2,7 +2,7 @@
 import { mapInOrder } from '../../base/index.js';
 import { encodeObjectPath } from '../../format/index.js';
 import type { HealScan } from '../heal/types.js';
-import { judgeVersions } from './judge.js';
+import { assessVersions } from './assess.js';
 import { queryDirectly, heldKeys, type HeldKey, type HeldKeysOptions } from './keys.js';
 import type { SalvageSet, SalvagedVersion } from './types.js';
 
@@ -27,7 +27,7 @@ export async function* salvagedKeys(
 ): AsyncGenerator<SalvagedKey, void> {
   const drives = set.sources.map(({ drive }) => drive);
   const keys = mapInOrder(heldKeys(drives, volume, options), UNDER_WAY, (held) =>
-    judged(set, volume, held, options.scan),
+    assessKey(set, volume, held, options.scan),
   );
   // Skip objects that have only free versions.
   for await (const key of keys)
@@ -38,11 +38,11 @@ export async function* salvagedKeys(
 export async function salvagedKey(set: SalvageSet, volume: string, key: string, scan: HealScan): Promise<SalvagedKey> {
   const path = encodeObjectPath(key);
   const answers = await Promise.all(set.sources.map(({ drive }) => queryDirectly(drive, volume, path)));
-  return judged(set, volume, { key, path, answers }, scan);
+  return assessKey(set, volume, { key, path, answers }, scan);
 }
 
-async function judged(set: SalvageSet, volume: string, held: HeldKey, scan: HealScan): Promise<SalvagedKey> {
-  const versions = await judgeVersions({ set, volume, held }, scan);
+async function assessKey(set: SalvageSet, volume: string, held: HeldKey, scan: HealScan): Promise<SalvagedKey> {
+  const versions = await assessVersions({ set, volume, held }, scan);
   const faults = held.answers.map((answer) =>
     answer.kind === 'meta' || answer.kind === 'absent' ? undefined : answer.reason,
   );

@@ -27,7 +27,7 @@ export interface SalvageSet {
  * dangling version from an unfinished write, or one overwritten or deleted while the drive was offline; not a data
  * loss.
  */
-export type SalvageVerdict = 'whole' | 'degraded' | 'lost' | 'leftover';
+export type SalvageCondition = 'whole' | 'degraded' | 'lost' | 'leftover';
 
 /** `misplaced`: an intact shard that belongs on another drive. */
 export type SalvageState = HealDriveState | 'misplaced';
@@ -37,7 +37,7 @@ export interface SalvagedVersion {
   readonly version: Version;
   /** The version that a read without a version ID should return: the newest readable one, or a newer delete marker. */
   readonly isLatest: boolean;
-  readonly verdict: SalvageVerdict;
+  readonly verdict: SalvageCondition;
   /** Number of distinct good shards; for a version without data, the drives that hold it. */
   readonly good: number;
   readonly needed: number;

@@ -14,7 +14,7 @@ import {
   decodeVersion,
   isHidden,
   nsToMs,
-  placeOnTier,
+  tierLocation,
   restoreState,
   tieredObject,
   type XlVersionEntry,
@@ -58,7 +58,7 @@ export function dueActions(
     if (tieredObject(entry) !== undefined) {
       const version = decodeVersion(entry);
       const state = version.kind === 'object' ? restoreState(version) : undefined;
-      const { tier } = placeOnTier(version);
+      const { tier } = tierLocation(version);
       if (state?.kind === 'ongoing') return { kind: 'restore', versionId, tier };
       return state !== undefined && state.expiryMs <= nowMs ? { kind: 'expire-copy', versionId, tier } : [];
     }

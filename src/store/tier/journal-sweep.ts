@@ -75,22 +75,22 @@ export class JournalSweep {
 
   async #delete(
     bucket: string,
-    { key, place, size }: RemoteObject & { readonly size?: number },
+    { key, place: location, size }: RemoteObject & { readonly size?: number },
     signal: AbortSignal,
   ): Promise<'deleted' | 'kept' | 'undecided'> {
     const { context, health, onFailure } = this.tools;
-    if (this.#failedTiers.has(place.tier)) return 'undecided';
+    if (this.#failedTiers.has(location.tier)) return 'undecided';
     const references = await RemoteReferences.read(context, objectRef(bucket, key), signal);
-    const usage = references.usage(place, size === undefined ? 'quorum' : 'all');
+    const usage = references.usage(location, size === undefined ? 'quorum' : 'all');
     if (usage !== 'unused') return usage === 'used' ? 'kept' : 'undecided';
     try {
-      await health.using('deletion', place.tier, signal, (target) =>
-        target.remove({ ...place, uploadSize: size }, signal),
+      await health.using('deletion', location.tier, signal, (target) =>
+        target.remove({ ...location, uploadSize: size }, signal),
       );
       return 'deleted';
     } catch (error) {
       if (isStorageError(error, 'tier-away')) {
-        this.#failedTiers.add(place.tier);
+        this.#failedTiers.add(location.tier);
         return 'undecided';
       }
       if (isStorageError(error, 'object-locked')) {
@@ -98,7 +98,7 @@ export class JournalSweep {
         return 'undecided';
       }
       if (!isStorageError(error, 'object-on-tier')) throw error;
-      context.log.warn('the data of a deleted object remains on a tier', { ...place, reason: error.message });
+      context.log.warn('the data of a deleted object remains on a tier', { ...location, reason: error.message });
       return 'kept';
     }
   }

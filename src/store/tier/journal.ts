@@ -2,7 +2,7 @@
  * Tier work that must survive a crash and has no record in xl.meta. Each entry is a small object below
  * `.minio.sys/mts/tier-journal/`.
  */
-import { SYSTEM_VOLUME, type PlaceOnTier } from '../../format/index.js';
+import { SYSTEM_VOLUME, type TierLocation } from '../../format/index.js';
 import { readStored } from '../../jobs/index.js';
 import { storedDocument } from '../../schema/index.js';
 import { searched, type StoreContext } from '../context.js';
@@ -15,7 +15,7 @@ const PAGE = 200;
 
 export interface RemoteObject {
   readonly key: string;
-  readonly place: PlaceOnTier;
+  readonly place: TierLocation;
 }
 
 export type JournalEntry = { readonly bucket: string } &

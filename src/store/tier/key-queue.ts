@@ -21,15 +21,15 @@ interface KeyQueueOptions {
   readonly schedule: Schedule;
 }
 
-interface Lane {
+interface TierQueue {
   readonly ready: Set<string>;
   running: number;
 }
 
-/** Each tier has its own lane, so one that stalls does not delay the others. Items are `BUCKET/KEY`. */
+/** Each tier has its own queue, so one that stalls does not delay the others. Items are `BUCKET/KEY`. */
 export class KeyQueue {
-  /** By tier. New and retried keys start in the lane without one. */
-  readonly #lanes = new Map<string | undefined, Lane>();
+  /** By tier. New and retried keys start in the queue without one. */
+  readonly #tierQueues = new Map<string | undefined, TierQueue>();
   readonly #waiting = new Map<string, { readonly obstacle: Obstacle; readonly items: Set<string> }>();
   readonly #running = new Map<string, Promise<void>>();
   #cancelRetry: (() => void) | undefined;
@@ -39,7 +39,7 @@ export class KeyQueue {
 
   add(bucket: string, key: string, tier?: string): void {
     if (this.#isFull()) return;
-    this.#lane(tier).ready.add(`${bucket}/${key}`);
+    this.#tierQueue(tier).ready.add(`${bucket}/${key}`);
     this.#next();
   }
 
@@ -60,7 +60,7 @@ export class KeyQueue {
   /** Excludes the keys that are being processed. */
   get length(): number {
     let count = 0;
-    for (const { ready } of this.#lanes.values()) count += ready.size;
+    for (const { ready } of this.#tierQueues.values()) count += ready.size;
     for (const { items } of this.#waiting.values()) count += items.size;
     return count;
   }
@@ -71,26 +71,26 @@ export class KeyQueue {
     return isFull;
   }
 
-  #lane(tier: string | undefined): Lane {
-    const lane = this.#lanes.get(tier) ?? { ready: new Set(), running: 0 };
-    this.#lanes.set(tier, lane);
-    return lane;
+  #tierQueue(tier: string | undefined): TierQueue {
+    const tierQueue = this.#tierQueues.get(tier) ?? { ready: new Set(), running: 0 };
+    this.#tierQueues.set(tier, tierQueue);
+    return tierQueue;
   }
 
   #next(): void {
-    for (const [tier, lane] of this.#lanes) this.#fill(tier, lane);
+    for (const [tier, tierQueue] of this.#tierQueues) this.#fill(tier, tierQueue);
   }
 
-  #fill(tier: string | undefined, lane: Lane): void {
-    for (const item of lane.ready) {
-      if (this.#isClosed || lane.running >= KEYS_AT_ONCE) return;
+  #fill(tier: string | undefined, tierQueue: TierQueue): void {
+    for (const item of tierQueue.ready) {
+      if (this.#isClosed || tierQueue.running >= KEYS_AT_ONCE) return;
       if (this.#running.has(item)) continue;
-      lane.ready.delete(item);
-      lane.running++;
+      tierQueue.ready.delete(item);
+      tierQueue.running++;
       const slash = item.indexOf('/');
       const [bucket, key] = [item.slice(0, slash), item.slice(slash + 1)];
       const work = this.options.process(bucket, key, tier).then((obstacle) => {
-        lane.running--;
+        tierQueue.running--;
         this.#running.delete(item);
         if (obstacle !== undefined) this.postpone(bucket, key, obstacle);
         this.#next();
@@ -104,7 +104,7 @@ export class KeyQueue {
       const isOver = obstacle.isOver();
       for (const item of items) {
         items.delete(item);
-        this.#lane(undefined).ready.add(item);
+        this.#tierQueue(undefined).ready.add(item);
         if (!isOver) break;
       }
       if (items.size === 0) this.#waiting.delete(name);

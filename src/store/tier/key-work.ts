@@ -1,7 +1,7 @@
 /** All tier work for one key: transitions, restores, the expiry of restored copies, and remote deletions. */
 import { isStorageError, StorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
-import { decodeVersion, isHidden, placeOnTier, SYSTEM_VOLUME, tierOf } from '../../format/index.js';
+import { decodeVersion, isHidden, tierLocation, SYSTEM_VOLUME, tierOf } from '../../format/index.js';
 import { objectRef, type ObjectRef, type StoreContext } from '../context.js';
 import { statObject } from '../read/get.js';
 import type { ObjectInfo, TierTarget } from '../types.js';
@@ -181,7 +181,7 @@ class KeyWork {
     const { context, totals } = this.tools;
     const info = await statObject(context, ref.bucket, ref.key, { versionId: ref.versionId });
     const lastByte = { start: Math.max(info.size - 1, 0), length: Math.min(info.size, 1) };
-    for await (const _ of context.tiers?.read(placeOnTier(info), lastByte, this.signal) ?? []);
+    for await (const _ of context.tiers?.read(tierLocation(info), lastByte, this.signal) ?? []);
     await dropRestore(context, ref, 'restored');
     totals[info.isLatest ? 'expiredCopiesCurrent' : 'expiredCopiesNoncurrent']++;
   }

@@ -4,9 +4,9 @@ import { allSets, deleteQuorum, type ErasureSet } from '../../cluster/index.js';
 import {
   decodeVersion,
   parseXlMetaIndex,
-  placeOnTier,
+  tierLocation,
   tieredObject,
-  type PlaceOnTier,
+  type TierLocation,
   type XlVersionEntry,
 } from '../../format/index.js';
 import { poolsToList, lockName, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
@@ -25,7 +25,7 @@ type Usage = 'used' | 'unused' | 'undecided';
 interface FreeVersion {
   readonly set: ErasureSet;
   readonly versionId: string;
-  readonly place: PlaceOnTier;
+  readonly place: TierLocation;
 }
 
 interface SetRecords {
@@ -51,10 +51,10 @@ export class RemoteReferences {
   }
 
   /** @param drives `all` after an interrupted transition, which a single drive may have committed */
-  usage(place: PlaceOnTier, drives: 'quorum' | 'all'): Usage {
+  usage(location: TierLocation, drives: 'quorum' | 'all'): Usage {
     const counts = this.sets.map(({ set, answered, holders }) => ({
-      isHeld: holders.has(nameOf(place)),
-      isAgreed: (holders.get(nameOf(place)) ?? 0) >= deleteQuorum(set.size),
+      isHeld: holders.has(nameOf(location)),
+      isAgreed: (holders.get(nameOf(location)) ?? 0) >= deleteQuorum(set.size),
       isKnown: answered >= (drives === 'all' ? set.size : deleteQuorum(set.size)),
     }));
     if (counts.some(({ isAgreed }) => isAgreed)) return 'used';
@@ -62,10 +62,10 @@ export class RemoteReferences {
   }
 }
 
-const nameOf = ({ tier, object }: PlaceOnTier): string => `${tier}\n${object}`;
+const nameOf = ({ tier, object }: TierLocation): string => `${tier}\n${object}`;
 
-function placeOf(entry: XlVersionEntry): PlaceOnTier | undefined {
-  return tieredObject(entry) === undefined ? undefined : placeOnTier(decodeVersion(entry));
+function locationOf(entry: XlVersionEntry): TierLocation | undefined {
+  return tieredObject(entry) === undefined ? undefined : tierLocation(decodeVersion(entry));
 }
 
 async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }: ObjectRef): Promise<SetRecords> {
@@ -76,7 +76,7 @@ async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }:
     set.drives.map(async (drive) => {
       if (drive?.state !== 'online') return;
       // A drive that was slower than the quorum may still be applying the last change.
-      await context.lanes.underWay(drive, `${bucket}/${path}`);
+      await context.driveQueues.underWay(drive, `${bucket}/${path}`);
       const read = await outcomeOf(drive.readXlMeta(bucket, path, { inline: false }).then(parseXlMetaIndex));
       if (!read.ok) {
         if (versionsOfError(read.error) === 'absent' && !set.isHealing(drive)) answered++;
@@ -85,10 +85,10 @@ async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }:
       answered++;
       const named = new Set<string>();
       for (const entry of read.value.versions) {
-        const place = placeOf(entry);
+        const location = locationOf(entry);
         const { versionId, isFreeVersion } = entry.header;
-        if (place !== undefined && isFreeVersion) free.set(versionId, { set, versionId, place });
-        else if (place !== undefined) named.add(nameOf(place));
+        if (location !== undefined && isFreeVersion) free.set(versionId, { set, versionId, place: location });
+        else if (location !== undefined) named.add(nameOf(location));
       }
       for (const name of named) holders.set(name, (holders.get(name) ?? 0) + 1);
     }),
@@ -120,8 +120,8 @@ export async function journalRemoteObjects(context: StoreContext, bucket: string
   };
   for (const set of allSets(await poolsToList(context, bucket)))
     for await (const { key, versions } of keysOfSet(set, bucket, { prefix: '', from: '' }))
-      for (const place of versions.flatMap((entry) => placeOf(entry) ?? []))
-        if (objects.push({ key, place }) === ENTRY_OBJECTS_MAX) await flush();
+      for (const location of versions.flatMap((entry) => locationOf(entry) ?? []))
+        if (objects.push({ key, place: location }) === ENTRY_OBJECTS_MAX) await flush();
   if (objects.length > 0) await flush();
   return hasAny;
 }

@@ -2,7 +2,7 @@
 import { isStorageError, StorageError } from '../../base/index.js';
 import { DAY_MS, midnightAfter } from '../../bucket/index.js';
 import {
-  placeOnTier,
+  tierLocation,
   restoreState,
   tierOf,
   withoutRestoredCopy,
@@ -61,10 +61,10 @@ export async function copyFromTier(
   { isPermanent, signal }: { readonly isPermanent: boolean; readonly signal: AbortSignal },
 ): Promise<ObjectInfo | undefined> {
   const opened = await openObject(context, bucket, key, { versionId, signal });
-  const { object } = placeOnTier(opened.info);
+  const { object } = tierLocation(opened.info);
   const onDrives = (current: ObjectInfo): ObjectInfo => {
     const state = restoreState(current);
-    if (tierOf(current) !== undefined && placeOnTier(current).object === object) {
+    if (tierOf(current) !== undefined && tierLocation(current).object === object) {
       if (isPermanent) return withoutTier(restored(context, current, 1));
       if (state?.kind === 'ongoing') return restored(context, current, state.days);
     }

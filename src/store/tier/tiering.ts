@@ -68,7 +68,7 @@ export class StoreTiering implements Tiering {
     setMaxListeners(0, this.#stopped.signal);
     this.#queue = new KeyQueue({
       schedule,
-      process: (bucket, key, lane) => this.#processQueued(bucket, key, lane),
+      process: (bucket, key, tierQueue) => this.#processQueued(bucket, key, tierQueue),
       onOverflow: () => {
         this.#tools.totals.missed++;
         options.rescan();
@@ -162,11 +162,11 @@ export class StoreTiering implements Tiering {
     };
   };
 
-  #processQueued(bucket: string, key: string, lane: string | undefined): Promise<Obstacle | undefined> {
+  #processQueued(bucket: string, key: string, tierQueue: string | undefined): Promise<Obstacle | undefined> {
     const filter: TierFilter = (_, tier) => {
-      // Only the first lane passes keys on: two tiers could otherwise pass a key back and forth while its work fails.
-      if (lane === undefined) this.#queue.add(bucket, key, tier);
-      return tier === lane;
+      // Only the first queue passes keys on: two tiers could otherwise pass a key back and forth while its work fails.
+      if (tierQueue === undefined) this.#queue.add(bucket, key, tier);
+      return tier === tierQueue;
     };
     return processKey(this.#tools, { bucket, key }, filter, this.#stopped.signal);
   }

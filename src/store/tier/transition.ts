@@ -4,7 +4,7 @@
  */
 import { isStorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
-import { SYSTEM_VOLUME, tierOf, transitioned, type PlaceOnTier } from '../../format/index.js';
+import { SYSTEM_VOLUME, tierOf, transitioned, type TierLocation } from '../../format/index.js';
 import { createCrc, type Crc } from '../../hash/index.js';
 import { locate, lockName, withLock, type ObjectRef } from '../context.js';
 import { openObject } from '../read/get.js';
@@ -36,19 +36,19 @@ export async function transition(tools: TierContext, work: Transition): Promise<
   const object = remoteName(hash, context.random.uuid());
   const crc = createCrc('crc32');
   let entry: string;
-  let place: PlaceOnTier = { tier, object, versionId: '' };
+  let location: TierLocation = { tier, object, versionId: '' };
   try {
     const metadata = originMetadata(info, hash);
     if (tierOf(info) !== undefined || metadata === undefined) return undefined;
-    entry = await journal.add({ kind: 'upload', bucket, key, place, size });
+    entry = await journal.add({ kind: 'upload', bucket, key, place: location, size });
     const stream = summed(opened.read(), crc);
-    place = { ...place, versionId: await target.write({ object, key, metadata, size, stream }, signal) };
+    location = { ...location, versionId: await target.write({ object, key, metadata, size, stream }, signal) };
   } finally {
     opened.close();
   }
   // After an error the outcome is unknown. The journal entry stays, and is resolved from what the drives hold.
-  const moved = await commit(tools, work, { info, place, crc32: Buffer.from(crc.finish()).toString('hex') });
-  if (moved === undefined) await target.remove(place, signal);
+  const moved = await commit(tools, work, { info, place: location, crc32: Buffer.from(crc.finish()).toString('hex') });
+  if (moved === undefined) await target.remove(location, signal);
   // An entry that stays is resolved later.
   await journal.remove(entry).catch(() => undefined);
   return moved;
@@ -61,7 +61,7 @@ export async function transition(tools: TierContext, work: Transition): Promise<
 function commit(
   { context, settings }: TierContext,
   { ref, tier, target, workLock, signal }: Transition,
-  { info, place, crc32 }: { readonly info: ObjectInfo; readonly place: PlaceOnTier; readonly crc32: string },
+  { info, place: location, crc32 }: { readonly info: ObjectInfo; readonly place: TierLocation; readonly crc32: string },
 ): Promise<ObjectInfo | undefined> {
   const shared = <T>(name: string, work: () => Promise<T>): Promise<T> => withLock(context, name, work, signal, 'read');
   const change = async (lock: LockHandle): Promise<ObjectInfo | undefined> => {
@@ -83,7 +83,7 @@ function commit(
       version?.kind === 'object' && version.modTimeNs === info.modTimeNs && version.dataDir === info.dataDir;
     if (found === undefined || !isSame || !isDue || !isConfigured) return undefined;
     await workLock.check();
-    const next = transitioned(version, place, crc32);
+    const next = transitioned(version, location, crc32);
     await keepRecordOnly(context, { ref, found, lock }, next);
     return { ...next, key: ref.key, isLatest: found.isLatest };
   };

@@ -268,7 +268,7 @@ class KeyMove {
 
   #find(set: ErasureSet, versionId: string | undefined, withData: boolean): Promise<FoundVersion | undefined> {
     const { bucket, key, path } = this.ref;
-    const query = { set, bucket, key, versionId, volume: bucket, path, inline: withData, askAll: true };
+    const query = { set, bucket, key, versionId, volume: bucket, path, inline: withData, queryAll: true };
     return findVersion(query, this.context.metaLatency);
   }
 

@@ -26,7 +26,7 @@ export interface Staging {
 export type SlotFailures = readonly (StorageError | undefined)[];
 
 /** The directory of a transaction's part files, in the terms of the drive calls that read data. */
-export function stagedPlace({ transaction, dataDir }: Pick<Staging, 'transaction' | 'dataDir'>): {
+export function stagedLocation({ transaction, dataDir }: Pick<Staging, 'transaction' | 'dataDir'>): {
   readonly volume: string;
   readonly path: string;
   readonly dataDir: string;
@@ -51,7 +51,7 @@ export async function stagePart(
   const body = { size: part.size, stream, digests: [] };
   const reader = new BodyReader(body, ref, signal);
   const options = { bucket, key, drives: set.drives, quorum, transaction, dataDir, partNumber: part.number };
-  const writers = new ShardWriters(context.lanes, options);
+  const writers = new ShardWriters(context.driveQueues, options);
   try {
     await writeStripes(reader, body, erasure, writers);
     await writers.close();
@@ -66,22 +66,22 @@ export async function stagePart(
 
 /** Removes the files of a transaction that will not be committed. Never rejects. */
 export async function discardStaged(
-  { lanes }: StoreContext,
+  { driveQueues }: StoreContext,
   { set, transaction }: Pick<Staging, 'set' | 'transaction'>,
 ): Promise<void> {
   const votes = set.drives.map((drive) => outcomeOf(drive?.settle(transaction) ?? Promise.resolve()));
-  await lanes.outcomes(set.drives, votes, halfOf(set.size));
+  await driveQueues.outcomes(set.drives, votes, halfOf(set.size));
 }
 
 /** Each drive reads its file back and checks the size and every bitrot hash, parity shards included. */
 async function verifyPart(
-  { lanes }: StoreContext,
+  { driveQueues }: StoreContext,
   staging: Staging,
   part: Pick<ObjectPart, 'number' | 'size'>,
   written: SlotFailures,
 ): Promise<SlotFailures> {
   const { ref, set, erasure } = staging;
-  const { volume, path, dataDir } = stagedPlace(staging);
+  const { volume, path, dataDir } = stagedLocation(staging);
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
   const fileSizeBytes = framedFileSize(part.size, erasure);
   const pieceSizeBytes = shardSize(erasure.blockSizeBytes, erasure.dataShards);
@@ -95,7 +95,7 @@ async function verifyPart(
       if (error !== undefined || drive === undefined) return Promise.resolve({ ok: false, error });
       return outcomeOf(drive.verifyPart(volume, path, dataDir, part.number, run));
     });
-    failures = (await lanes.outcomes(set.drives, votes, quorum)).map((outcome, slot) => {
+    failures = (await driveQueues.outcomes(set.drives, votes, quorum)).map((outcome, slot) => {
       if (outcome?.ok === true) return undefined;
       if (outcome?.error instanceof StorageError) return outcome.error;
       return new StorageError('drive-timeout', 'The drive was slower than the others', {

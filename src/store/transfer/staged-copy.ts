@@ -102,7 +102,7 @@ export class StagedCopy {
     const request = { ...ref, id: this.#transaction, drives: set.drives, volume: ref.bucket, quorum, lock };
     this.#isOver = true;
     await runTransaction(
-      context.lanes,
+      context.driveQueues,
       { ...request, changes: () => changes, what: `Copying ${ref.key}` },
       context.log,
     );
@@ -112,9 +112,9 @@ export class StagedCopy {
       if (change instanceof Error || drive === undefined) return Promise.resolve({ ok: false, error: change });
       return outcomeOf(verifyRecord(drive, ref, change));
     });
-    const outcomes = await context.lanes.outcomes(set.drives, votes, quorum);
-    const verdicts = outcomes.map((outcome): Outcome<void> => outcome ?? { ok: false, error: undefined });
-    requireWriteQuorum(verdicts, quorum, `Verifying the copy of ${ref.key}`, ref);
+    const outcomes = await context.driveQueues.outcomes(set.drives, votes, quorum);
+    const results = outcomes.map((outcome): Outcome<void> => outcome ?? { ok: false, error: undefined });
+    requireWriteQuorum(results, quorum, `Verifying the copy of ${ref.key}`, ref);
   }
 
   /** Removes the staged files, unless the commit has begun. Never rejects. */

@@ -118,7 +118,7 @@ async function removeVersion(
   }
   if (found === undefined) {
     options.onAbsent?.();
-    const tombstone = options.isUnarrived === true ? await recorder?.deletedUnarrived(versionId) : undefined;
+    const tombstone = options.replicatesIfAbsent === true ? await recorder?.deletedAbsent(versionId) : undefined;
     if (tombstone !== undefined)
       await replaceWithMarker(context, ref, await setForMarker(context, ref), tombstone, lock);
   }

@@ -30,7 +30,7 @@ import { ShardWriters } from './shard-writers.js';
 import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from './stripe-writer.js';
 import { runTransaction, type DriveChange } from './transaction.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
-import type { Body, BodyVerdict, ObjectInfo, PutOptions } from '../types.js';
+import type { Body, BodyMetadata, ObjectInfo, PutOptions } from '../types.js';
 
 type VersionedPut = PutOptions &
   RemovalObserver & { readonly versioning: KeyVersioning; readonly recorder?: ChangeRecorder };
@@ -38,9 +38,9 @@ type VersionedPut = PutOptions &
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
 
 /**
- * Stores an object. Nothing is visible until the whole body has arrived, `judge` has accepted it and a quorum of drives
+ * Stores an object. Nothing is visible until the whole body has arrived, `finalize` has accepted it and a quorum of drives
  * has it. Throws object-name-invalid, object-name-too-long, bucket-not-found, size-mismatch, aborted, object-locked,
- * write-quorum, storage-full, and what the body, `judge` and the precondition throw.
+ * write-quorum, storage-full, and what the body, `finalize` and the precondition throw.
  */
 export async function putObject(
   context: StoreContext,
@@ -76,17 +76,17 @@ async function putInline(put: Put, reader: BodyReader, body: Body): Promise<Obje
   const bytes = await reader.readAll();
   const digest = createDigest(body.digests, { threaded: bytes.length > UNTHREADED_DIGEST_BYTES_MAX });
   await digest.update(bytes);
-  const verdict = put.options.judge(await digest.finish(), bytes.length);
-  return commitInline(put, bytes, verdict);
+  const bodyMetadata = put.options.finalize(await digest.finish(), bytes.length);
+  return commitInline(put, bytes, bodyMetadata);
 }
 
-function commitInline(put: Put, bytes: Uint8Array, verdict: BodyVerdict): Promise<ObjectInfo> {
+function commitInline(put: Put, bytes: Uint8Array, bodyMetadata: BodyMetadata): Promise<ObjectInfo> {
   const streams = encodeInline(bytes, put.shape.erasure);
   return commit(put, {
     size: bytes.length,
     dataDir: put.context.random.uuid(),
     transaction: put.context.random.uuid(),
-    verdict,
+    bodyMetadata,
     inline: streams,
   });
 }
@@ -98,7 +98,7 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
   const { dataShards, parityShards } = shape.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
   const { bucket, key } = ref;
-  const writers = new ShardWriters(context.lanes, {
+  const writers = new ShardWriters(context.driveQueues, {
     bucket,
     key,
     drives: set.drives,
@@ -110,13 +110,13 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
   let isStaging = false;
   try {
     const { size, digests } = await writeStripes(reader, body, shape.erasure, writers);
-    const verdict = options.judge(digests, size);
-    if (size === 0) return await commitInline(put, new Uint8Array(), verdict);
+    const bodyMetadata = options.finalize(digests, size);
+    if (size === 0) return await commitInline(put, new Uint8Array(), bodyMetadata);
     await writers.close();
     const onStaging = (): void => {
       isStaging = true;
     };
-    return await commit(put, { size, dataDir, transaction, verdict, failures: writers.failures, onStaging });
+    return await commit(put, { size, dataDir, transaction, bodyMetadata, failures: writers.failures, onStaging });
   } finally {
     // From the staging on, the transaction cleans up after itself.
     if (!isStaging) await writers.abort();
@@ -127,7 +127,7 @@ interface Written {
   readonly size: number;
   readonly dataDir: string;
   readonly transaction: string;
-  readonly verdict: BodyVerdict;
+  readonly bodyMetadata: BodyMetadata;
   /** Shard streams by shard index, where the data is inline. */
   readonly inline?: readonly Uint8Array[];
   /** By slot: why a drive has no part file. */
@@ -174,7 +174,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const write = (): Promise<unknown> => {
       written.onStaging?.();
       return runTransaction(
-        context.lanes,
+        context.driveQueues,
         {
           bucket,
           key,
@@ -204,7 +204,7 @@ function newVersion(
   { versionId, modTimeNs }: Pick<ObjectVersion, 'versionId' | 'modTimeNs'>,
 ): ObjectVersion {
   const { shape, options } = put;
-  const { size, dataDir, verdict, inline } = written;
+  const { size, dataDir, bodyMetadata, inline } = written;
   return {
     kind: 'object',
     versionId,
@@ -216,20 +216,20 @@ function newVersion(
       {
         number: 1,
         size,
-        actualSize: verdict.clientSize ?? size,
-        ...(verdict.index !== undefined && { index: verdict.index }),
+        actualSize: bodyMetadata.clientSize ?? size,
+        ...(bodyMetadata.index !== undefined && { index: bodyMetadata.index }),
       },
     ],
     metaUser: new Map([
       ...options.metaUser,
       ...storageClassMeta(options.storageClass),
-      ...(verdict.metaUser ?? []),
-      ['etag', verdict.etag],
+      ...(bodyMetadata.metaUser ?? []),
+      ['etag', bodyMetadata.etag],
     ]),
     metaSys: new Map([
       ...shape.metaSys,
       ...(options.metaSys ?? []),
-      ...(verdict.metaSys ?? []),
+      ...(bodyMetadata.metaSys ?? []),
       ...(inline ? [INLINE_MARK] : []),
     ]),
   };

@@ -114,9 +114,9 @@ async function recoverOne(
   const leftovers = mayHaveChanged ? (await leftoversOf(set, options, [])).get(id) : before;
   if (leftovers === undefined) return undefined;
   const isCommitted = leftovers.some(({ transaction }) => transaction.state === 'committed');
-  const verdict = isCommitted ? 'done' : await judge(set, leftovers);
-  if (verdict === 'open') return undefined;
-  const isDone = verdict === 'done';
+  const decision = isCommitted ? 'done' : await decideOutcome(set, leftovers);
+  if (decision === 'open') return undefined;
+  const isDone = decision === 'done';
   // Drives without leftovers either settled the transaction or missed it; healing checks which.
   const missed = isDone
     ? set.drives.flatMap((drive, slot) => (leftovers.some((leftover) => leftover.drive === drive) ? [] : [slot]))
@@ -170,7 +170,7 @@ async function giveUp(set: ErasureSet, { drive, transaction }: Leftover): Promis
  * Otherwise it stays open: it may have replaced the previous version on an offline drive, leaving too few shards of
  * either version.
  */
-async function judge(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
+async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
   const [{ drive: first, transaction }] = leftovers;
   const target = versionsOf(transaction.xlMeta);
   if (target === undefined) return 'dropped';

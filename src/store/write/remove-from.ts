@@ -64,7 +64,7 @@ export async function changeOnAll(
     what: `Deleting ${ref.key}`,
   };
   try {
-    return await runTransaction(context.lanes, request, context.log);
+    return await runTransaction(context.driveQueues, request, context.log);
   } catch (error) {
     // Full drives cannot even stage a marker for a key that they lack, although it would then be dropped.
     if (!isStorageError(error, 'storage-full') || more.isNeeded === undefined) throw error;

@@ -3,7 +3,7 @@ import { StorageError, isStorageError } from '../../base/index.js';
 import type { Drive, ShardWriter } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
-import type { DriveLanes } from './drive-lanes.js';
+import type { DriveQueues } from './drive-queues.js';
 
 export interface ShardWritersOptions extends Named {
   readonly drives: readonly (Drive | undefined)[];
@@ -18,11 +18,11 @@ export class ShardWriters {
   readonly #failures: (StorageError | undefined)[];
 
   constructor(
-    readonly lanes: DriveLanes,
+    readonly driveQueues: DriveQueues,
     readonly options: ShardWritersOptions,
   ) {
     const { drives, transaction, dataDir, partNumber } = options;
-    this.#failures = drives.map((drive) => lanes.refuse(drive));
+    this.#failures = drives.map((drive) => driveQueues.refuse(drive));
     this.#writers = drives.map((drive, slot) =>
       this.#failures[slot] === undefined ? drive?.createPart(transaction, dataDir, partNumber) : undefined,
     );
@@ -53,7 +53,7 @@ export class ShardWriters {
       if (writer !== undefined) await outcomeOf(writer.abort());
       return drive === undefined ? { ok: true, value: undefined } : outcomeOf(drive.settle(transaction));
     });
-    await this.lanes.outcomes(drives, votes, quorum);
+    await this.driveQueues.outcomes(drives, votes, quorum);
   }
 
   async #onEach(call: (writer: ShardWriter, slot: number) => Promise<void>): Promise<void> {
@@ -64,7 +64,7 @@ export class ShardWriters {
         ? Promise.resolve({ ok: false, error: new StorageError('drive-not-found', 'This slot has no drive') })
         : outcomeOf(call(writer, slot));
     });
-    const outcomes = await this.lanes.outcomes(this.options.drives, votes, this.options.quorum);
+    const outcomes = await this.driveQueues.outcomes(this.options.drives, votes, this.options.quorum);
     outcomes.forEach((outcome, slot) => {
       if (outcome?.ok === true || this.#failures[slot] !== undefined) return;
       this.#drop(slot, outcome);

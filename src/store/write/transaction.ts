@@ -8,7 +8,7 @@ import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../format/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
-import type { DriveLanes } from './drive-lanes.js';
+import type { DriveQueues } from './drive-queues.js';
 import { stageOver } from './stage-over.js';
 
 /** A drive's change, or the reason to skip the drive (for example, its shards could not be written). */
@@ -50,7 +50,7 @@ export interface TransactionResult {
  * `leavesTrace`: some drive misses the change, which must survive a crash until it is in the heal journal.
  * `newestModTimeNs`: of the object, on the drives that staged the change in time.
  */
-type Verdict =
+type Decision =
   | { readonly kind: 'commit'; readonly leavesTrace: boolean; readonly newestModTimeNs: bigint | undefined }
   | { readonly kind: 'drop' };
 /** `missed`: slots to record in the heal journal before the transaction's files are removed. */
@@ -86,11 +86,11 @@ interface DriveProgress {
  * and recovery completes it). Throws write-quorum, storage-full, bucket-not-found, object-name-invalid.
  */
 export async function runTransaction(
-  lanes: DriveLanes,
+  driveQueues: DriveQueues,
   request: TransactionRequest,
   log: Log,
 ): Promise<TransactionResult> {
-  const decided = new Signal<Verdict>();
+  const decided = new Signal<Decision>();
   const finished = new Signal<Ending>();
   let changes = request.changes(undefined);
   const stagedOnce: Promise<Outcome<StageResult>>[] = [];
@@ -98,7 +98,7 @@ export async function runTransaction(
 
   const progress = request.drives.map((drive, slot): DriveProgress => {
     const change = changes[slot];
-    const refusal = change === undefined || change instanceof Error ? change : lanes.refuse(drive);
+    const refusal = change === undefined || change instanceof Error ? change : driveQueues.refuse(drive);
     if (drive === undefined || change === undefined || change instanceof Error || refusal !== undefined) {
       const error = refusal ?? new StorageError('drive-not-found', 'This slot has no drive');
       const failed = Promise.resolve<Outcome<never>>({ ok: false, error });
@@ -107,7 +107,7 @@ export async function runTransaction(
       if (drive !== undefined) void outcomeOf(drive.settle(request.id));
       return { staged: failed, committed: failed };
     }
-    return enter(lanes, request, drive, change, {
+    return enter(driveQueues, request, drive, change, {
       slot,
       stagedOnce,
       restage: restage.promise,
@@ -116,7 +116,7 @@ export async function runTransaction(
     });
   });
   const vote = <T>(votes: readonly Promise<Outcome<T>>[]): Promise<(Outcome<T> | undefined)[]> =>
-    lanes.outcomes(request.drives, votes, request.quorum);
+    driveQueues.outcomes(request.drives, votes, request.quorum);
 
   try {
     let staged = await vote(stagedOnce);
@@ -157,12 +157,12 @@ interface TransactionSignals {
   readonly slot: number;
   readonly stagedOnce: Promise<Outcome<StageResult>>[];
   readonly restage: Promise<readonly DriveChange[] | undefined>;
-  readonly decided: Promise<Verdict>;
+  readonly decided: Promise<Decision>;
   readonly finished: Signal<Ending>;
 }
 
 function enter(
-  lanes: DriveLanes,
+  driveQueues: DriveQueues,
   request: TransactionRequest,
   drive: Drive,
   change: VersionChange,
@@ -173,7 +173,7 @@ function enter(
   const staged = new Signal<Outcome<StageResult>>();
   const committed = new Signal<Outcome<void>>();
   signals.stagedOnce.push(first.promise);
-  lanes.run(drive, `${volume}/${path}`, async () => {
+  driveQueues.run(drive, `${volume}/${path}`, async () => {
     const freeing = request.keepsTierData === true ? {} : { freeVersionId: id };
     const stage = (next: VersionChange): Promise<Outcome<StageResult>> =>
       outcomeOf(stageOver(drive, id, volume, path, { ...next, ...freeing }, () => signals.finished.isResolved));
@@ -185,8 +185,8 @@ function enter(
     }
     staged.resolve(outcome);
     const isLate = signals.finished.isResolved;
-    const verdict = await signals.decided;
-    let refusal = outcome.ok ? refusalOf(outcome.value, verdict, drive) : outcome.error;
+    const decision = await signals.decided;
+    let refusal = outcome.ok ? refusalOf(outcome.value, decision, drive) : outcome.error;
     if (isLate && refusal === undefined && outcome.ok && outcome.value.newestModTimeNs === undefined) {
       refusal = await removedSince(
         request,
@@ -194,12 +194,12 @@ function enter(
         changed === undefined || changed instanceof Error ? change : changed,
       );
     }
-    if (verdict.kind === 'drop' || refusal !== undefined) {
+    if (decision.kind === 'drop' || refusal !== undefined) {
       committed.resolve({ ok: false, error: refusal });
       await outcomeOf(drive.settle(id));
       return;
     }
-    const options = { leavesTrace: verdict.leavesTrace };
+    const options = { leavesTrace: decision.leavesTrace };
     const isChanged = !outcome.ok || outcome.value.changed;
     let commit: Outcome<void> = isChanged ? await outcomeOf(drive.commit(id, options)) : { ok: true, value: undefined };
     // Commit is idempotent, and a drive must not miss the change just because its response was lost.
@@ -220,9 +220,9 @@ function enter(
  * Why a drive that staged the change must not commit it. A late drive may stage after the object's lock has passed to
  * another writer; a newer version on it shows that the object has changed since. Healing repairs the missed write.
  */
-function refusalOf({ newestModTimeNs }: StageResult, verdict: Verdict, drive: Drive): StorageError | undefined {
-  if (verdict.kind === 'drop') return new StorageError('aborted', 'The change was dropped');
-  if (newestModTimeNs === undefined || newestModTimeNs <= (verdict.newestModTimeNs ?? -1n)) return undefined;
+function refusalOf({ newestModTimeNs }: StageResult, decision: Decision, drive: Drive): StorageError | undefined {
+  if (decision.kind === 'drop') return new StorageError('aborted', 'The change was dropped');
+  if (newestModTimeNs === undefined || newestModTimeNs <= (decision.newestModTimeNs ?? -1n)) return undefined;
   return new StorageError('drive-timeout', 'The drive responded too late: it already has a newer change', {
     drive: drive.endpoint,
   });

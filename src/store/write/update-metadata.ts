@@ -51,7 +51,7 @@ export async function rewriteVersion(
   const copy = { ref, set: found.set, lock, versionId: version.versionId, record: version, staysInPool: true };
   await writeOnlyCopy(context, copy, () =>
     runTransaction(
-      context.lanes,
+      context.driveQueues,
       {
         ...ref,
         id: context.random.uuid(),

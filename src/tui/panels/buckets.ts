@@ -1,6 +1,6 @@
 import { formatRoughDuration, formatTightSize, plural } from '../../view/index.js';
 import { bar } from '../bars.js';
-import type { Place } from '../layout.js';
+import type { PanelBox } from '../layout.js';
 import { fit, line, span } from '../line.js';
 import { bucketItems, chosenId } from '../lists.js';
 import type { State } from '../state.js';
@@ -13,7 +13,7 @@ const BAR_COLUMNS = 8;
 /** Narrower panels omit the bars to leave space for the names. */
 const BARS_FROM_COLUMNS = 38;
 
-export function bucketsPanel(state: State, { width, height }: Place): PanelContent {
+export function bucketsPanel(state: State, { width, height }: PanelBox): PanelContent {
   const items = bucketItems(state);
   const largest = items[0]?.bytes ?? 0;
   const hasBars = width >= BARS_FROM_COLUMNS;

@@ -3,8 +3,8 @@ import { formatCallTime, formatPercent, formatSize, plural } from '../../view/in
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
-import { DRIVE_MARKS, HEALTH_TONES, HEALTH_LABELS } from '../drive-letters.js';
-import { DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type Place } from '../layout.js';
+import { DRIVE_MARKS, HEALTH_TONES, HEALTH_LABELS } from '../drive-marks.js';
+import { DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type PanelBox } from '../layout.js';
 import { endOf, fit, span, type Line, type Span } from '../line.js';
 import { chosenId, driveGroups, type DriveGroup } from '../lists.js';
 import type { State } from '../state.js';
@@ -17,7 +17,7 @@ const BAR_COLUMNS = 10;
 /** The host is omitted unless this many columns remain for the directory. */
 const FOLDER_COLUMNS = 6;
 
-export function drivesPanel(state: State, { width, height }: Place): PanelContent {
+export function drivesPanel(state: State, { width, height }: PanelBox): PanelContent {
   const groups = driveGroups(state);
   const lines = arrangeDrives(groups, width, height - 1);
   const chosen = chosenId('drives', state);

@@ -2,7 +2,7 @@
 import { formatRemaining, formatRoughDuration, formatTightSize, plural } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
-import type { Place } from '../layout.js';
+import type { PanelBox } from '../layout.js';
 import { fit, line, span, type Line } from '../line.js';
 import type { HealJob, State } from '../state.js';
 import { shortDrive } from './drives.js';
@@ -10,7 +10,7 @@ import type { PanelContent } from './panel.js';
 
 const BAR_COLUMNS = 8;
 
-export function healingPanel(state: State, { width, height }: Place): PanelContent {
+export function healingPanel(state: State, { width, height }: PanelBox): PanelContent {
   const drives = (state.value.cluster?.sets ?? [])
     .flatMap((set) => set.drives)
     .filter(({ state: is }) => is === 'healing');

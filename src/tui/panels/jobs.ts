@@ -1,26 +1,26 @@
 /** Background jobs, running ones first. */
 import type { JobSummary } from '../../client/index.js';
 import { formatRemaining, plural } from '../../view/index.js';
-import type { Place } from '../layout.js';
+import type { PanelBox } from '../layout.js';
 import { fit, line, span, type Line } from '../line.js';
 import type { State } from '../state.js';
 import type { PanelContent } from './panel.js';
 
 const TONES = { running: 'warn', canceling: 'warn', completed: 'good', failed: 'bad', canceled: 'dim' } as const;
 
-export function jobsPanel({ value: { jobs = [] } }: State, { width, height }: Place): PanelContent {
+export function jobsPanel({ value: { jobs = [] } }: State, { width, height }: PanelBox): PanelContent {
   const running = jobs.filter(({ state }) => state === 'running').length;
   const lines = jobs.length === 0 ? [line('There are no jobs.', 'dim')] : jobs.slice(0, height - 1).map(jobRow);
   return { title: running === 0 ? 'Jobs' : `Jobs (${running} running)`, lines: lines.map((one) => fit(one, width)) };
 }
 
 function jobRow({ kind, state, percent, done, failed, rate, etaSeconds, description }: JobSummary): Line {
-  const facts = [
+  const info = [
     ...(percent === undefined || state === 'completed' ? [] : [`${percent}%`]),
     ...(etaSeconds === undefined ? [] : [`${formatRemaining(etaSeconds * 1000)} left`]),
     ...(failed.objects > 0 ? [`${failed.objects} failed`] : []),
     plural(done.objects, 'version'),
     ...(rate.objects > 0 ? [`${Math.ceil(rate.objects)}/s`] : []),
   ];
-  return [span(`${kind} `), span(state, TONES[state]), span(` ${facts.join(', ')} `), span(description, 'dim')];
+  return [span(`${kind} `), span(state, TONES[state]), span(` ${info.join(', ')} `), span(description, 'dim')];
 }

@@ -1,7 +1,7 @@
 import { formatRoughDuration } from '../../view/index.js';
 import type { NodeView } from '../../operations/index.js';
-import { NODE_MARKS } from '../drive-letters.js';
-import type { Place } from '../layout.js';
+import { NODE_MARKS } from '../drive-marks.js';
+import type { PanelBox } from '../layout.js';
 import { span, type Line } from '../line.js';
 import { chosenId, nodeItems } from '../lists.js';
 import type { State } from '../state.js';
@@ -11,7 +11,7 @@ import { rowsAround } from './rows.js';
 /** A clock offset of at least this much is shown. */
 const CLOCK_WARNING_MS = 1000;
 
-export function nodesPanel(state: State, { width, height }: Place): PanelContent {
+export function nodesPanel(state: State, { width, height }: PanelBox): PanelContent {
   const items = nodeItems(state);
   const nameColumns = Math.min(Math.max(0, ...items.map(({ endpoint }) => endpoint.length)), Math.floor(width / 2));
   return {

@@ -1,7 +1,7 @@
 /** Recent errors and slow requests, and the lines of a live trace: rows of the same kind. */
 import { formatCallTime } from '../../view/index.js';
 import type { SeenRequest } from '../../operations/index.js';
-import type { Place } from '../layout.js';
+import type { PanelBox } from '../layout.js';
 import { line, lineWidth, span, wrapText, type Line, type Tone } from '../line.js';
 import { chosenId, requestItems, traceItems, type RequestItem } from '../lists.js';
 import type { State } from '../state.js';
@@ -10,7 +10,7 @@ import { MARK_COLUMNS, marked, rowsAround } from './rows.js';
 
 const PATH_INDENT = '  ';
 
-export function requestsPanel(state: State, { width, height }: Place): PanelContent {
+export function requestsPanel(state: State, { width, height }: PanelBox): PanelContent {
   const items = requestItems(state);
   return {
     title: listTitle('Errors and slow requests', items.length, state.filters.requests),
@@ -21,7 +21,7 @@ export function requestsPanel(state: State, { width, height }: Place): PanelCont
   };
 }
 
-export function tracePanel(state: State, { width, height }: Pick<Place, 'width' | 'height'>): PanelContent {
+export function tracePanel(state: State, { width, height }: Pick<PanelBox, 'width' | 'height'>): PanelContent {
   const items = traceItems(state);
   const failure = state.traceFailure === '' ? [] : [line(`The trace ended: ${state.traceFailure}. Retrying.`, 'bad')];
   return {
@@ -37,7 +37,7 @@ export function tracePanel(state: State, { width, height }: Pick<Place, 'width' 
 
 function rows(
   items: readonly RequestItem[],
-  { width, height }: Pick<Place, 'width' | 'height'>,
+  { width, height }: Pick<PanelBox, 'width' | 'height'>,
   chosen: string | undefined,
   isActive: boolean,
 ): Line[] {

@@ -1,7 +1,7 @@
 import { formatCallTime, formatTightSize } from '../../view/index.js';
 import type { TrafficRates } from '../../operations/index.js';
 import { sparkline } from '../bars.js';
-import type { Place } from '../layout.js';
+import type { PanelBox } from '../layout.js';
 import { fit, line, span, type Line, type Tone } from '../line.js';
 import type { State } from '../state.js';
 import type { PanelContent } from './panel.js';
@@ -27,7 +27,7 @@ const CURVES: readonly Curve[] = [
 const NAME_COLUMNS = 10;
 const VALUE_COLUMNS = 11;
 
-export function trafficPanel({ value }: State, { width, height }: Place): PanelContent {
+export function trafficPanel({ value }: State, { width, height }: PanelBox): PanelContent {
   const { traffic, trafficHistory } = value;
   const title = traffic === undefined ? 'Traffic' : `Traffic (${traffic.inflight} in flight)`;
   if (traffic === undefined) return { title, lines: [line('Waiting for a second metrics sample.', 'dim')] };

@@ -8,7 +8,7 @@ import {
   type Configuration,
   type Identities,
 } from '../../client/index.js';
-import type { PlaceUse, RemotePlace } from '../../operations/index.js';
+import type { LocationUse, RemoteLocation } from '../../operations/index.js';
 import { MtsCommand } from '../cli/command.js';
 import { Failure } from '../cli/failure.js';
 import { unknownAlias } from '../cli/unknown-alias.js';
@@ -22,7 +22,7 @@ export interface AdminTarget {
 
 export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
   /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an unknown alias. */
-  protected async target(text: string, use: PlaceUse = 'look'): Promise<AdminTarget> {
+  protected async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {
     const { s3, alias, bucket, key } = this.server(text, use);
     const { Admin: AdminClient } = await loadAdmin();
     return { admin: new AdminClient(s3), alias, path: key === '' ? bucket : `${bucket}/${key}` };
@@ -42,9 +42,9 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
     return new ConfigurationClient(s3);
   }
 
-  protected server(text: string, use: PlaceUse = 'look'): RemotePlace {
-    const place = this.place(text, use);
-    if (place.kind === 'remote') return place;
+  protected server(text: string, use: LocationUse = 'look'): RemoteLocation {
+    const location = this.location(text, use);
+    if (location.kind === 'remote') return location;
     const { message } = unknownAlias(text.split('/')[0] ?? '');
     throw new Failure('Unable to initialize admin connection.', new Error(message));
   }

@@ -2,7 +2,7 @@
 import stringWidth from 'string-width';
 import { sanitize } from '../../base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
-import { drivesSentence, formatPercent, usageSentence, verdict } from './cluster-words.js';
+import { drivesSentence, formatPercent, usageSentence, toleranceSentence } from './cluster-summary.js';
 import { formatCallTime, formatRemaining, formatRoughDuration, plural } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
@@ -33,7 +33,7 @@ function headLines(state: ClusterState, paint: Palette): string[] {
   const usage = usageSentence(state);
   return [
     `${healthPaint(state.health, paint)(drivesSentence(state))}${state.parity > 0 ? `, EC:${state.parity}` : ''}`,
-    verdict(state),
+    toleranceSentence(state),
     ...(usage === '' ? [] : [usage]),
   ];
 }
@@ -96,7 +96,7 @@ const HEALTH_WORDS: Readonly<Record<SetHealth, string>> = {
 
 function setLines(set: SetView, width: number, paint: Palette): string[] {
   const { size, parity, online, healing, readQuorum, writeQuorum, readFailuresLeft, writeFailuresLeft } = set;
-  const facts = [
+  const info = [
     `${size - parity}+${parity} drives`,
     `${online} of ${size} online${healing > 0 ? ` (${healing} healing)` : ''}`,
     `read quorum ${readQuorum}, write quorum ${writeQuorum}`,
@@ -104,7 +104,7 @@ function setLines(set: SetView, width: number, paint: Palette): string[] {
   ];
   return [
     `Pool ${set.pool + 1}, set ${set.set + 1}: ${healthPaint(set.health, paint)(HEALTH_WORDS[set.health])}`,
-    ...wrap(facts, width - 2).map((line) => `  ${line}`),
+    ...wrap(info, width - 2).map((line) => `  ${line}`),
     ...driveLines(set.drives, width, paint),
   ];
 }

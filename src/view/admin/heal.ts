@@ -179,8 +179,8 @@ interface ProgressFacts {
 const FRAMES = '◐◓◑◒';
 
 /** The live progress line. */
-export function healProgressLine(tally: HealTally, facts: ProgressFacts): string {
-  const { objectsTotal, elapsedMs } = facts;
+export function healProgressLine(tally: HealTally, info: ProgressFacts): string {
+  const { objectsTotal, elapsedMs } = info;
   const fraction =
     objectsTotal === undefined || objectsTotal === 0 ? undefined : Math.min(1, tally.objects / objectsTotal);
   const left =
@@ -190,11 +190,11 @@ export function healProgressLine(tally: HealTally, facts: ProgressFacts): string
   const share = fraction === undefined ? '' : ` (${Math.floor(fraction * 100)}%)`;
   const failed = tally.failed === 0 ? '' : `, ${tally.failed} failed`;
   const line =
-    `${FRAMES[facts.frame % FRAMES.length] ?? ''} ${plural(tally.objects, 'object')}${share}, ` +
+    `${FRAMES[info.frame % FRAMES.length] ?? ''} ${plural(tally.objects, 'object')}${share}, ` +
     `${formatSize(tally.bytes)} scanned; ${tally.objectsHealed} healed${failed}; ` +
-    `${formatSize(Math.round(facts.bytesPerSecond))}/s${left}; ${tally.current}`;
+    `${formatSize(Math.round(info.bytesPerSecond))}/s${left}; ${tally.current}`;
   const characters = [...line];
-  return characters.length < facts.width ? line : `${characters.slice(0, facts.width - 2).join('')}…`;
+  return characters.length < info.width ? line : `${characters.slice(0, info.width - 2).join('')}…`;
 }
 
 /** One block per drive: green if nothing was missing, yellow if all was healed, red if something is still missing. */

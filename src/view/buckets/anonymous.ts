@@ -1,25 +1,25 @@
 /** Helpers for the anonymous access commands. */
 import { UsageError } from '../../base/index.js';
-import type { Access, Place, RemotePlace } from '../../operations/index.js';
+import type { Access, Location, RemoteLocation } from '../../operations/index.js';
 import { argument } from '../cli/command.js';
 
 export const bucketArgument = argument('ALIAS/BUCKET[/PREFIX]');
 
-/** Throws a UsageError unless the place is a bucket or a prefix in one. */
-export function asBucket(place: Place): RemotePlace {
-  if (place.kind === 'remote' && place.bucket !== '') return place;
+/** Throws a UsageError unless the location is a bucket or a prefix in one. */
+export function asBucket(location: Location): RemoteLocation {
+  if (location.kind === 'remote' && location.bucket !== '') return location;
   throw new UsageError(
-    `\`${place.text}\` is not a bucket on a server.`,
+    `\`${location.text}\` is not a bucket on a server.`,
     'Specify ALIAS/BUCKET or ALIAS/BUCKET/PREFIX.',
   );
 }
 
 /** Like `asBucket`, but also throws a UsageError for a prefix. */
-export function asWholeBucket(place: Place): RemotePlace {
-  const found = asBucket(place);
+export function asWholeBucket(location: Location): RemoteLocation {
+  const found = asBucket(location);
   if (found.key === '') return found;
   throw new UsageError(
-    `\`${place.text}\` is a path within a bucket, but this command applies to an entire bucket.`,
+    `\`${location.text}\` is a path within a bucket, but this command applies to an entire bucket.`,
     'Specify ALIAS/BUCKET.',
   );
 }

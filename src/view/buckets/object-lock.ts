@@ -5,8 +5,8 @@ import {
   loadObjectLock,
   parseRewind,
   type NamedVersion,
-  type Place,
-  type RemotePlace,
+  type Location,
+  type RemoteLocation,
 } from '../../operations/index.js';
 import { asBucket } from './anonymous.js';
 import { argument, MtsCommand } from '../cli/command.js';
@@ -34,30 +34,30 @@ export interface VersionFlags {
 export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T> {
   /** Runs `work` for each selected version. Reports failures and continues. */
   protected async forEachVersion(
-    named: Place,
+    named: Location,
     flags: VersionFlags,
     failure: string,
-    work: (place: RemotePlace, version: NamedVersion) => Promise<void>,
+    work: (location: RemoteLocation, version: NamedVersion) => Promise<void>,
   ): Promise<void> {
-    const place = asBucket(named);
+    const location = asBucket(named);
     const { recursive: isRecursive, versions: withVersions, rewind } = flags;
     const versionId = flags['version-id'];
     if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
       throw new UsageError('--version-id cannot be combined with --versions, --recursive or --rewind.');
-    if (place.key === '' && !isRecursive)
+    if (location.key === '' && !isRecursive)
       throw new UsageError(
-        `\`${place.text}\` is a bucket.`,
+        `\`${location.text}\` is a bucket.`,
         'Specify an object, or add --recursive for all objects in the bucket.',
       );
     const { getObjectLock, selectedVersions } = await loadObjectLock();
-    if ((await getObjectLock(place.s3, place.bucket)) === undefined)
+    if ((await getObjectLock(location.s3, location.bucket)) === undefined)
       throw new UsageError(
-        `The bucket \`${place.alias}/${place.bucket}\` does not support locking.`,
+        `The bucket \`${location.alias}/${location.bucket}\` does not support locking.`,
         'Create a bucket with object lock: `mts mb --with-lock`.',
       );
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     let count = 0;
-    for await (const version of selectedVersions(place, {
+    for await (const version of selectedVersions(location, {
       isRecursive,
       withVersions,
       versionId,
@@ -66,13 +66,13 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
     })) {
       count++;
       try {
-        await work(place, version);
+        await work(location, version);
       } catch (error) {
         this.signal.throwIfAborted();
-        this.itemFailed(`${failure} \`${nameOf(place, version)}\`.`, error);
+        this.itemFailed(`${failure} \`${nameOf(location, version)}\`.`, error);
       }
     }
-    if (count === 0) this.itemFailed(`Object \`${place.text}\` does not exist.`);
+    if (count === 0) this.itemFailed(`Object \`${location.text}\` does not exist.`);
   }
 }
 
@@ -84,7 +84,7 @@ export function refuseVersionFlags({ recursive, versions, rewind, 'version-id': 
     );
 }
 
-export const nameOf = ({ alias, bucket }: RemotePlace, { key }: NamedVersion): string => `${alias}/${bucket}/${key}`;
+export const nameOf = ({ alias, bucket }: RemoteLocation, { key }: NamedVersion): string => `${alias}/${bucket}/${key}`;
 
 /** ` (version-id=...)` if there is a version ID. */
 export const versionNote = ({ versionId }: NamedVersion): string =>

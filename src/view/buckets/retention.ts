@@ -1,5 +1,5 @@
 /** Retentions as `retention` shows them. */
-import type { DefaultRetention, NamedVersion, RemotePlace, Retention } from '../../operations/index.js';
+import type { DefaultRetention, NamedVersion, RemoteLocation, Retention } from '../../operations/index.js';
 import { centered, nameOf, versionNote } from './object-lock.js';
 import { plural } from '../output/short-time.js';
 import { formatJsonTime } from '../output/time.js';
@@ -64,26 +64,35 @@ function spanText(ms: number): string {
 }
 
 /** The JSON result of changing one version's retention. */
-export function retentionChange(op: 'set' | 'clear', place: RemotePlace, version: NamedVersion, mode: string): object {
+export function retentionChange(
+  op: 'set' | 'clear',
+  location: RemoteLocation,
+  version: NamedVersion,
+  mode: string,
+): object {
   return {
     op,
     mode,
     validity: '',
-    urlpath: nameOf(place, version),
+    urlpath: nameOf(location, version),
     versionID: version.versionId ?? '',
     status: 'success',
     error: null,
   };
 }
 
-export const retentionChangeText = (op: 'set' | 'clear', place: RemotePlace, version: NamedVersion): string =>
-  `Object retention successfully ${op === 'set' ? 'set' : 'cleared'} for \`${nameOf(place, version)}\`${versionNote(version)}.`;
+export const retentionChangeText = (op: 'set' | 'clear', location: RemoteLocation, version: NamedVersion): string =>
+  `Object retention successfully ${op === 'set' ? 'set' : 'cleared'} for \`${nameOf(location, version)}\`${versionNote(version)}.`;
 
-export function retentionObject(place: RemotePlace, version: NamedVersion, retention: Retention | undefined): object {
+export function retentionObject(
+  location: RemoteLocation,
+  version: NamedVersion,
+  retention: Retention | undefined,
+): object {
   return {
     mode: retention?.mode ?? '',
     until: retention === undefined ? '0001-01-01T00:00:00Z' : formatJsonTime(new Date(retention.untilMs)),
-    urlpath: nameOf(place, version),
+    urlpath: nameOf(location, version),
     versionID: version.versionId ?? '',
     status: 'success',
     error: null,

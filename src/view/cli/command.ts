@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import { Args, Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
 import { lastValues, lenient, spellBooleans, UsageError } from '../../base/index.js';
 import type { Encryption } from '../../client/index.js';
-import { defaultConfigDir, Session, type Place, type PlaceUse } from '../../operations/index.js';
+import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
@@ -74,7 +74,7 @@ export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.Inferre
 /** An argument as the help shows it. */
 export const argument = (description: string) => Args.string({ description, ignoreStdin: true });
 
-/** The one argument of commands that take any number of places. */
+/** The one argument of commands that take any number of locations. */
 export const targetArguments = {
   target: argument('ALIAS/BUCKET/PREFIX, or a local path'),
 };
@@ -159,8 +159,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */
-  protected place(text: string, use: PlaceUse = 'look', isDangerous = false): Place {
-    return this.session.place(text, use, isDangerous);
+  protected location(text: string, use: LocationUse = 'look', isDangerous = false): Location {
+    return this.session.location(text, use, isDangerous);
   }
 
   /** One result: the object with --json, else the line (none when undefined). */
@@ -191,13 +191,13 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** True if the command can prompt the user. */
-  protected get canAsk(): boolean {
+  protected get canPrompt(): boolean {
     return this.terminal.isTty && process.stdin.isTTY === true && !this.flags.json;
   }
 
   /** Asks for confirmation to write drive identities. Throws a UsageError if it cannot prompt. */
   protected async mayWriteIdentities(count: number): Promise<boolean> {
-    if (!this.canAsk)
+    if (!this.canPrompt)
       throw new UsageError(
         'nothing was written: confirmation requires a terminal',
         'review the plan with --dry-run, then confirm with --yes',

@@ -1,5 +1,5 @@
 /**
- * Determines the completions at the cursor from the command table alone. The caller looks up places (files, aliases,
+ * Determines the completions at the cursor from the command table alone. The caller looks up locations (files, aliases,
  * buckets, keys).
  */
 import type { CommandTable } from './arguments.js';

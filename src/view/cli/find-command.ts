@@ -2,7 +2,7 @@
  * Fast path that loads a command by the file named after it. The framework first reads the table of all commands and
  * flags twice, which takes half of a small command's run time.
  */
-import { asksForHelp, runCommand, type CommandClass } from './run-command.js';
+import { requestsHelp, runCommand, type CommandClass } from './run-command.js';
 
 /** Loaders of the bundled commands, by the path of their compiled file: `dist/commands/admin/info.js`. */
 export type CommandModules = Readonly<Record<string, () => Promise<{ readonly default: CommandClass }>>>;
@@ -13,7 +13,7 @@ export function findCommand(
   modules: CommandModules,
   args: readonly string[],
 ): (() => Promise<void>) | undefined {
-  if (asksForHelp(args)) return undefined;
+  if (requestsHelp(args)) return undefined;
   const files = Object.keys(modules);
   const words: string[] = [];
   let folder = 'dist/commands';

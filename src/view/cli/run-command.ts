@@ -4,7 +4,7 @@ import { Config, type Command } from '@oclif/core';
 export type CommandClass = Omit<typeof Command, 'prototype'> & (new (argv: string[], config: Config) => Command);
 
 /** Help needs the table of all commands. */
-export function asksForHelp(args: readonly string[]): boolean {
+export function requestsHelp(args: readonly string[]): boolean {
   const end = args.indexOf('--');
   return args.slice(0, end < 0 ? args.length : end).includes('--help');
 }

@@ -5,16 +5,16 @@ import { readSettings } from '../../operations/index.js';
 import type { FlagValues } from './command.js';
 
 /** `password` input is not echoed. */
-export interface Question {
+export interface PromptSpec {
   readonly type: 'input' | 'password';
   readonly message: string;
 }
 
-export const ACCESS_KEY_PROMPT: Question = { type: 'input', message: 'Enter Access Key:' };
-export const SECRET_KEY_PROMPT: Question = { type: 'password', message: 'Enter Secret Key:' };
+export const ACCESS_KEY_PROMPT: PromptSpec = { type: 'input', message: 'Enter Access Key:' };
+export const SECRET_KEY_PROMPT: PromptSpec = { type: 'password', message: 'Enter Secret Key:' };
 
 /** Prompts on a terminal; otherwise reads lines from standard input. */
-export async function ask(questions: readonly Question[]): Promise<string[]> {
+export async function prompt(questions: readonly PromptSpec[]): Promise<string[]> {
   const answers: string[] = [];
   if (questions.length === 0) return answers;
   if (process.stdin.isTTY) {
@@ -39,7 +39,7 @@ export async function givenSecret(flags: FlagValues<typeof secretFlags>): Promis
   const { 'secret-key': secret, 'secret-key-file': file } = flags;
   if (file === undefined) return secret;
   if (secret !== undefined) throw new UsageError('The secret key was specified twice.', 'Omit --secret-key.');
-  const text = file === '-' ? (await ask([SECRET_KEY_PROMPT]))[0] : readSettings(file)?.split(/\r?\n/)[0];
+  const text = file === '-' ? (await prompt([SECRET_KEY_PROMPT]))[0] : readSettings(file)?.split(/\r?\n/)[0];
   if (text === undefined || text === '')
     throw new UsageError(`No secret key was found in ${file === '-' ? 'standard input' : file}.`);
   return text;

@@ -19,7 +19,7 @@ export const formatFlags = {
   timeout: Flags.integer({ description: 'seconds to wait for a host to respond', default: 10, min: 1, max: 600 }),
 };
 
-interface PlaceAccess {
+interface LocationAccess {
   readonly session: Session;
   readonly ssh: SshOptions;
   readonly credentials: { readonly accessKey: string; readonly secretKey: string };
@@ -36,7 +36,7 @@ type FormatFlags = {
 
 export abstract class FormatCommand<T extends typeof Command> extends MtsCommand<T> {
   /** Options for accessing remote drives. Throws a UsageError if only one of the root user and password is set. */
-  protected access(flags: FormatFlags, layout: readonly string[] = []): PlaceAccess {
+  protected access(flags: FormatFlags, layout: readonly string[] = []): LocationAccess {
     const {
       MINIO_ROOT_USER: user,
       MINIO_ROOT_PASSWORD: secret,

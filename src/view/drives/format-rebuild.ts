@@ -67,10 +67,10 @@ export async function verifyText(report: VerifyReport, paint: Palette, width: nu
     rows.length === 0
       ? []
       : [await renderTableWithin(['Pool', 'Drive', 'State', 'Note'], rows, { width, leadCount: 3 })];
-  return [...table, ...shapes, verdictOf(report, paint)].join('\n');
+  return [...table, ...shapes, toleranceSentence(report, paint)].join('\n');
 }
 
-function verdictOf({ wouldStart, isPartial, pools, reason, hint }: VerifyReport, paint: Palette): string {
+function toleranceSentence({ wouldStart, isPartial, pools, reason, hint }: VerifyReport, paint: Palette): string {
   if (!wouldStart && isPartial)
     return (
       'These drives are valid, but they are only a part of their pool. To verify that the server starts, specify its ' +

@@ -63,7 +63,7 @@ function objectRows(object: ObjectSummary, paint: Palette): [string, string][] {
     parts,
     metaUser,
     checksums,
-    place,
+    place: location,
     tier,
     inline,
     faults,
@@ -73,7 +73,7 @@ function objectRows(object: ObjectSummary, paint: Palette): [string, string][] {
     files: parts.length === 1 ? '1 part file' : `${parts.length} part files`,
     remote: `in tier ${tier}; the drives hold only the metadata`,
   };
-  const restored = tier === undefined || place === 'remote' ? '' : `, a copy restored from tier ${tier}`;
+  const restored = tier === undefined || location === 'remote' ? '' : `, a copy restored from tier ${tier}`;
   return [
     ['Size', `${formatSize(size)} (${size} bytes)`],
     ...(kept === undefined
@@ -82,7 +82,7 @@ function objectRows(object: ObjectSummary, paint: Palette): [string, string][] {
     ['Erasure', `${dataShards} data + ${parityShards} parity shards, blocks of ${formatSize(blockSizeBytes)}`],
     ['Shard', shardIndex === 0 ? 'unknown' : `${shardIndex}; shards by slot: ${distribution.join(' ')}`],
     ['Data dir', dataDir],
-    ['Data', harmless(`${where[place]}${restored}`)],
+    ['Data', harmless(`${where[location]}${restored}`)],
     ...faults.map((fault): [string, string] => ['Problem', paint.bad(fault)]),
     ...checksums.map((checksum): [string, string] => ['Checksum', checksumText(checksum)]),
     ...[...metaUser].map(([name, value]): [string, string] => [harmless(name), harmless(value)]),

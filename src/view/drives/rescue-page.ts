@@ -1,15 +1,15 @@
 /** The report of `rescue scan` as a self-contained HTML page: the counts, and a chart of drives x objects. */
-import type { PictureColumn } from '../../offline/index.js';
+import type { DamageMapColumn } from '../../offline/index.js';
 import { rescueSentence, type ShownProblem, type ShownScan } from './rescue.js';
 import { formatSize } from '../output/size.js';
 import { formatTime } from '../output/time.js';
 
 export interface RescuePage extends ShownScan {
-  readonly columns: readonly PictureColumn[];
+  readonly columns: readonly DamageMapColumn[];
   /** The first lost or degraded versions. */
   readonly problems: readonly ShownProblem[];
   readonly problemCount: number;
-  readonly madeAt: Date;
+  readonly createdAt: Date;
 }
 
 const CELL_PX = 14;
@@ -37,7 +37,7 @@ const NO_PAINT = {
 };
 
 export function rescuePage(page: RescuePage): string {
-  const { report, sets, strays, problems, problemCount, madeAt } = page;
+  const { report, sets, strays, problems, problemCount, createdAt } = page;
   const buckets = [...report.buckets, ['system objects', report.system] as const].map(
     ([name, c]) =>
       `<tr><td>${escape(name)}</td>${[c.whole, c.degraded, c.lost, c.leftover].map((n) => `<td class="n">${n}</td>`).join('')}<td class="n">${formatSize(c.readableBytes)}</td><td class="n">${formatSize(c.lostBytes)}</td></tr>`,
@@ -51,8 +51,8 @@ export function rescuePage(page: RescuePage): string {
       ? `<p>${problemCount - problems.length} more are not shown; <code>mts rescue scan --json</code> lists all.</p>`
       : '';
   return `<!doctype html><html lang="en"><head><meta charset="utf-8"><title>Drive recovery report</title><style>${STYLE}</style></head><body>
-<h1>Drive recovery report</h1><p>${escape(rescueSentence(report, NO_PAINT))} Scanned at ${escape(formatTime(madeAt))}.</p>
-<h2>Drives and objects</h2>${picture(page)}
+<h1>Drive recovery report</h1><p>${escape(rescueSentence(report, NO_PAINT))} Scanned at ${escape(formatTime(createdAt))}.</p>
+<h2>Drives and objects</h2>${damageMap(page)}
 <p class="key"><span style="background:${GOOD}"></span>all shards present<span style="background:${mixed(0.5)}"></span>shards of half of the objects<span style="background:${LOST}"></span>no shards<span style="background:${NONE}"></span>not in this erasure set. In the bottom row, red marks lost objects and yellow marks degraded objects (readable, but missing from some drives).</p>
 <h2>Drives</h2><table><tr><th>Drive</th><th>Position</th><th>Note</th></tr>${sets.flatMap((set) => set.drives.map(({ path, slot, remark }) => `<tr><td>${escape(path)}</td><td>${escape(set.name)}, ${slot === undefined ? 'position unknown' : `drive ${slot + 1} of ${set.size}`}</td><td>${escape(remark)}</td></tr>`)).join('')}${strays.map(({ path, remark }) => `<tr><td>${escape(path)}</td><td class="bad">unknown</td><td>${escape(remark)}</td></tr>`).join('')}</table>
 <h2>Buckets</h2><table><tr><th>Bucket</th><th>Healthy</th><th>Degraded</th><th>Lost</th><th>Leftover</th><th>Readable</th><th>Lost bytes</th></tr>${buckets.join('')}</table>
@@ -62,7 +62,7 @@ ${lines.length === 0 ? '' : `<h2>Problems</h2><table><tr><th>State</th><th>Objec
 }
 
 /** Rows are drives, columns runs of objects in the order of their names. */
-function picture({ columns, sets }: RescuePage): string {
+function damageMap({ columns, sets }: RescuePage): string {
   const rows = sets.flatMap(({ name, drives }) =>
     drives.map(({ path, slot }) => ({ path, label: `${name}, drive ${slot === undefined ? '?' : slot + 1}` })),
   );

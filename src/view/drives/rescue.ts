@@ -12,7 +12,7 @@ export interface ShownScan {
   readonly sets: readonly { readonly name: string; readonly size: number; readonly drives: readonly ShownDrive[] }[];
   readonly strays: readonly ShownDrive[];
   readonly deploymentId: string;
-  readonly report: Omit<ScanReport, 'picture'>;
+  readonly report: Omit<ScanReport, 'damageMap'>;
 }
 
 export type ShownProblem = Omit<ScanProblem, 'set' | 'good' | 'needed'>;

@@ -1,5 +1,5 @@
 /** Rows of listings, as `ls`, `tree` and `find` show them. */
-import type { Listed, Place } from '../../operations/index.js';
+import type { Listed, Location } from '../../operations/index.js';
 import { printable } from '../output/printable.js';
 import { formatListingSize } from '../output/size.js';
 import type { Palette } from '../output/terminal.js';
@@ -40,8 +40,8 @@ export function listingObject(entry: Listed, url: string): object {
   };
 }
 
-/** `http://host/bucket/key`, or the absolute path if the place is local. */
-export function placeUrl(place: Place, resolvePath: (path: string) => string): string {
-  if (place.kind === 'local') return resolvePath(place.text) + (place.text.endsWith('/') ? '/' : '');
-  return place.bucket === '' ? `${place.s3.alias.url}/` : place.s3.plainUrl(place.bucket, place.key);
+/** `http://host/bucket/key`, or the absolute path if the location is local. */
+export function locationUrl(location: Location, resolvePath: (path: string) => string): string {
+  if (location.kind === 'local') return resolvePath(location.text) + (location.text.endsWith('/') ? '/' : '');
+  return location.bucket === '' ? `${location.s3.alias.url}/` : location.s3.plainUrl(location.bucket, location.key);
 }

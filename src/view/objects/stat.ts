@@ -86,19 +86,19 @@ function accessWord(bucket: string, policy: string | undefined): string {
   }
 }
 
-const lockOf = (facts: BucketDetails): { enabled: string; mode: string; validity: string } => {
-  const retention = facts.objectLock?.Rule?.DefaultRetention;
+const lockOf = (info: BucketDetails): { enabled: string; mode: string; validity: string } => {
+  const retention = info.objectLock?.Rule?.DefaultRetention;
   const validity =
     retention?.Days !== undefined
       ? `${retention.Days}DAYS`
       : retention?.Years !== undefined
         ? `${retention.Years}YEARS`
         : '';
-  return { enabled: facts.objectLock?.ObjectLockEnabled ?? '', mode: retention?.Mode ?? '', validity };
+  return { enabled: info.objectLock?.ObjectLockEnabled ?? '', mode: retention?.Mode ?? '', validity };
 };
 
-export function bucketObject(name: string, facts: BucketDetails): object {
-  const { versioning, encryption, replication, policy, location, tags, lifecycle, notification, usage } = facts;
+export function bucketObject(name: string, info: BucketDetails): object {
+  const { versioning, encryption, replication, policy, location, tags, lifecycle, notification, usage } = info;
   const { LambdaFunctionConfigurations, TopicConfigurations, QueueConfigurations } = notification;
   return {
     status: 'success',
@@ -113,7 +113,7 @@ export function bucketObject(name: string, facts: BucketDetails): object {
             algorithm: encryption.SSEAlgorithm,
             ...(encryption.KMSMasterKeyID === undefined ? {} : { keyId: encryption.KMSMasterKeyID }),
           },
-    ObjectLock: lockOf(facts),
+    ObjectLock: lockOf(info),
     Replication: {
       enabled: replication !== undefined,
       config: { Rules: replication?.Rules ?? null, Role: replication?.Role ?? '' },
@@ -133,9 +133,9 @@ export function bucketObject(name: string, facts: BucketDetails): object {
   };
 }
 
-export function bucketBlock(name: string, facts: BucketDetails): string {
-  const { versioning, encryption, replication, policy, location, tags, lifecycle, usage } = facts;
-  const lock = lockOf(facts);
+export function bucketBlock(name: string, info: BucketDetails): string {
+  const { versioning, encryption, replication, policy, location, tags, lifecycle, usage } = info;
+  const lock = lockOf(info);
   const lines = [
     row('Name', name),
     row('Date', `${formatTime(new Date())} `),

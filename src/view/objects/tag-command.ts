@@ -42,8 +42,8 @@ export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T>
       throw new UsageError('--version-id selects a single version.', 'Omit --recursive, --versions and --rewind.');
     if (excludesFolders && !isRecursive)
       throw new UsageError('--exclude-folders requires --recursive.', 'Specify both flags.');
-    const place = asBucket(this.place(target, isChange ? 'target' : 'look'));
-    if (place.key === '' && !isRecursive && (withVersions || Boolean(versionId) || rewind !== undefined))
+    const location = asBucket(this.location(target, isChange ? 'target' : 'look'));
+    if (location.key === '' && !isRecursive && (withVersions || Boolean(versionId) || rewind !== undefined))
       throw new UsageError(
         `\`${target}\` is a bucket, which has no versions.`,
         'Specify an object, or use --recursive for all objects in the bucket.',
@@ -52,7 +52,7 @@ export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T>
     const { taggables } = await loadTags();
     const choice = { isRecursive, withVersions, excludesFolders, versionId, rewindTo, signal: this.signal };
     try {
-      for await (const item of taggables(place, choice)) {
+      for await (const item of taggables(location, choice)) {
         await work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, ''));
         await this.outputReady();
       }

@@ -95,7 +95,7 @@ interface TransferFlags {
 
 /** The output options of a run. */
 export interface RunView {
-  readonly failureWords: (source: string) => string;
+  readonly failureText: (source: string) => string;
   /** No line per object, only the totals. */
   readonly isSummary: boolean;
   /** A mirror has more fields and always ends with the table; a copy shows it only without a progress bar. */
@@ -204,7 +204,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     close(): void;
     summarize(totals: TransferTotals): Promise<void>;
   }> {
-    const { ownStream, placeName, sourceName } = await loadTransfers();
+    const { ownStream, locationName, sourceName } = await loadTransfers();
     const startMs = performance.now();
     const hasBar = this.terminal.isTty && !this.flags.quiet && !this.flags.json;
     const bar = hasBar ? await openProgress() : undefined;
@@ -214,7 +214,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     return {
       listener: {
         onStart: (item, totals) => {
-          const [source, target] = [sourceName(item.source), placeName(item.target)];
+          const [source, target] = [sourceName(item.source), locationName(item.target)];
           caption = printable(source);
           show(totals);
           isDataOnStdout ||= item.target.kind === 'local' && ownStream(item.target.text) === process.stdout;
@@ -233,7 +233,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
           this.flushOutput();
         },
         onBytes: show,
-        onFailed: (item, error) => this.notCopied(view.failureWords(sourceName(item.source)), error),
+        onFailed: (item, error) => this.notCopied(view.failureText(sourceName(item.source)), error),
       },
       close: () => bar?.close(),
       summarize: async (totals) => {

@@ -2,7 +2,7 @@
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { loadReplicationAdmin, type ReplicationAdmin, type Site, type SitesResult } from '../../client/index.js';
-import { parseSize, type PlaceUse } from '../../operations/index.js';
+import { parseSize, type LocationUse } from '../../operations/index.js';
 import { AdminCommand } from '../admin/admin-command.js';
 import { argument } from '../cli/command.js';
 import { EXIT } from '../cli/exit-codes.js';
@@ -37,7 +37,7 @@ export abstract class ReplicationCommand<T extends typeof Command> extends Admin
   protected async replicatedBucket(
     text: string,
     takesPrefix = false,
-    use: PlaceUse = 'look',
+    use: LocationUse = 'look',
   ): Promise<{ readonly admin: ReplicationAdmin; readonly bucket: string; readonly prefix: string }> {
     const { admin, path } = await this.target(text, use);
     const [bucket = '', ...rest] = path.split('/');
@@ -61,7 +61,7 @@ export abstract class ReplicationCommand<T extends typeof Command> extends Admin
     const { sites = [], name } = await admin.sites().catch(failWith('Unable to fetch site replication info.'));
     if (sites.length === 0) throw new UsageError('Site replication is not enabled.');
     const peers = sites.filter((site) => site.name !== name);
-    const isAlias = this.place(text).kind === 'remote';
+    const isAlias = this.location(text).kind === 'remote';
     const info = isAlias
       ? await (await this.target(text)).admin.info().catch(failWith(`Unable to reach ${text}.`))
       : undefined;

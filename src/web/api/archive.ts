@@ -32,14 +32,14 @@ export async function sendArchive(
   });
   const gone = new AbortController();
   response.once('close', () => gone.abort());
-  const door = new OwnConnection(s3, message);
+  const endpoint = new OwnConnection(s3, message);
   const zip = new ZipStream(response);
   const missing: Buffer[] = [];
   try {
     for (const key of keys) {
       // In-memory requests that are refused need no I/O.
       await setImmediate();
-      const answer = await door.get(`/${bucket}/${encodePath(key)}`, gone.signal);
+      const answer = await endpoint.get(`/${bucket}/${encodePath(key)}`, gone.signal);
       if (answer.statusCode === 200)
         await zip.add({
           name: nameBelow(prefix, key),

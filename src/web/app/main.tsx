@@ -11,7 +11,7 @@ import { LogIn } from './login.js';
 import { Navigation } from './navigation.js';
 import { Confirmations } from './ui/confirm.js';
 import { Icon } from './ui/icon.js';
-import { News, Waiting } from './ui/notes.js';
+import { Toasts, Waiting } from './ui/notes.js';
 import { View } from './views.js';
 import './style/base.css';
 import './style/controls.css';
@@ -47,7 +47,7 @@ function App(): JSX.Element {
           <UploadList />
         </>
       )}
-      <News />
+      <Toasts />
     </div>
   );
 }

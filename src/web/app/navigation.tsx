@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { useCell } from './base/cell.js';
 import { time } from './base/format.js';
 import { useAction } from './base/load.js';
-import { addressOf, Link, usePlace } from './base/place.js';
+import { addressOf, Link, useRoute } from './base/route.js';
 import { logOut, may, session } from './base/session.js';
 import { choose, language, t } from './base/text.js';
 import { chooseTheme, theme, type Theme } from './base/theme.js';
@@ -22,7 +22,7 @@ interface Way {
 }
 
 export function Navigation(): JSX.Element {
-  const { path } = usePlace();
+  const { path } = useRoute();
   const [isOpen, setOpen] = useState(false);
   const user = useCell(session)?.name ?? '';
   const ways: readonly Way[] = [

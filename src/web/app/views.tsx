@@ -1,7 +1,7 @@
 /** Maps URLs to views. Administration views are loaded on demand. */
 import type { ComponentType, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { usePlace } from './base/place.js';
+import { useRoute } from './base/route.js';
 import { t } from './base/text.js';
 import { BucketSettings } from './bucket/settings.js';
 import { Buckets } from './files/buckets.js';
@@ -18,7 +18,7 @@ const LATER: Readonly<Record<string, Load>> = {
 };
 
 export function View(): JSX.Element {
-  const { path } = usePlace();
+  const { path } = useRoute();
   const [name = '', subject] = path;
   if (name === '') return <Buckets />;
   if (name === 'files' && subject !== undefined) return <Folder key={subject} bucket={subject} />;

@@ -7,7 +7,7 @@ import { runHeal } from '../../../src/operations/cluster/heal-run.js';
 import { jsonObjects } from '../../../src/client/admin/json-stream.js';
 import type { HealResultItem } from '../../../src/client/admin/types.js';
 import { answer, withServer, type Reply } from '../fake-server.js';
-import { cluster } from './answers.js';
+import { cluster } from './responses.js';
 
 const json = (value: unknown): Reply => answer(200, JSON.stringify(value), { 'content-type': 'application/json' });
 

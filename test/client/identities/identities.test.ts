@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Identities, ldapLogin } from '../../../src/client/identities/index.js';
 import { sealPayload, unsealPayload } from '../../../src/wire/index.js';
 import { writeZip } from '../../../src/zip/index.js';
-import { answer, withServer, type Asked, type Reply } from '../fake-server.js';
+import { answer, withServer, type ReceivedRequest, type Reply } from '../fake-server.js';
 
 /** What the client of `withServer` signs with. */
 const SECRET = 'sk';
@@ -11,7 +11,7 @@ const sealed = async (value: unknown): Promise<Reply> => {
   const body = await sealPayload(SECRET, Buffer.from(JSON.stringify(value)));
   return (_asked, response) => void response.writeHead(200).end(body);
 };
-const opened = async (asked: Asked | undefined): Promise<unknown> =>
+const opened = async (asked: ReceivedRequest | undefined): Promise<unknown> =>
   JSON.parse((await unsealPayload(SECRET, asked?.body ?? Buffer.alloc(0))).toString());
 
 it('encrypts the secret key of a new user with that of the caller', async () => {

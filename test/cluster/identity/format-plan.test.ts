@@ -44,7 +44,7 @@ function started(
 }
 const slots = (answers: FormatResponse[], setSize?: number) =>
   started(answers, setSize).drives.map(
-    ({ place }) => place && place.setIndex * (setSize ?? answers.length) + place.slot,
+    ({ slotPosition }) => slotPosition && slotPosition.setIndex * (setSize ?? answers.length) + slotPosition.slot,
   );
 const four = format(1, 4);
 const all = (of: PoolFormat) => of.sets.flat().map((_, index) => member(of, index));
@@ -98,12 +98,12 @@ describe('drives with a format', () => {
 
   it('an emptied drive gets the identity of its slot, to be healed', () => {
     const [, , third] = started([member(four, 0), member(four, 1), unformatted, member(four, 3)]).drives;
-    expect(third).toMatchObject({ condition: 'unformatted', place: { setIndex: 0, slot: 2 }, isToFormat: true });
+    expect(third).toMatchObject({ condition: 'unformatted', slotPosition: { setIndex: 0, slot: 2 }, isToFormat: true });
   });
 
   it('an emptied drive among reordered drives gets the only free slot', () => {
     expect(started([member(four, 3), unformatted, member(four, 1), member(four, 0)]).drives[1]).toMatchObject({
-      place: { slot: 2 },
+      slotPosition: { slot: 2 },
       isToFormat: true,
     });
   });
@@ -112,7 +112,7 @@ describe('drives with a format', () => {
     const [, second, third] = started([member(four, 3), unformatted, unformatted, member(four, 0)]).drives;
     for (const drive of [second, third]) {
       expect(drive).toMatchObject({ condition: 'unformatted', isToFormat: false });
-      expect(drive!.place).toBeUndefined();
+      expect(drive!.slotPosition).toBeUndefined();
     }
   });
 
@@ -168,7 +168,7 @@ describe('drives with a format', () => {
     expect(started([member(four, 0), answer, member(four, 2), member(four, 3)]).drives[1]).toMatchObject({
       condition,
       isToFormat: false,
-      place: { slot: 1 },
+      slotPosition: { slot: 1 },
     });
   });
 
@@ -242,7 +242,9 @@ describe('any combination of drives', () => {
           return;
         }
         const { drives, format: reference } = result;
-        const taken = drives.flatMap(({ place }) => (place === undefined ? [] : [place.setIndex * 4 + place.slot]));
+        const taken = drives.flatMap(({ slotPosition }) =>
+          slotPosition === undefined ? [] : [slotPosition.setIndex * 4 + slotPosition.slot],
+        );
         expect(new Set(taken).size).toBe(taken.length);
         drives.forEach((drive, position) => {
           const said = answers[position]!;
@@ -250,7 +252,7 @@ describe('any combination of drives', () => {
           if (drive.condition === 'ok')
             expect(said).toMatchObject({
               kind: 'formatted',
-              driveId: reference.sets[drive.place!.setIndex]![drive.place!.slot],
+              driveId: reference.sets[drive.slotPosition!.setIndex]![drive.slotPosition!.slot],
             });
           else expect(drive.remark).toContain(drive.path);
         });

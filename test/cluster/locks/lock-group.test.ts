@@ -26,13 +26,13 @@ async function started(names: readonly string[] = THREE): Promise<LockNet> {
 }
 
 /** Outcome of a wish for a lock, with how long it took in virtual time. */
-interface Wish {
+interface LockAttempt {
   lock?: LockHandle;
   error?: StorageError;
   tookMs?: number;
 }
-function wish(node: string, name = 'bucket/key', mode: LockMode = 'write', timeoutMs = 60_000): Wish {
-  const result: Wish = {};
+function attemptLock(node: string, name = 'bucket/key', mode: LockMode = 'write', timeoutMs = 60_000): LockAttempt {
+  const result: LockAttempt = {};
   const startedMs = performance.now();
   net
     .node(node)
@@ -45,7 +45,7 @@ function wish(node: string, name = 'bucket/key', mode: LockMode = 'write', timeo
 }
 const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 async function locked(node: string, name?: string, mode?: LockMode): Promise<LockHandle> {
-  const wished = wish(node, name, mode);
+  const wished = attemptLock(node, name, mode);
   await pass(50);
   expect(wished.error).toBeUndefined();
   return wished.lock!;
@@ -69,7 +69,7 @@ describe('a distributed lock', () => {
   it('is held by one writer, and passes to the next on release', async () => {
     await started();
     const first = await locked('a');
-    const second = wish('b');
+    const second = attemptLock('b');
     await pass(3000);
     expect(second.lock).toBeUndefined();
     first.release();
@@ -84,9 +84,9 @@ describe('a distributed lock', () => {
   it('is shared by readers, and a writer that waits comes before later readers', async () => {
     await started();
     const readers = [await locked('a', 'k', 'read'), await locked('b', 'k', 'read')];
-    const writer = wish('c', 'k');
+    const writer = attemptLock('c', 'k');
     await pass(100);
-    const late = wish('a', 'k', 'read');
+    const late = attemptLock('a', 'k', 'read');
     await pass(500);
     for (const reader of readers) reader.release();
     await pass(600);
@@ -100,7 +100,7 @@ describe('a distributed lock', () => {
   it('is renewed across leases for as long as it is held', async () => {
     await started();
     const first = await locked('a');
-    const second = wish('b', 'bucket/key', 'write', 300_000);
+    const second = attemptLock('b', 'bucket/key', 'write', 300_000);
     await pass(120_000);
     await first.check();
     expect(first.signal.aborted).toBe(false);
@@ -110,7 +110,7 @@ describe('a distributed lock', () => {
   it('times out after the requested wait', async () => {
     await started();
     await locked('a');
-    const second = wish('b', 'bucket/key', 'write', 4000);
+    const second = attemptLock('b', 'bucket/key', 'write', 4000);
     await pass(6000);
     expect(second.error?.code).toBe('timed-out');
   });
@@ -139,7 +139,7 @@ describe('the lock of a node that is killed', () => {
     await started();
     await locked('a');
     net.node('a').kill();
-    const next = wish('b');
+    const next = attemptLock('b');
     await pass(10_000);
     expect(next.lock).toBeDefined();
     expect(next.tookMs).toBeLessThan(10_000);
@@ -149,7 +149,7 @@ describe('the lock of a node that is killed', () => {
     await started();
     await locked('a');
     net.node('a').group.close();
-    const next = wish('b');
+    const next = attemptLock('b');
     await pass(100);
     expect(next.lock).toBeDefined();
   });
@@ -160,7 +160,7 @@ describe('the lock of a node that is killed', () => {
     net.node('a').kill();
     await pass(500);
     net.start('a');
-    const next = wish('b');
+    const next = attemptLock('b');
     await pass(3000);
     expect(next.lock).toBeDefined();
   });
@@ -172,7 +172,7 @@ describe('a lock whose holder is partitioned', () => {
     const first = await locked('a');
     net.cut('a', 'b');
     net.cut('a', 'c');
-    const next = wish('b');
+    const next = attemptLock('b');
     let lostMs: number | undefined;
     first.signal.addEventListener('abort', () => (lostMs = performance.now()));
     for (let waitedMs = 0; next.lock === undefined && waitedMs < 12_000; waitedMs += 10) {
@@ -195,10 +195,10 @@ describe('a lock whose holder is partitioned', () => {
     await started();
     net.cut('a', 'b');
     net.cut('a', 'c');
-    const first = wish('a');
+    const first = attemptLock('a');
     await pass(10_000);
     expect(first.error?.code).toBe('write-quorum');
-    const second = wish('a', 'another');
+    const second = attemptLock('a', 'another');
     await pass(2500);
     expect(second.error?.code).toBe('write-quorum');
     net.heal();
@@ -213,7 +213,7 @@ describe('a node that restarts', () => {
     const first = await locked('a'); // By a and b.
     net.node('b').kill();
     net.start('b');
-    const second = wish('c');
+    const second = attemptLock('c');
     await pass(100);
     expect(second.lock).toBeUndefined();
     await pass(5000);
@@ -229,7 +229,7 @@ describe('a node that restarts', () => {
     net.node('c').kill();
     net.node('b').kill();
     net.start('b');
-    const early = wish('a', 'k', 'write', 4000);
+    const early = attemptLock('a', 'k', 'write', 4000);
     await pass(5000);
     expect(early.error).toBeDefined();
     await pass(5000);
@@ -243,7 +243,7 @@ describe('nodes that start together while one is offline', () => {
       net = new LockNet(THREE, { ...systemRandom, fraction: () => 0.5 });
       net.node('c').kill();
       await pass(afterMs);
-      const wished = wish('a');
+      const wished = attemptLock('a');
       await pass(9500 - afterMs);
       expect(wished.error).toBeUndefined();
       expect(wished.lock, `asked for after ${afterMs} ms`).toBeDefined();
@@ -254,7 +254,7 @@ describe('nodes that start together while one is offline', () => {
   it('refuse a lock in time if too few are online', async () => {
     net = new LockNet(THREE, systemRandom);
     for (const name of ['b', 'c']) net.node(name).kill();
-    const wished = wish('a');
+    const wished = attemptLock('a');
     await pass(9000);
     expect(wished.error?.code).toBe('write-quorum');
   });

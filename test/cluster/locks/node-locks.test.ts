@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 
 import { LocalLocker, NodeLocker, serveNodeLocks } from '../../../src/cluster/index.js';
 import type { Peer } from '../../../src/net/index.js';
-import { answeringNode, connectionTo, stateOf } from '../../net/peer/peers.js';
+import { listeningNode, connectionTo, stateOf } from '../../net/peer/peers.js';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
@@ -20,7 +20,7 @@ async function node(): Promise<{
   readonly workers: readonly [Worker, Worker];
   readonly changes: () => number;
 }> {
-  const answering = await answeringNode('node');
+  const answering = await listeningNode('node');
   const locker = new LocalLocker();
   let changes = 0;
   serveNodeLocks(answering.server, locker, () => changes++);

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { SystemClock } from '../../../src/base/index.js';
 import { LockTable, RemoteLocks, serveLocks } from '../../../src/cluster/index.js';
 import type { Peer } from '../../../src/net/index.js';
-import { answeringNode, connectionTo, stateOf } from '../../net/peer/peers.js';
+import { listeningNode, connectionTo, stateOf } from '../../net/peer/peers.js';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
@@ -14,7 +14,7 @@ const owner = { node: 'dialing:9000', process: 'dialing-process' };
 
 /** The table of a node, and another node's view of it. */
 async function pair(): Promise<{ readonly table: LockTable; readonly remote: RemoteLocks; readonly peer: Peer }> {
-  const node = await answeringNode('answering:9000');
+  const node = await listeningNode('answering:9000');
   const table = new LockTable({ node: node.name, peers: [owner.node], clock: new SystemClock() });
   serveLocks(node.server, table);
   const peer = connectionTo(node);
@@ -67,7 +67,7 @@ describe('the lock table of another node', () => {
           Array.isArray((payload as { claims?: unknown }).claims)
         )
           continue;
-        await expect(peer.call(operation, payload, { lane: 'control' })).rejects.toMatchObject({
+        await expect(peer.call(operation, payload, { connectionKind: 'control' })).rejects.toMatchObject({
           fault: 'unsupported',
         });
       }

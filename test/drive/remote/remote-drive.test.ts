@@ -14,12 +14,12 @@ import { describeDrive } from '../../contracts/drive.js';
 import { bytesOf, keysOf, putOf, putWithParts, readPart, refusal } from '../../contracts/drive-samples.js';
 import { driveAt } from '../../doubles/kept-threads.js';
 import { faultyLine, type FaultyLine } from '../../net/peer/faulty-line.js';
-import { answeringNode, connectionTo, stateOf, type TestNode } from '../../net/peer/peers.js';
+import { listeningNode, connectionTo, stateOf, type TestNode } from '../../net/peer/peers.js';
 
 describeDrive('RemoteDrive', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'mts-remote-'));
   const own = driveAt(folder);
-  const node = await answeringNode('owner:9000');
+  const node = await listeningNode('owner:9000');
   serveDrives(node.server, {
     find: (path) => (path === folder ? own : undefined),
     openGuest: (path) => new LocalDrive(path),
@@ -54,7 +54,7 @@ describe('RemoteDrive over a faulty connection', () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'mts-remote-'));
     own = new LocalDrive(folder);
-    node = await answeringNode('owner:9000', { timeouts });
+    node = await listeningNode('owner:9000', { timeouts });
     serveDrives(node.server, {
       find: (path) => (path === folder ? own : undefined),
       openGuest: (path) => new LocalDrive(path),

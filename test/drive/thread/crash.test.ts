@@ -131,7 +131,7 @@ interface Scenario {
   readonly name: string;
   readonly before: (drive: Process) => Promise<void>;
   /** Must tell when the stage and the commit were acknowledged. */
-  readonly act: (drive: Process, told: (step: 'staged' | 'committed') => void) => Promise<void>;
+  readonly act: (drive: Process, acknowledged: (step: 'staged' | 'committed') => void) => Promise<void>;
   readonly after: readonly string[] | undefined;
   /** What may be seen besides, between a crash and the recovery. */
   readonly between?: readonly string[];
@@ -140,13 +140,13 @@ interface Scenario {
 async function put(
   drive: Process,
   change: VersionChange,
-  told?: (step: 'staged' | 'committed') => void,
+  acknowledged?: (step: 'staged' | 'committed') => void,
   transaction: string = randomUUID(),
 ): Promise<void> {
   await drive.stage(transaction, 'a/key', change);
-  told?.('staged');
+  acknowledged?.('staged');
   await drive.call('commit', [transaction, false]);
-  told?.('committed');
+  acknowledged?.('committed');
   await drive.call('settle', [transaction]);
 }
 
@@ -154,12 +154,12 @@ async function putParts(
   drive: Process,
   text: string,
   modTimeNs: bigint,
-  told?: (step: 'staged' | 'committed') => void,
+  acknowledged?: (step: 'staged' | 'committed') => void,
   dataDir: string = randomUUID(),
 ): Promise<void> {
   const transaction = randomUUID();
   await drive.writePart(transaction, dataDir, text);
-  await put(drive, putOf({ dataDir, modTimeNs }), told, transaction);
+  await put(drive, putOf({ dataDir, modTimeNs }), acknowledged, transaction);
 }
 
 const OTHER = '11111111-0000-4000-8000-000000000001';
@@ -168,35 +168,40 @@ const UPLOAD = `multipart/${'0'.repeat(64)}/upload`;
 const nothing = (): Promise<void> => Promise.resolve();
 
 const scenarios: readonly Scenario[] = [
-  { name: 'a new object', before: nothing, act: (drive, told) => put(drive, putOf({}, 'new'), told), after: ['new'] },
+  {
+    name: 'a new object',
+    before: nothing,
+    act: (drive, acknowledged) => put(drive, putOf({}, 'new'), acknowledged),
+    after: ['new'],
+  },
   {
     name: 'a new object with part files',
     before: nothing,
-    act: (drive, told) => putParts(drive, 'new', 2n, told),
+    act: (drive, acknowledged) => putParts(drive, 'new', 2n, acknowledged),
     after: ['new'],
   },
   {
     name: 'an overwrite',
     before: (drive) => put(drive, putOf({ modTimeNs: 1n }, 'old')),
-    act: (drive, told) => put(drive, putOf({ modTimeNs: 2n }, 'new'), told),
+    act: (drive, acknowledged) => put(drive, putOf({ modTimeNs: 2n }, 'new'), acknowledged),
     after: ['new'],
   },
   {
     name: 'an overwrite of part files',
     before: (drive) => putParts(drive, 'old', 1n),
-    act: (drive, told) => putParts(drive, 'new', 2n, told),
+    act: (drive, acknowledged) => putParts(drive, 'new', 2n, acknowledged),
     after: ['new'],
   },
   {
     name: 'an overwrite of part files by inline data',
     before: (drive) => putParts(drive, 'old', 1n),
-    act: (drive, told) => put(drive, putOf({ modTimeNs: 2n }, 'new'), told),
+    act: (drive, acknowledged) => put(drive, putOf({ modTimeNs: 2n }, 'new'), acknowledged),
     after: ['new'],
   },
   {
     name: 'the same data dir written again',
     before: (drive) => putParts(drive, 'same', 1n, undefined, SHARED_DIR),
-    act: (drive, told) => putParts(drive, 'same', 1n, told, SHARED_DIR),
+    act: (drive, acknowledged) => putParts(drive, 'same', 1n, acknowledged, SHARED_DIR),
     after: ['same'],
     // Two folders cannot change places in one step. Healing does this, to a data dir that was broken anyway.
     between: ['no data'],
@@ -204,19 +209,19 @@ const scenarios: readonly Scenario[] = [
   {
     name: 'one more version',
     before: (drive) => putParts(drive, 'old', 1n),
-    act: (drive, told) => put(drive, putOf({ versionId: OTHER, modTimeNs: 2n }, 'new'), told),
+    act: (drive, acknowledged) => put(drive, putOf({ versionId: OTHER, modTimeNs: 2n }, 'new'), acknowledged),
     after: ['new', 'old'],
   },
   {
     name: 'a removal',
     before: (drive) => putParts(drive, 'old', 1n),
-    act: (drive, told) => put(drive, { kind: 'remove', versionId: 'null' }, told),
+    act: (drive, acknowledged) => put(drive, { kind: 'remove', versionId: 'null' }, acknowledged),
     after: undefined,
   },
   {
     name: 'a removal of inline data',
     before: (drive) => put(drive, putOf({ modTimeNs: 1n }, 'old')),
-    act: (drive, told) => put(drive, { kind: 'remove', versionId: 'null' }, told),
+    act: (drive, acknowledged) => put(drive, { kind: 'remove', versionId: 'null' }, acknowledged),
     after: undefined,
   },
   {
@@ -225,7 +230,7 @@ const scenarios: readonly Scenario[] = [
       await putParts(drive, 'old', 1n);
       await put(drive, putOf({ versionId: OTHER, modTimeNs: 2n }, 'stays'));
     },
-    act: (drive, told) => put(drive, { kind: 'remove', versionId: 'null' }, told),
+    act: (drive, acknowledged) => put(drive, { kind: 'remove', versionId: 'null' }, acknowledged),
     after: ['stays'],
   },
   {
@@ -238,8 +243,12 @@ const scenarios: readonly Scenario[] = [
       const meta = parcel.add(bytesOf('meta'));
       await drive.call('commitPart', ['part', UPLOAD, SHARED_DIR, 1, meta], parcel.seal());
     },
-    act: (drive, told) =>
-      put(drive, { ...putOf({ dataDir: SHARED_DIR, modTimeNs: 2n }), dataFrom: `${UPLOAD}/${SHARED_DIR}` }, told),
+    act: (drive, acknowledged) =>
+      put(
+        drive,
+        { ...putOf({ dataDir: SHARED_DIR, modTimeNs: 2n }), dataFrom: `${UPLOAD}/${SHARED_DIR}` },
+        acknowledged,
+      ),
     after: ['new'],
   },
 ];
@@ -247,7 +256,7 @@ const scenarios: readonly Scenario[] = [
 let root: string;
 
 /** Everything below the bucket that no version of the object accounts for. */
-async function litter(drive: Process): Promise<string[]> {
+async function leftovers(drive: Process): Promise<string[]> {
   const found = readdirSync(join(root, 'bucket'), { recursive: true, encoding: 'utf8' }).filter((path) => path !== 'a');
   const bytes = await drive.call('readXlMeta', ['bucket', 'a/key', true]).catch(() => undefined);
   const known = new Set(['a/key', 'a/key/xl.meta']);
@@ -263,19 +272,19 @@ async function litter(drive: Process): Promise<string[]> {
 async function runUntilKilled(
   scenario: Scenario,
   calls: number,
-): Promise<{ isDead: boolean; told: Set<string>; before: string[] | undefined }> {
+): Promise<{ isDead: boolean; acknowledged: Set<string>; before: string[] | undefined }> {
   root = mkdtempSync(join(tmpdir(), 'mts-crash-'));
   mkdirSync(join(root, 'bucket'));
   const first = new Process(root);
   await scenario.before(first);
   const before = await contents(first);
-  const told = new Set<string>();
+  const acknowledged = new Set<string>();
   const killed = killAfter(calls);
   try {
-    await Promise.race([scenario.act(first, (step) => told.add(step)), killed.death]).catch(() => undefined);
+    await Promise.race([scenario.act(first, (step) => acknowledged.add(step)), killed.death]).catch(() => undefined);
     // What the dead process still had planned must not happen either.
     for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
-    return { isDead: killed.isDead(), told, before };
+    return { isDead: killed.isDead(), acknowledged, before };
   } finally {
     live();
   }
@@ -292,8 +301,8 @@ describe('after a kill at any file call', () => {
       it(`${scenario.name} is consistent when it is rolled ${decision}`, async () => {
         let calls = 0;
         for (; ; calls++) {
-          const { isDead, told, before } = await runUntilKilled(scenario, calls);
-          const where = `killed at call ${calls}, ${[...told].join(', ') || 'nothing'} acknowledged`;
+          const { isDead, acknowledged, before } = await runUntilKilled(scenario, calls);
+          const where = `killed at call ${calls}, ${[...acknowledged].join(', ') || 'nothing'} acknowledged`;
           const next = new Process(root);
           const found: StagedTransaction[] = await next.call('listStaged', [[]]);
           const seen = JSON.stringify(await contents(next));
@@ -302,8 +311,8 @@ describe('after a kill at any file call', () => {
             [before, scenario.after, scenario.between].map((one) => JSON.stringify(one)),
             `${where}: seen at once`,
           ).toContain(seen);
-          if (told.has('committed')) expect(isThere, `${where}: an acknowledged change is there`).toBe(true);
-          else if (told.has('staged') && !isThere)
+          if (acknowledged.has('committed')) expect(isThere, `${where}: an acknowledged change is there`).toBe(true);
+          else if (acknowledged.has('staged') && !isThere)
             expect(
               found.map((one) => one.state),
               `${where}: a staged change is known`,
@@ -322,7 +331,7 @@ describe('after a kill at any file call', () => {
               `${where}: work area`,
             ).toEqual([]),
           );
-          expect(await litter(next), `${where}: litter`).toEqual([]);
+          expect(await leftovers(next), `${where}: litter`).toEqual([]);
           rmSync(root, { recursive: true, force: true });
           if (!isDead) break;
         }

@@ -80,7 +80,7 @@ describe('client libraries, over HTTP and over TLS with virtual-hosted-style req
     execFileSync('keytool', ['-importcert', '-noprompt', '-file', certificate, '-keystore', trusted, '-storepass', 'changeit'], { stdio: 'ignore' }); // prettier-ignore
     writeFileSync(hosts, `127.0.0.1 ${DOMAIN} aws-sdk-java-session.${DOMAIN}\n`);
     await expectSessions('java', [
-      // A short life: the second compiler would not pay.
+      // A short-lived process: the second compiler would not pay.
       '-XX:TieredStopAtLevel=1',
       `-Djdk.net.hosts.file=${hosts}`,
       `-Djavax.net.ssl.trustStore=${trusted}`,

@@ -68,12 +68,12 @@ function flip(path: string, at = 0.5): void {
 
 /** Takes something away, to be put back. */
 function away(path: string): { readonly back: () => void } {
-  const place = `${cluster.root}/away-${Math.random()}`;
-  renameSync(path, place);
+  const location = `${cluster.root}/away-${Math.random()}`;
+  renameSync(path, location);
   return {
     back: () => {
       rmSync(path, { recursive: true, force: true });
-      renameSync(place, path);
+      renameSync(location, path);
     },
   };
 }
@@ -96,7 +96,7 @@ async function deepHeal(): Promise<string> {
 const DAMAGES: Readonly<
   Record<
     string,
-    { readonly body: Buffer; readonly mendedBy?: 'deep heal' | 'nobody'; readonly damage: (folder: string) => void }
+    { readonly body: Buffer; readonly healedBy?: 'deep heal' | 'nobody'; readonly damage: (folder: string) => void }
   >
 > = {
   'a flipped bit in a part': { body: LARGE, damage: (folder) => flip(partOf(folder)) },
@@ -104,7 +104,7 @@ const DAMAGES: Readonly<
   'an empty part': { body: LARGE, damage: (folder) => truncateSync(partOf(folder), 0) },
   'a part that is too long': {
     body: LARGE,
-    mendedBy: 'deep heal',
+    healedBy: 'deep heal',
     damage: (folder) => appendFileSync(partOf(folder), 'more'),
   },
   'no part': { body: LARGE, damage: (folder) => rmSync(partOf(folder)) },
@@ -134,7 +134,7 @@ const DAMAGES: Readonly<
   // Nothing of ours: it is left alone, and said.
   'a file in place of the folder': {
     body: SMALL,
-    mendedBy: 'nobody',
+    healedBy: 'nobody',
     damage: (folder) => {
       rmSync(folder, { recursive: true });
       writeFileSync(folder, 'not a folder');
@@ -165,8 +165,8 @@ describe('an object that is damaged on as many drives as the parity', () => {
     const mended = (key: string): boolean[] =>
       folders(key).map((folder, slot) => sameContent(contentOf(folder), before.get(key)![slot]!));
     const isMended = (key: string): boolean => !mended(key).includes(false);
-    for (const { name, key, mendedBy } of names) {
-      if (mendedBy === undefined)
+    for (const { name, key, healedBy } of names) {
+      if (healedBy === undefined)
         await until(
           `${name} is mended`,
           () => isMended(key),
@@ -175,9 +175,9 @@ describe('an object that is damaged on as many drives as the parity', () => {
         );
     }
     const said = await deepHeal();
-    for (const { name, key, mendedBy } of names) {
-      expect(isMended(key), `${name}: ${String(mended(key))}\n${said}`).toBe(mendedBy !== 'nobody');
-      if (mendedBy === 'nobody') expect(said).toContain(`cannot stage a change of test1/${key}`);
+    for (const { name, key, healedBy } of names) {
+      expect(isMended(key), `${name}: ${String(mended(key))}\n${said}`).toBe(healedBy !== 'nobody');
+      if (healedBy === 'nobody') expect(said).toContain(`cannot stage a change of test1/${key}`);
     }
   });
 });
@@ -420,7 +420,7 @@ describe('a drive in an unexpected state', () => {
       const before = [1, 2].map((drive) => contentOf(node(1).drive(drive)));
       await node(1).start();
       for (const drive of [1, 2])
-        await node(1).says(new RegExp(`m1/e${drive} belongs to deployment .* nothing is written to it`));
+        await node(1).waitForOutput(new RegExp(`m1/e${drive} belongs to deployment .* nothing is written to it`));
       await put(node(1), 'started', LARGE);
       expect((await get(node(1), 'started')).equals(LARGE)).toBe(true);
       expect([1, 2].map((drive) => sameContent(contentOf(node(1).drive(drive)), before[drive - 1]!))).toEqual([

@@ -1,6 +1,6 @@
 /**
  * What an operator of 2017 did to three machines with two drives each, one after another, and wrote down. The same here,
- * in one life of one cluster.
+ * in one run of one cluster.
  * @module-tag long
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
@@ -123,7 +123,7 @@ describe('a cluster of three machines with two drives each', () => {
         () => cluster.output,
       );
       await until('all six drives count', async () => (await m1.health('cluster')) === 200);
-      await m1.says(/drives? online/);
+      await m1.waitForOutput(/drives? online/);
       for (const node of cluster.nodes) expect(await keys(node)).toEqual(OBJECTS);
     },
   );

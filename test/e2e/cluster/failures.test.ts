@@ -161,7 +161,7 @@ describe('a cluster of three machines with two drives each', () => {
     );
     const { result } = JSON.parse(stdout) as { result: { results: { host: string; err?: string }[] } };
     expect(result.results).toEqual(cluster.nodes.map(({ host }) => ({ host: `${host}:${cluster.port}` })));
-    for (const one of cluster.nodes) await one.says(/restarting at an operator's request/);
+    for (const one of cluster.nodes) await one.waitForOutput(/restarting at an operator's request/);
   });
 
   it('L1: overwrites an object that is being read without waiting, and the reader gets the complete old object', async () => {

@@ -279,7 +279,7 @@ export class TestNode {
   }
 
   /** Waits for a line in the output of its latest launch, and returns the line. */
-  says(pattern: RegExp, limitMs = WAIT_MS): Promise<string> {
+  waitForOutput(pattern: RegExp, limitMs = WAIT_MS): Promise<string> {
     return until(
       `node ${this.machine} says ${String(pattern)}`,
       () => this.#outputSinceLaunch.split('\n').find((line) => pattern.test(line)),

@@ -10,11 +10,11 @@ export interface Hosts {
   address(machine: number): string;
   /** Words before a command that make it run on the machine. */
   on(machine: number): readonly string[];
-  /** Whatever one sends to the other vanishes, both ways, and nobody is told. */
+  /** Whatever one sends to the other vanishes, both ways, and neither is notified. */
   cut(a: number, b: number): void;
   /** The same in one direction: the other is still heard. */
   silence(from: number, to: number): void;
-  mend(): void;
+  reconnect(): void;
   close(): void;
 }
 
@@ -35,7 +35,7 @@ export class LoopbackHosts implements Hosts {
     this.cut();
   }
 
-  mend(): void {
+  reconnect(): void {
     // Nothing can be cut.
   }
 
@@ -106,7 +106,7 @@ export class NamespaceHosts implements Hosts {
     this.#cuts.push([from, to]);
   }
 
-  mend(): void {
+  reconnect(): void {
     for (const [from, to] of this.#cuts.splice(0))
       ip('-n', this.#space(from), 'neigh', 'del', this.address(to), 'dev', this.#inside(from));
   }

@@ -29,8 +29,8 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 describe('an incompatible node', () => {
   it('with different credentials is rejected, both sides log it, and the others continue', async () => {
     node(3).launch({ env: { MINIO_ROOT_PASSWORD: 'another-secret' } });
-    await node(3).says(/credentials/i);
-    await node(1).says(/credentials/i);
+    await node(3).waitForOutput(/credentials/i);
+    await node(1).waitForOutput(/credentials/i);
     await put(node(1), 'meanwhile', 'x');
     expect(await node(3).health('cluster')).toBe(503);
     await node(3).stop();
@@ -40,16 +40,16 @@ describe('an incompatible node', () => {
   it('with different arguments is rejected, both sides log the differing drive, and the others continue', async () => {
     const { args } = cluster;
     node(3).launch({ args: [args[1]!, args[0]!, ...args.slice(2)] });
-    await node(3).says(/as drive 1, node/);
-    await node(1).says(/as drive 1, node/);
+    await node(3).waitForOutput(/as drive 1, node/);
+    await node(1).waitForOutput(/as drive 1, node/);
     await put(node(2), 'meanwhile', 'y');
     await node(3).stop();
   });
 
   it('with a skewed clock is rejected, both sides log the skew, and the others continue', async () => {
     node(3).launch({ env: clockAhead(600_000) });
-    await node(3).says(/clock is \d+\.\d s behind/);
-    await node(1).says(/clock is \d+\.\d s ahead/);
+    await node(3).waitForOutput(/clock is \d+\.\d s behind/);
+    await node(1).waitForOutput(/clock is \d+\.\d s ahead/);
     await put(node(2), 'meanwhile', 'y');
     await node(3).stop();
   });
@@ -57,7 +57,7 @@ describe('an incompatible node', () => {
   it('with a clock skew of a few seconds joins with a warning, and the last write wins', async () => {
     node(3).launch({ env: clockAhead(5000) });
     await node(3).ready();
-    await node(1).says(/the clock of node \S+ is \d\.\d s ahead of this node's/);
+    await node(1).waitForOutput(/the clock of node \S+ is \d\.\d s ahead of this node's/);
     for (let round = 0; round < 3; round++) {
       for (const machine of [3, 1, 2]) {
         await put(node(machine), 'clocks', `${machine} in round ${round}`);
@@ -78,7 +78,7 @@ describe('a cluster started with other drives than its format has', () => {
     for (const one of cluster.nodes) await one.stop();
     const more = [1, 2].map((machine) => `http://${node(machine).host}:${cluster.port}${cluster.root}/m${machine}/e3`);
     for (const one of cluster.nodes) one.launch({ args: [...cluster.args, ...more] });
-    for (const one of cluster.nodes) await one.says(/belongs to a pool of 6 drives, but .* specifies 8/);
+    for (const one of cluster.nodes) await one.waitForOutput(/belongs to a pool of 6 drives, but .* specifies 8/);
     for (const one of cluster.nodes) await until('it has ended', () => !one.isRunning);
   });
 });

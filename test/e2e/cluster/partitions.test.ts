@@ -24,7 +24,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     await put(node(1), 'before', LARGE);
   });
   afterEach(async () => {
-    cluster.hosts.mend();
+    cluster.hosts.reconnect();
     await Promise.all(cluster.nodes.map((one) => one.seesOthers()));
     // Of a connection that broke in a long cut one end may not know yet: the next ping tells it.
     await sleep(2500);
@@ -59,7 +59,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
       expect((await get(node(machine), 'p1')).equals(LARGE)).toBe(true);
       await put(node(machine), `after-${machine}`, 'x');
     }
-    cluster.hosts.mend();
+    cluster.hosts.reconnect();
     await until(
       'the machine that was cut off reads what it missed',
       async () => (await outcomeOf(get(node(1), 'p1'))).value?.equals(LARGE),

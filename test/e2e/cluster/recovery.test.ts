@@ -27,7 +27,7 @@ it('shows only root what a waiting node waits for, and rebuilds format.json of t
   await Promise.all(cluster.nodes.map((node) => node.stop()));
   for (const node of lost) for (const drive of [1, 2]) node.empty(drive);
   survivor.launch();
-  await survivor.says(/waiting for the other nodes/, START_MS);
+  await survivor.waitForOutput(/waiting for the other nodes/, START_MS);
 
   const names = lost.map(({ host }) => `${host}:${cluster.port}`);
   const status = await mtsOn(survivor, ['cluster', 'status', 'srv']);

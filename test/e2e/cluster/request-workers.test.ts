@@ -91,7 +91,7 @@ async function killWorkerMidUpload(cluster: TestCluster): Promise<void> {
       );
       process.kill(writer, 'SIGKILL');
       await upload;
-      if (remote === receiver.pid) await sender.says(/request worker \d is serving again/);
+      if (remote === receiver.pid) await sender.waitForOutput(/request worker \d is serving again/);
       return remote !== receiver.pid;
     },
     100_000,

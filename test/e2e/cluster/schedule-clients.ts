@@ -46,7 +46,7 @@ export class ScheduleClients {
   /** Bytes by etag, of all that was ever sent. */
   readonly contents = new Map<string, Uint8Array>();
   /** Answers that are wrong whatever the order: bytes that nobody wrote, and errors that must not be. */
-  readonly wrongs: string[] = [];
+  readonly violations: string[] = [];
   readonly counts = new Map<string, number>();
   /** Version ids that puts were answered with. */
   readonly #versions = new Map<string, { readonly versionId: string; readonly value: string }[]>();
@@ -56,7 +56,7 @@ export class ScheduleClients {
     readonly nodes: readonly TestNode[],
     readonly buckets: readonly BucketUnderTest[],
     readonly keys: readonly string[],
-    /** What contents are told from those of other schedules by. */
+    /** Distinguishes contents from those of other schedules. */
     readonly seed: number,
   ) {}
 
@@ -134,7 +134,7 @@ export class ScheduleClients {
       ({ UploadId } = await node.client.send(new CreateMultipartUploadCommand(name)));
       ({ ETag } = await other.client.send(new UploadPartCommand({ ...name, UploadId, PartNumber: 1, Body: bytes })));
     } catch (error) {
-      this.#judge('part', `${bucket.name}/${key}`, error, ['NoSuchUpload']);
+      this.#checkError('part', `${bucket.name}/${key}`, error, ['NoSuchUpload']);
       return false;
     }
     return this.#change(
@@ -174,7 +174,7 @@ export class ScheduleClients {
         const bytes = await Body!.transformToByteArray();
         const wanted = this.contents.get(etag);
         if (wanted === undefined || Buffer.compare(bytes, wanted) !== 0)
-          this.wrongs.push(`${bucket.name}/${key}: ${bytes.length} bytes that nobody wrote, etag ${etag}`);
+          this.violations.push(`${bucket.name}/${key}: ${bytes.length} bytes that nobody wrote, etag ${etag}`);
         return etag;
       },
       versionId === undefined ? undefined : { versionId },
@@ -199,7 +199,7 @@ export class ScheduleClients {
       this.#count('list ok');
       return true;
     } catch (error) {
-      this.#judge('list', bucket.name, error);
+      this.#checkError('list', bucket.name, error);
       return false;
     }
   }
@@ -226,7 +226,7 @@ export class ScheduleClients {
     const found = await this.get(node, bucket, key, versionId);
     if (found === false) return;
     if (found !== undefined && found !== value)
-      this.wrongs.push(`${bucket.name}/${key}: asked for the version ${value}, got ${found}`);
+      this.violations.push(`${bucket.name}/${key}: asked for the version ${value}, got ${found}`);
     this.history.add({
       key: `${bucket.name}/${key}`,
       effect: { kind: 'read-version', value, isThere: found !== undefined },
@@ -253,7 +253,7 @@ export class ScheduleClients {
       return true;
     } catch (error) {
       this.history.add({ ...common, endMs: Infinity, openMs: performance.now() });
-      this.#judge(effect.kind, common.key, error, allowed);
+      this.#checkError(effect.kind, common.key, error, allowed);
       return false;
     }
   }
@@ -287,20 +287,20 @@ export class ScheduleClients {
         add(undefined);
         return undefined;
       }
-      this.#judge('get', `${bucket.name}/${key}`, error);
+      this.#checkError('get', `${bucket.name}/${key}`, error);
       return false;
     }
   }
 
   /** Errors that a client may get while things are broken; any other is a mistake of the server's. */
-  #judge(what: string, name: string, reason: unknown, allowed: readonly string[] = []): void {
+  #checkError(what: string, name: string, reason: unknown, allowed: readonly string[] = []): void {
     const error = reason as S3Error;
     const status = error.$metadata?.httpStatusCode;
     const words = [error.name, error.code, error.message].filter((word) => word !== undefined);
     const isBroken = (status === undefined || status === 200) && words.some((word) => BROKEN.has(word));
     this.#count(`${what} ${isBroken ? 'lost' : 'refused'}`);
     if (isBroken || status === 503 || allowed.includes(error.name ?? '')) return;
-    this.wrongs.push(`${what} of ${name} failed: ${status ?? ''} ${words.join(' ')}`);
+    this.violations.push(`${what} of ${name} failed: ${status ?? ''} ${words.join(' ')}`);
   }
 
   #remember(bucket: BucketUnderTest, key: string, versionId: string | undefined, value: string): void {

@@ -129,15 +129,16 @@ export class ScheduleFaults {
         await this.#moved(node, () => this.#swap(node, 3 * downMs));
         break;
       case 'rot':
-        this.#flip(this.options.buckets.flatMap((bucket) => objectFiles(join(this.#placeOf(this.victim), bucket))));
+        this.#flip(this.options.buckets.flatMap((bucket) => objectFiles(join(this.#locationOf(this.victim), bucket))));
         break;
       case 'rot-kept':
-        for (const drive of this.#rotting) this.#flip(objectFiles(join(this.#placeOf(drive), this.options.keptBelow)));
+        for (const drive of this.#rotting)
+          this.#flip(objectFiles(join(this.#locationOf(drive), this.options.keptBelow)));
         break;
     }
   }
 
-  #placeOf(drive: string): string {
+  #locationOf(drive: string): string {
     return this.#swapped.get(drive) ?? drive;
   }
 

@@ -80,7 +80,7 @@ export async function runSchedule(cluster: TestCluster, seed: number): Promise<S
     ...clients.counts,
     ...[...faults.counts].map(([kind, times]) => [`fault ${kind}`, times] as const),
   ]);
-  return { seed, findings: [...findings, ...clients.wrongs, ...clients.history.contradictions()], counts };
+  return { seed, findings: [...findings, ...clients.violations, ...clients.history.contradictions()], counts };
 }
 
 /** The faults are over: everything can be read, everything is healed, and the drives agree. */

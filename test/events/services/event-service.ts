@@ -13,8 +13,8 @@ import {
 export interface EventService extends AsyncDisposable {
   /** Settings of a target that tells it every event (format `access` where there is a choice): `endpoint` -> its address. */
   readonly settings: Readonly<Record<string, string>>;
-  /** Records of all that it was told so far, in order. */
-  heard(): Promise<readonly EventRecord[]>;
+  /** Records of all that it has received, in order. */
+  received(): Promise<readonly EventRecord[]>;
   /** Ends its process as a power cut does. */
   end(): Promise<void>;
   /** Starts it again, at the same address. */
@@ -24,13 +24,13 @@ export interface EventService extends AsyncDisposable {
 }
 
 const CAUSE = { principal: 'ada', address: '127.0.0.1', userAgent: 'test', requestId: '1', hostId: '2' };
-const PLACE = { region: '', deploymentId: 'a', endpoint: 'http://127.0.0.1:9000' };
+const ORIGIN = { region: '', deploymentId: 'a', endpoint: 'http://127.0.0.1:9000' };
 
 /** The nth change of an object. */
 export function change(key: string, count: number): EventRecord {
   const content = { size: count, etag: 'ab', metadata: new Map([['content-type', 'text/plain']]) };
   const happening = { name: 's3:ObjectCreated:Put', bucket: 'photos', key, modTimeNs: BigInt(count) } as const;
-  return eventRecord(happening, CAUSE, PLACE, Date.UTC(2026, 0, 1) + count, content);
+  return eventRecord(happening, CAUSE, ORIGIN, Date.UTC(2026, 0, 1) + count, content);
 }
 
 const settingsFor = (kind: string, settings: EventService['settings']): Settings =>
@@ -53,7 +53,7 @@ export const openTargets = (kind: string, settings: EventService['settings'], fo
   });
 
 /** As an administrator’s change of its settings tries it. @param kind of its settings: `notify_webhook` is `webhook` */
-export const trial = (
+export const testConnection = (
   kind: string,
   settings: EventService['settings'],
   authorities: readonly string[] = [],

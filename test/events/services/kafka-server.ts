@@ -75,7 +75,7 @@ export class KafkaServer extends ServiceProcess implements EventService {
     return { program: 'java', args: [...JAVA, 'kafka.Kafka', 'server.properties'] };
   }
 
-  async heard(): Promise<readonly EventRecord[]> {
+  async received(): Promise<readonly EventRecord[]> {
     const bootstrapBrokers = [`127.0.0.1:${this.ports.inner}`];
     const consumer = new Consumer({ clientId: 'test', groupId: 'test', bootstrapBrokers, retries: 0 });
     try {

@@ -6,7 +6,7 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import type { KeptObjects } from '../../contracts/kept-objects.js';
+import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
@@ -63,13 +63,13 @@ GRANT ALL ON events.* TO mts@'%';
   }
 
   protected override isUp(): Promise<boolean> {
-    return this.ask('SELECT 1').then(
+    return this.query('SELECT 1').then(
       () => true,
       () => false,
     );
   }
 
-  async ask<Row>(statement: string): Promise<readonly Row[]> {
+  async query<Row>(statement: string): Promise<readonly Row[]> {
     const connection = await createConnection({
       host: '127.0.0.1',
       port: this.port,
@@ -85,16 +85,16 @@ GRANT ALL ON events.* TO mts@'%';
   }
 
   async limitEventSize(): Promise<void> {
-    await this.ask('ALTER TABLE events ADD CHECK (LENGTH(event_data) <= 1048576)');
+    await this.query('ALTER TABLE events ADD CHECK (LENGTH(event_data) <= 1048576)');
   }
 
-  async heard(): Promise<readonly EventRecord[]> {
-    const rows = await this.ask<{ readonly event_data: Kept }>('SELECT event_data FROM events');
+  async received(): Promise<readonly EventRecord[]> {
+    const rows = await this.query<{ readonly event_data: Kept }>('SELECT event_data FROM events');
     return rows.flatMap(({ event_data: { Records } }) => Records);
   }
 
-  async objects(table: string): Promise<KeptObjects> {
-    const rows = await this.ask<{ key_name: string; value: Kept }>(`SELECT key_name, value FROM ${table}`);
+  async objects(table: string): Promise<NamespaceRows> {
+    const rows = await this.query<{ key_name: string; value: Kept }>(`SELECT key_name, value FROM ${table}`);
     return new Map(rows.map(({ key_name: key, value: { Records } }) => [key, Records]));
   }
 }

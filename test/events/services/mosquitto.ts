@@ -87,7 +87,7 @@ keyfile ${folder}/private.key
     await super.end();
   }
 
-  heard(): Promise<readonly EventRecord[]> {
+  received(): Promise<readonly EventRecord[]> {
     const records = this.messages.flatMap((text) => (JSON.parse(text) as { readonly Records: EventRecord[] }).Records);
     return Promise.resolve(records);
   }

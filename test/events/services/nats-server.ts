@@ -1,4 +1,4 @@
-/** A real NATS with JetStream, which keeps what the subject `events` is told. */
+/** A real NATS with JetStream, which keeps what the subject `events` receives. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
@@ -34,7 +34,7 @@ authorization {
     );
     await server.listen();
     if (!isTls)
-      await server.ask(async (connection) => {
+      await server.query(async (connection) => {
         const { streams } = await jetstreamManager(connection);
         await streams.add({ name: 'kept', subjects: ['events'] });
       });
@@ -63,7 +63,7 @@ authorization {
     return { program: 'nats-server', args: ['--config', join(this.folder, 'server.conf')] };
   }
 
-  async ask<T>(use: (connection: NatsConnection) => Promise<T>): Promise<T> {
+  async query<T>(use: (connection: NatsConnection) => Promise<T>): Promise<T> {
     const connection = await connect({ servers: `127.0.0.1:${this.port}`, user: 'ada', pass: 'ada-secret' });
     try {
       return await use(connection);
@@ -72,8 +72,8 @@ authorization {
     }
   }
 
-  heard(): Promise<readonly EventRecord[]> {
-    return this.ask(async (connection) => {
+  received(): Promise<readonly EventRecord[]> {
+    return this.query(async (connection) => {
       const stream = await jetstream(connection).streams.get('kept');
       const { messages } = (await stream.info()).state;
       const records: EventRecord[] = [];

@@ -86,7 +86,7 @@ export class Nsqd extends ServiceProcess implements EventService {
     await super.end();
   }
 
-  heard(): Promise<readonly EventRecord[]> {
+  received(): Promise<readonly EventRecord[]> {
     const records = this.messages.flatMap((text) => (JSON.parse(text) as { readonly Records: EventRecord[] }).Records);
     return Promise.resolve(records);
   }

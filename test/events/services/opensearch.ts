@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import type { KeptObjects } from '../../contracts/kept-objects.js';
+import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
 
@@ -74,13 +74,13 @@ export class OpenSearch extends ServiceProcess implements EventService {
   }
 
   protected override isUp(): Promise<boolean> {
-    return this.ask('GET', '/_cluster/health').then(
+    return this.query('GET', '/_cluster/health').then(
       () => true,
       () => false,
     );
   }
 
-  async ask(method: string, path: string, body?: object): Promise<unknown> {
+  async query(method: string, path: string, body?: object): Promise<unknown> {
     const answer = await fetch(`http://127.0.0.1:${this.port}${path}`, {
       method,
       headers: { 'content-type': 'application/json' },
@@ -92,16 +92,16 @@ export class OpenSearch extends ServiceProcess implements EventService {
 
   /** In the order in which they came. */
   async documents(index: string): Promise<readonly Found[]> {
-    await this.ask('POST', `/${index}/_refresh`);
-    const found = await this.ask('GET', `/${index}/_search?size=10000&sort=_seq_no`);
+    await this.query('POST', `/${index}/_refresh`);
+    const found = await this.query('GET', `/${index}/_search?size=10000&sort=_seq_no`);
     return (found as { readonly hits: { readonly hits: readonly Found[] } }).hits.hits;
   }
 
-  async heard(): Promise<readonly EventRecord[]> {
+  async received(): Promise<readonly EventRecord[]> {
     return (await this.documents('events')).flatMap(({ _source }) => _source.Records);
   }
 
-  async objects(index: string): Promise<KeptObjects> {
+  async objects(index: string): Promise<NamespaceRows> {
     const documents = await this.documents(index);
     return new Map(
       documents.map(({ _source: { Records } }) => {

@@ -6,7 +6,7 @@ import pg from 'pg';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import type { KeptObjects } from '../../contracts/kept-objects.js';
+import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../../e2e/service-process.js';
 import { one } from '../../net/test-certificates.js';
@@ -58,13 +58,13 @@ export class PostgresServer extends ServiceProcess implements EventService {
   }
 
   protected override isUp(): Promise<boolean> {
-    return this.ask('SELECT 1').then(
+    return this.query('SELECT 1').then(
       () => true,
       () => false,
     );
   }
 
-  async ask<Row extends pg.QueryResultRow>(statement: string): Promise<readonly Row[]> {
+  async query<Row extends pg.QueryResultRow>(statement: string): Promise<readonly Row[]> {
     const client = new pg.Client({
       host: '127.0.0.1',
       port: this.port,
@@ -82,17 +82,17 @@ export class PostgresServer extends ServiceProcess implements EventService {
   }
 
   async limitEventSize(): Promise<void> {
-    await this.ask('ALTER TABLE events ADD CHECK (length(event_data::text) <= 1048576)');
+    await this.query('ALTER TABLE events ADD CHECK (length(event_data::text) <= 1048576)');
   }
 
-  async heard(): Promise<readonly EventRecord[]> {
+  async received(): Promise<readonly EventRecord[]> {
     // In the order in which they came.
-    const rows = await this.ask<{ event_data: Kept }>('SELECT event_data FROM events ORDER BY xmin::text::bigint');
+    const rows = await this.query<{ event_data: Kept }>('SELECT event_data FROM events ORDER BY xmin::text::bigint');
     return rows.flatMap(({ event_data: { Records } }) => Records);
   }
 
-  async objects(table: string): Promise<KeptObjects> {
-    const rows = await this.ask<{ key: string; value: Kept }>(`SELECT key, value FROM ${table}`);
+  async objects(table: string): Promise<NamespaceRows> {
+    const rows = await this.query<{ key: string; value: Kept }>(`SELECT key, value FROM ${table}`);
     return new Map(rows.map(({ key, value: { Records } }) => [key, Records]));
   }
 }

@@ -1,4 +1,4 @@
-/** A real RabbitMQ, whose one queue gets all that the exchange `events` is told. */
+/** A real RabbitMQ, whose one queue gets all that the exchange `events` receives. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -110,7 +110,7 @@ load_definitions = ${folder}/definitions.json
     await super.listen();
   }
 
-  async #ask<T>(use: (channel: Channel) => Promise<T>): Promise<T> {
+  async #query<T>(use: (channel: Channel) => Promise<T>): Promise<T> {
     const connection = await connect(this.urlOf('ada'));
     try {
       return await use(await connection.createChannel());
@@ -119,13 +119,13 @@ load_definitions = ${folder}/definitions.json
     }
   }
 
-  /** What the exchange is told goes to the queue. */
+  /** What the exchange receives goes to the queue. */
   async bind(exchange: string): Promise<void> {
-    await this.#ask((channel) => channel.bindQueue('heard', exchange, ''));
+    await this.#query((channel) => channel.bindQueue('heard', exchange, ''));
   }
 
-  async heard(): Promise<readonly EventRecord[]> {
-    await this.#ask(async (channel) => {
+  async received(): Promise<readonly EventRecord[]> {
+    await this.#query(async (channel) => {
       for (let message; (message = await channel.get('heard', { noAck: true }));) {
         const { headers, contentType } = message.properties as Properties;
         this.messages.push({ text: message.content.toString(), headers: { ...headers }, type: contentType });

@@ -1,9 +1,9 @@
-/** A real Redis, which keeps what it is told in files. */
+/** A real Redis, which keeps what it receives in files. */
 import { Redis } from 'ioredis';
 
 import type { EventRecord } from '../../../src/events/index.js';
 import type { EventService } from './event-service.js';
-import type { KeptObjects } from '../../contracts/kept-objects.js';
+import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';
 
@@ -36,7 +36,7 @@ export class RedisServer extends ServiceProcess implements EventService {
     };
   }
 
-  async ask<T>(use: (client: Redis) => Promise<T>): Promise<T> {
+  async query<T>(use: (client: Redis) => Promise<T>): Promise<T> {
     const client = new Redis({ host: '127.0.0.1', port: this.port, password: PASSWORD });
     try {
       return await use(client);
@@ -45,13 +45,13 @@ export class RedisServer extends ServiceProcess implements EventService {
     }
   }
 
-  async heard(): Promise<readonly EventRecord[]> {
-    const kept = await this.ask((client) => client.lrange('events', 0, -1));
+  async received(): Promise<readonly EventRecord[]> {
+    const kept = await this.query((client) => client.lrange('events', 0, -1));
     return kept.flatMap((text) => (JSON.parse(text) as [{ readonly Event: EventRecord[] }])[0].Event);
   }
 
-  async objects(key: string): Promise<KeptObjects> {
-    const fields = await this.ask((client) => client.hgetall(key));
+  async objects(key: string): Promise<NamespaceRows> {
+    const fields = await this.query((client) => client.hgetall(key));
     return new Map(
       Object.entries(fields).map(([path, text]) => [path, (JSON.parse(text) as { Records: EventRecord[] }).Records]),
     );

@@ -11,7 +11,13 @@ function decideMany(Statement: readonly object[]): { readonly decisions: Readonl
   const budget = new EvaluationBudget();
   const referer = ['a'.repeat(8000)];
   const decisions = many(100, (index) =>
-    decide([policy], { action: 's3:DeleteObject', bucket: 'b1999', key: `${index}`, facts: () => referer, budget }),
+    decide([policy], {
+      action: 's3:DeleteObject',
+      bucket: 'b1999',
+      key: `${index}`,
+      conditionValues: () => referer,
+      budget,
+    }),
   );
   return { decisions: new Set(decisions), spent: budget.spent };
 }

@@ -14,7 +14,7 @@ import {
   type Rules,
 } from '../../../src/iam/index.js';
 
-type Facts = Readonly<Record<string, readonly string[]>>;
+type ConditionMap = Readonly<Record<string, readonly string[]>>;
 interface Request {
   readonly call: string;
   readonly args: Readonly<Record<string, string | number | undefined>>;
@@ -37,7 +37,7 @@ const [head, ...recorded] = readFileSync(join(import.meta.dirname, 'recorded.jso
   ...Recorded[],
 ];
 
-const ANY_REQUEST: Facts = {
+const ANY_REQUEST: ConditionMap = {
   SecureTransport: ['false'],
   SourceIp: ['127.0.0.1'],
   CurrentTime: ['2026-01-01T00:00:00Z'],
@@ -45,34 +45,34 @@ const ANY_REQUEST: Facts = {
   Referer: [''],
   versionid: [''],
 };
-const ADA: Facts = {
+const ADA: ConditionMap = {
   ...ANY_REQUEST,
   authType: ['REST-HEADER'],
   signatureversion: ['AWS4-HMAC-SHA256'],
   username: ['ada'],
   principaltype: ['User'],
 };
-const NOBODY: Facts = {
+const NOBODY: ConditionMap = {
   ...ANY_REQUEST,
   authType: [''],
   signatureversion: [''],
   username: [''],
   principaltype: ['Anonymous'],
 };
-const TAGS: Facts = {
+const TAGS: ConditionMap = {
   'ExistingObjectTag/env': ['prod'],
   'RequestObjectTag/env': ['prod'],
   RequestObjectTagKeys: ['env'],
 };
 
-type May = (action: string, more?: Facts, bucket?: string, key?: string) => boolean;
+type May = (action: string, more?: ConditionMap, bucket?: string, key?: string) => boolean;
 
 function mayUnder(policy: Policy, on: Recorded['on'], args: Request['args'], rules: Rules): May {
   return (action, more = {}, bucket = String(args['Bucket'] ?? ''), key = String(args['Key'] ?? '')) => {
-    const facts = { ...(on === 'user' ? ADA : NOBODY), ...more };
-    const wish = { action: `s3:${action}`, bucket, key, facts: (name: string) => facts[name] };
+    const conditionValues = { ...(on === 'user' ? ADA : NOBODY), ...more };
+    const options = { action: `s3:${action}`, bucket, key, conditionValues: (name: string) => conditionValues[name] };
     // ListBuckets names no bucket, and asks for each one.
-    const request = { ...wish, awsAction: args['Bucket'] === undefined ? 's3:ListAllMyBuckets' : undefined };
+    const request = { ...options, awsAction: args['Bucket'] === undefined ? 's3:ListAllMyBuckets' : undefined };
     return (
       (on === 'user' ? decide([policy], request, rules) : decideForBucket(policy, '', request, rules)) === 'allowed'
     );
@@ -97,8 +97,8 @@ const CALLS: Readonly<Record<string, (may: May, args: Request['args'], on: Recor
   copy_object: (may, { CopySource }) => {
     const source = String(CopySource);
     const [bucket = '', key = ''] = source.split('/');
-    const facts = { 'x-amz-copy-source': [source] };
-    return may('PutObject', facts) && may('GetObject', facts, bucket, key);
+    const conditionValues = { 'x-amz-copy-source': [source] };
+    return may('PutObject', conditionValues) && may('GetObject', conditionValues, bucket, key);
   },
   create_multipart_upload: (may) => may('PutObject'),
   get_bucket_location: (may) => may('GetBucketLocation'),
@@ -109,7 +109,7 @@ const CALLS: Readonly<Record<string, (may: May, args: Request['args'], on: Recor
   get_bucket_versioning: (may) => may('GetBucketVersioning'),
 };
 
-function listing({ Prefix, Delimiter, MaxKeys }: Request['args']): Facts {
+function listing({ Prefix, Delimiter, MaxKeys }: Request['args']): ConditionMap {
   const given = { prefix: Prefix, delimiter: Delimiter, 'max-keys': MaxKeys };
   return Object.fromEntries(
     Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [[name, [String(value)]]])),
@@ -179,7 +179,7 @@ describe('policies', () => {
               action,
               bucket: String(args['Bucket'] ?? ''),
               key: String(args['Key'] ?? ''),
-              facts: (name) => ADA[name],
+              conditionValues: (name) => ADA[name],
             }) === 'allowed';
           for (const action of ['s3:GetObject', 's3:PutObject', 's3:ListBucket'])
             if (may([policy, denying], action)) expect(may([policy], action)).toBe(true);
@@ -190,31 +190,31 @@ describe('policies', () => {
 
   it('match every resource with `**`, which MinIO stores for `*`', () => {
     const policy = parsePolicy({ Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: ['**'] }] });
-    const wish = { action: 's3:GetObject', bucket: 'photos', key: 'a/b', facts: () => undefined };
-    expect(decide([policy], wish)).toBe('allowed');
+    const options = { action: 's3:GetObject', bucket: 'photos', key: 'a/b', conditionValues: () => undefined };
+    expect(decide([policy], options)).toBe('allowed');
   });
 
   it('take wildcards in the value of a variable literally', () => {
     const Resource = 'arn:aws:s3:::docs/${aws:username}/*';
     const policy = parsePolicy({ Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource }] });
     const decideFor = (key: string): string =>
-      decide([policy], { action: 's3:GetObject', bucket: 'docs', key, facts: () => ['*'] });
+      decide([policy], { action: 's3:GetObject', bucket: 'docs', key, conditionValues: () => ['*'] });
     expect([decideFor('ada/a'), decideFor('*/a')]).toEqual(['open', 'allowed']);
   });
 
   it('apply a Bool condition however its value is capitalized', () => {
     const Condition = { Bool: { 'aws:SecureTransport': 'False' } };
     const policy = parsePolicy({ Statement: [{ Effect: 'Deny', Action: 's3:*', Resource: '*', Condition }] });
-    expect(decide([policy], { action: 's3:GetObject', bucket: 'docs', key: 'a', facts: () => ['false'] })).toBe(
-      'denied',
-    );
+    expect(
+      decide([policy], { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => ['false'] }),
+    ).toBe('denied');
   });
 
   it('decide quickly whatever their patterns are', () => {
     const policy = parsePolicy({
       Statement: [{ Effect: 'Allow', Action: 's3:*', Resource: `arn:aws:s3:::docs/${'*a'.repeat(500)}b` }],
     });
-    const wish = { action: 's3:GetObject', bucket: 'docs', key: 'a'.repeat(1000), facts: () => undefined };
-    expect(decide([policy], wish)).toBe('open');
+    const options = { action: 's3:GetObject', bucket: 'docs', key: 'a'.repeat(1000), conditionValues: () => undefined };
+    expect(decide([policy], options)).toBe('open');
   });
 });

@@ -94,7 +94,9 @@ function server({ identity, bucket: ofBucket }: Policies, policyRules: Rules): (
     } as unknown as RawRequest;
     if (operation !== undefined) return access.of(request, operation, who).may(action.slice('s3:'.length));
     const context = new AuthorizationContext(request, who, clock);
-    return context.decide((facts) => authority.decide(who, { action, bucket, key, facts })) === 'allowed';
+    return (
+      context.decide((conditionValues) => authority.decide(who, { action, bucket, key, conditionValues })) === 'allowed'
+    );
   };
 }
 

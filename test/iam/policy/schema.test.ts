@@ -79,8 +79,8 @@ it('accepts what AWS and the SDKs write, and gives the form that MinIO stores', 
 it('still loads a stored policy that would be refused today', () => {
   const directory = new Directory();
   directory.learn('policies/old/policy.json', { Policy: policy({ Comment: 'for the docs team' }) });
-  const wish = { action: 's3:GetObject', bucket: 'docs', key: 'a', facts: () => undefined };
-  expect(decide(directory.policies(['old']), wish)).toBe('allowed');
+  const options = { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined };
+  expect(decide(directory.policies(['old']), options)).toBe('allowed');
 });
 
 it.each([{ Principal: {} }, { Principal: '' }, { NotPrincipal: null }])('reads %j as not set', (changes) => {

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 
 import { substituted } from '../../../src/iam/policy/variables.js';
 
-const facts = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);
+const conditionValues = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);
 
 it('substitutes a variable that follows any number of unclosed ones', () => {
   const unclosed = '${'.repeat(100_000);
-  expect(substituted(`${unclosed}\${aws:username}/${unclosed}`, { rules: 'aws', facts, budget: { steps: 1e6 } })).toBe(
-    `${unclosed}ada/${unclosed}`,
-  );
+  expect(
+    substituted(`${unclosed}\${aws:username}/${unclosed}`, { rules: 'aws', conditionValues, budget: { steps: 1e6 } }),
+  ).toBe(`${unclosed}ada/${unclosed}`);
 });

@@ -39,8 +39,8 @@ export class OpenIdProvider implements AsyncDisposable {
   /** Sends a browser through the provider's pages; gives the address that it returns to. */
   async visit(address: string, name: string): Promise<URL> {
     const cookies = new Map<string, string>();
-    const ask = async (place: string, form?: Record<string, string>): Promise<Response> => {
-      const response = await fetch(new URL(place, this.url), {
+    const ask = async (location: string, form?: Record<string, string>): Promise<Response> => {
+      const response = await fetch(new URL(location, this.url), {
         redirect: 'manual',
         headers: { cookie: [...cookies].map(([key, value]) => `${key}=${value}`).join('; ') },
         ...(form && { method: 'POST', body: new URLSearchParams(form) }),
@@ -51,25 +51,25 @@ export class OpenIdProvider implements AsyncDisposable {
       }
       return response;
     };
-    let place = address;
+    let location = address;
     const forms = [{ prompt: 'login', login: name, password: 'any' }, { prompt: 'consent' }];
-    while (!place.startsWith(CALLBACK)) {
-      const form = place.includes('/interaction/') ? forms.shift() : undefined;
-      place = (await ask(place, form)).headers.get('location') ?? fail(`nothing follows ${place}`);
+    while (!location.startsWith(CALLBACK)) {
+      const form = location.includes('/interaction/') ? forms.shift() : undefined;
+      location = (await ask(location, form)).headers.get('location') ?? fail(`nothing follows ${location}`);
     }
-    return new URL(place);
+    return new URL(location);
   }
 
   /** Signs somebody in for a client. */
   async signIn(name: string, client: string): Promise<{ readonly token: string; readonly accessToken: string }> {
     const query = { client_id: client, response_type: 'code', scope: 'openid', redirect_uri: CALLBACK };
-    const place = await this.visit(`/auth?${new URLSearchParams(query).toString()}`, name);
+    const location = await this.visit(`/auth?${new URLSearchParams(query).toString()}`, name);
     const response = await fetch(`${this.url}/token`, {
       method: 'POST',
       headers: { authorization: `Basic ${Buffer.from(`${client}:${client}-secret`).toString('base64')}` },
       body: new URLSearchParams({
         grant_type: 'authorization_code',
-        code: place.searchParams.get('code') ?? '',
+        code: location.searchParams.get('code') ?? '',
         redirect_uri: CALLBACK,
       }),
     });

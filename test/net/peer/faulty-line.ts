@@ -9,7 +9,7 @@ export interface FaultyLine {
   isBlack: boolean;
   delayMs: number;
   /** What the dialing side sent, all connections after each other. */
-  readonly heard: Buffer[];
+  readonly received: Buffer[];
   close(): Promise<void>;
 }
 
@@ -32,7 +32,7 @@ export async function faultyLine(target: number): Promise<FaultyLine> {
   const pass = (from: Socket, to: Socket, isHeard: boolean): void => {
     let passed = 0;
     from.on('data', (chunk: Buffer) => {
-      if (isHeard) line.heard.push(chunk);
+      if (isHeard) line.received.push(chunk);
       if (line.isBlack) return;
       const room = line.cutAfterBytes - passed;
       passed += chunk.length;
@@ -50,7 +50,7 @@ export async function faultyLine(target: number): Promise<FaultyLine> {
     cutAfterBytes: Infinity,
     isBlack: false,
     delayMs: 0,
-    heard: [],
+    received: [],
     close: () => {
       for (const socket of sockets) socket.destroy();
       return new Promise((resolve) => server.close(() => resolve()));

@@ -7,7 +7,7 @@ import { StorageError, SystemClock } from '../../../src/base/index.js';
 import { DataResponse, PeerError, type ClusterInfo, type Peer, type PeerFault } from '../../../src/net/index.js';
 import { decodeValue, encodeFailure } from '../../../src/net/peer/wire/values.js';
 import { one } from '../test-certificates.js';
-import { answeringNode, connectionTo, stateOf, type NodeSettings, type TestNode } from './peers.js';
+import { listeningNode, connectionTo, stateOf, type NodeSettings, type TestNode } from './peers.js';
 
 const opened: (() => unknown)[] = [];
 afterEach(async () => {
@@ -15,7 +15,7 @@ afterEach(async () => {
 });
 
 async function node(settings: NodeSettings = {}): Promise<TestNode> {
-  const made = await answeringNode('answering:9000', settings);
+  const made = await listeningNode('answering:9000', settings);
   opened.push(() => made.close());
   return made;
 }
@@ -108,9 +108,9 @@ describe('a call', () => {
   });
 
   it('also reports faults as codes, which release 0.1.0 reads', () => {
-    const told = (fault: PeerFault): unknown => decodeValue(encodeFailure(new PeerError(fault, 'why')));
-    expect(told('late')).toEqual({ code: 'drive-timeout', message: 'why', fault: 'late' });
-    expect(told('unsupported')).toEqual({ code: 'drive-not-found', message: 'why', fault: 'unsupported' });
+    const reported = (fault: PeerFault): unknown => decodeValue(encodeFailure(new PeerError(fault, 'why')));
+    expect(reported('late')).toEqual({ code: 'drive-timeout', message: 'why', fault: 'late' });
+    expect(reported('unsupported')).toEqual({ code: 'drive-not-found', message: 'why', fault: 'unsupported' });
   });
 
   it('fails at its deadline, and aborts its handler', async () => {
@@ -145,7 +145,7 @@ describe('a call', () => {
     await Promise.all([
       peer.call('data', null, { into }).then(() => order.push('data')),
       peer.call('small', null).then(() => order.push('small')),
-      peer.call('small', null, { lane: 'control' }).then(() => order.push('small')),
+      peer.call('small', null, { connectionKind: 'control' }).then(() => order.push('small')),
     ]);
     expect(order).toEqual(['small', 'small', 'data']);
   });
@@ -270,18 +270,18 @@ describe('a connection', () => {
   });
 
   it('is refused by either side if the cluster information differs', async () => {
-    const facts = (own: string, isStrict: boolean): ClusterInfo => ({
+    const clusterInfo = (own: string, isStrict: boolean): ClusterInfo => ({
       own: () => own,
       check: (name, theirs) =>
         theirs === own || !isStrict ? undefined : `${name} says ${String(theirs)}, expected ${own}`,
     });
-    const strict = await node({ facts: facts('4 drives', true) });
-    expect(await stateOf(dialing(strict, { facts: facts('6 drives', false) }), 'refused')).toBe(
+    const strict = await node({ clusterInfo: clusterInfo('4 drives', true) });
+    expect(await stateOf(dialing(strict, { clusterInfo: clusterInfo('6 drives', false) }), 'refused')).toBe(
       'dialing:9000 says 6 drives, expected 4 drives',
     );
     expect(strict.logged).toEqual(['node dialing:9000 was refused: dialing:9000 says 6 drives, expected 4 drives']);
-    const lax = await node({ facts: facts('4 drives', false) });
-    expect(await stateOf(dialing(lax, { facts: facts('6 drives', true) }), 'refused')).toBe(
+    const lax = await node({ clusterInfo: clusterInfo('4 drives', false) });
+    expect(await stateOf(dialing(lax, { clusterInfo: clusterInfo('6 drives', true) }), 'refused')).toBe(
       'answering:9000 says 4 drives, expected 6 drives',
     );
     await expect
@@ -399,7 +399,7 @@ describe('the port', () => {
     expect(await knock(`X-Mts-Peer: ${hello.replace('1 data', '9 data')}`, new Uint8Array(32))).toMatch(
       /^HTTP\/1.1 426/,
     );
-    // A forged proof gets a verdict and nothing to work on; no proof gets nothing.
+    // A forged proof gets a status and nothing to work on; no proof gets nothing.
     expect(await knock(`X-Mts-Peer: ${hello}`, new Uint8Array(32))).toMatch(/\r\n\r\n\x01\0{32}$/);
     expect(await knock(`X-Mts-Peer: ${hello}`, new Uint8Array(0))).toMatch(/\r\n\r\n$/);
   });

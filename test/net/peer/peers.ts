@@ -18,7 +18,7 @@ export interface NodeSettings {
   readonly formerSecret?: string;
   readonly certificate?: Certificate;
   readonly clock?: Clock;
-  readonly facts?: ClusterInfo;
+  readonly clusterInfo?: ClusterInfo;
   readonly timeouts?: Partial<PeerTimeouts>;
 }
 
@@ -32,7 +32,7 @@ export interface TestNode {
 }
 
 /** A node that answers; requests that are no upgrade get 200 and their path. */
-export async function answeringNode(name: string, settings: NodeSettings = {}): Promise<TestNode> {
+export async function listeningNode(name: string, settings: NodeSettings = {}): Promise<TestNode> {
   const logged: string[] = [];
   const server = new PeerServer({
     node: name,
@@ -94,14 +94,14 @@ function commonOf({
   secret = 'a-secret-of-the-cluster',
   formerSecret,
   clock = new SystemClock(),
-  facts,
+  clusterInfo,
   timeouts,
 }: NodeSettings) {
   return {
     key: internodeKey('root', secret),
     ...(formerSecret !== undefined && { formerKey: internodeKey('root', formerSecret) }),
     clock,
-    ...(facts !== undefined && { facts }),
+    ...(clusterInfo !== undefined && { clusterInfo }),
     ...(timeouts !== undefined && { timeouts }),
   };
 }

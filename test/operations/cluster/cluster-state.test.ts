@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { clusterState } from '../../../src/operations/cluster/cluster-state.js';
-import { cluster, NOW_MS } from '../../client/admin/answers.js';
+import { cluster, NOW_MS } from '../../client/admin/responses.js';
 
 const stateOf = (...args: Parameters<typeof cluster>) => clusterState({ ...cluster(...args), nowMs: NOW_MS });
 
@@ -73,13 +73,13 @@ describe('the state of a cluster', () => {
   });
 
   it('is degraded while a drive has missed writes, which have less redundancy', () => {
-    const facts = cluster();
+    const info = cluster();
     const drives = [{ endpoint: 'http://m2:9000/export1', missed: 3 }];
-    const servers = facts.info.servers!.map((server) => ({
+    const servers = info.info.servers!.map((server) => ({
       ...server,
       mts: { journal: [{ poolIndex: 0, setIndex: 0, drives }] },
     }));
-    const state = clusterState({ ...facts, info: { ...facts.info, servers }, nowMs: NOW_MS });
+    const state = clusterState({ ...info, info: { ...info.info, servers }, nowMs: NOW_MS });
     expect(state).toMatchObject({ health: 'degraded', drivesOnline: 6, drivesOffline: 0 });
     expect(state.sets[0]).toMatchObject({ readFailuresLeft: 2, writeFailuresLeft: 2 });
     expect(state.sets[0]?.drives[2]).toMatchObject({

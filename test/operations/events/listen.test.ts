@@ -8,11 +8,11 @@ describe('event records from servers', () => {
     ['100%', '100%'],
     ['a%2Fb+c', 'a/b c'],
     ['a%2Fb%zz', 'a%2Fb%zz'],
-  ])('name the key, whatever the server’s release: %j', (told, key) => {
+  ])('name the key, whatever the server’s release: %j', (reported, key) => {
     const record = {
       eventName: 's3:ObjectCreated:Put',
       eventTime: '2026-01-02T03:04:05.678Z',
-      s3: { bucket: { name: 'b' }, object: { key: told, size: 5 } },
+      s3: { bucket: { name: 'b' }, object: { key: reported, size: 5 } },
       source: { host: '127.0.0.1' },
     };
     expect(parseEvents(JSON.stringify({ Records: [record] }))).toEqual([

@@ -27,7 +27,7 @@ import {
 } from '../../../src/operations/mirror/index.js';
 import { S3 } from '../../../src/client/s3.js';
 import { transferContext } from '../../../src/operations/transfer/index.js';
-import type { Place } from '../../../src/operations/transfer/place.js';
+import type { Location } from '../../../src/operations/transfer/location.js';
 import { startServer, type RunningServer } from '../../../src/server/index.js';
 import { MTS, WITHOUT_ROOT_FILE_ACCESS, WAIT_MS } from '../../e2e/server-process.js';
 
@@ -63,11 +63,11 @@ function file(name: string, content: string | Buffer): void {
   mkdirSync(dirname(path(name)), { recursive: true });
   writeFileSync(path(name), content);
 }
-const folder = (name: string): Place => {
+const folder = (name: string): Location => {
   mkdirSync(path(name), { recursive: true });
   return { kind: 'local', text: `${path(name)}/` };
 };
-const remote = (name = bucket): Place => ({
+const remote = (name = bucket): Location => ({
   kind: 'remote',
   text: `loc/${name}/`,
   alias: 'loc',
@@ -81,10 +81,10 @@ const emptyReport = (): Report => ({ copied: [], removed: [], failed: [], passed
 
 /** What a run did and reported. */
 async function mirror(
-  source: Place,
-  target: Place,
+  source: Location,
+  target: Location,
   own: Partial<MirrorRunOptions> = {},
-  told = emptyReport(),
+  reported = emptyReport(),
   run: (...given: Parameters<typeof watchMirror>) => Promise<unknown> = runMirror,
 ): Promise<Report> {
   const { signal = new AbortController().signal } = own;
@@ -102,18 +102,18 @@ async function mirror(
     signal,
     ...own,
   };
-  const nameOf = (place: Place): string => (place.kind === 'local' ? place.text : place.key);
+  const nameOf = (location: Location): string => (location.kind === 'local' ? location.text : location.key);
   await run(source, target, options, transferContext(path('config'), signal), {
-    onStart: (item) => told.copied.push(nameOf(item.source)),
+    onStart: (item) => reported.copied.push(nameOf(item.source)),
     onBytes: () => {},
-    onFailed: (_item, error) => told.failed.push(String(error)),
-    onRemove: (place) => told.removed.push(nameOf(place)),
-    onRemoveFailed: (_place, error) => told.failed.push(String(error)),
-    onConflict: (_place, reason) => told.passed.push(reason),
-    onInterrupted: (error) => told.failed.push(String(error)),
-    onObstacle: (_place, reason) => told.passed.push(String(reason)),
+    onFailed: (_item, error) => reported.failed.push(String(error)),
+    onRemove: (location) => reported.removed.push(nameOf(location)),
+    onRemoveFailed: (_location, error) => reported.failed.push(String(error)),
+    onConflict: (_location, reason) => reported.passed.push(reason),
+    onInterrupted: (error) => reported.failed.push(String(error)),
+    onObstacle: (_location, reason) => reported.passed.push(String(reason)),
   });
-  return told;
+  return reported;
 }
 
 async function text(key: string): Promise<string> {
@@ -179,7 +179,7 @@ describe('contents are compared, not clocks', () => {
       head: async () => encrypted(await s3.head(bucket, 'f')),
       get: async () => encrypted(await s3.get(bucket, 'f')),
     });
-    const target = { ...remote(), s3: kms } as Place;
+    const target = { ...remote(), s3: kms } as Location;
     expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toEqual([]);
     file('src/f', bytes.fill('y', size - 1));
     expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toHaveLength(1);
@@ -248,7 +248,7 @@ describe('a round trip', () => {
     file(`saved/fresh-one/${name}`, 'long');
     mkdirSync(path('saved/fresh-empty'));
     file('saved/No Bucket/f', '1');
-    const alias = { ...remote(''), text: 'loc/' } as Place & { kind: 'remote' };
+    const alias = { ...remote(''), text: 'loc/' } as Location & { kind: 'remote' };
     const options = { transfer: {}, exclude: [], excludeBuckets: [], signal: new AbortController().signal } as never;
     const made: unknown[] = [];
     for await (const each of mirrorBuckets(folder('saved'), alias, options, 'us-east-1'))
@@ -371,7 +371,7 @@ describe('selection', () => {
       return page;
     };
     const paged = Object.create(s3, { listObjects: { value: listObjects } }) as S3;
-    await mirror({ ...remote(), s3: paged } as Place, folder('down'), { exclude: ['tmp/*'], isDryRun: true });
+    await mirror({ ...remote(), s3: paged } as Location, folder('down'), { exclude: ['tmp/*'], isDryRun: true });
     expect(listed).toEqual(['a', 'tmp/1', 'tmp0', 'y', 'z']);
   });
 
@@ -454,8 +454,8 @@ describe('removal', () => {
     await s3.put(bucket, 'a/b', Buffer.from('1'));
     file('down/a', 'in the way');
     file('down/old/deep/f', '1');
-    const told = await mirror(remote(), folder('down'), { isRemoving: true });
-    expect([told.failed, readdirSync(path('down'), { recursive: true }).sort()]).toEqual([[], ['a', 'a/b']]);
+    const reported = await mirror(remote(), folder('down'), { isRemoving: true });
+    expect([reported.failed, readdirSync(path('down'), { recursive: true }).sort()]).toEqual([[], ['a', 'a/b']]);
   });
 
   it('waits for the complete listing, and removes nothing if the source is empty or incomplete', async () => {
@@ -476,8 +476,8 @@ describe('removal', () => {
       get: { value: s3.get.bind(s3) },
       plainUrl: { value: s3.plainUrl.bind(s3) },
     }) as S3;
-    const told = await mirror({ ...remote(), s3: cut } as Place, folder('down'), { isRemoving: true });
-    expect(told).toMatchObject({
+    const reported = await mirror({ ...remote(), s3: cut } as Location, folder('down'), { isRemoving: true });
+    expect(reported).toMatchObject({
       removed: [],
       failed: [expect.stringMatching(/not listed, so the listing is incomplete/)],
     });

@@ -6,8 +6,8 @@ let lost = 0;
 let write: () => Promise<void>;
 const makeBooks = (): AccessLogBuffer<string> =>
   new AccessLogBuffer({
-    write: ({ place, lines }) => {
-      written.push([place, ...[...lines].map(([source, ofSource]) => `${source}: ${ofSource.length}`)]);
+    write: ({ destination, lines }) => {
+      written.push([destination, ...[...lines].map(([source, ofSource]) => `${source}: ${ofSource.length}`)]);
       return write();
     },
     clock: { monotonicMs: () => Date.now() },

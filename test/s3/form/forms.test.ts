@@ -3,14 +3,14 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clientSize, isCompressed } from '../../../src/content/index.js';
 import { readForm } from '../../../src/s3/form/reader.js';
-import { ACCESS_KEY, NOW_MS, openDoor, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
+import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor({ compression: () => ({ extensions: ['.txt'], types: [], includesEncrypted: false }) });
-  await door.store.makeBucket('photos', {});
+  api = await openApi({ compression: () => ({ extensions: ['.txt'], types: [], includesEncrypted: false }) });
+  await api.store.makeBucket('photos', {});
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const hmac = (key: string | Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
 const CREDENTIAL = `${ACCESS_KEY}/20260504/us-east-1/s3/aws4_request`;
@@ -55,7 +55,7 @@ async function post(
   for (const [name, value] of Object.entries(fields)) form.append(name, value);
   form.append('file', new Blob([file.bytes ?? 'hello']), file.name ?? 'cat.jpg');
   for (const [name, value] of Object.entries(file.more ?? {})) form.append(name, value);
-  const answer = await fetch(`http://127.0.0.1:${door.port}/${file.bucket ?? 'photos'}`, {
+  const answer = await fetch(`http://127.0.0.1:${api.port}/${file.bucket ?? 'photos'}`, {
     method: 'POST',
     body: form,
     headers: file.headers ?? {},
@@ -65,7 +65,7 @@ async function post(
   return { status: answer.status, headers: answer.headers, text, code: /<Code>(.*)<\/Code>/.exec(text)?.[1] };
 }
 
-const stat = (key: string) => door.store.stat('photos', key, {});
+const stat = (key: string) => api.store.stat('photos', key, {});
 
 describe('a form upload', () => {
   it('is stored with the metadata in its fields', async () => {
@@ -83,7 +83,7 @@ describe('a form upload', () => {
     });
     expect(answer).toMatchObject({ status: 204, text: '' });
     expect(answer.headers.get('etag')).toBe('"5d41402abc4b2a76b9719d911017c592"');
-    expect(answer.headers.get('location')).toBe(`http://127.0.0.1:${door.port}/photos/a/c%C3%A4t.jpg`);
+    expect(answer.headers.get('location')).toBe(`http://127.0.0.1:${api.port}/photos/a/c%C3%A4t.jpg`);
     const { metaUser, size } = await stat('a/cät.jpg');
     expect(size).toBe(5);
     expect(Object.fromEntries(metaUser)).toMatchObject({
@@ -131,10 +131,10 @@ describe('a form upload', () => {
     const created = await post(allowed({ key: 'k&k', success_action_status: '201' }));
     expect(created.status).toBe(201);
     expect(created.text).toContain(
-      `<PostResponse><Location>http://127.0.0.1:${door.port}/photos/k%26k</Location><Bucket>photos</Bucket><Key>k&amp;k</Key><ETag>&#34;5d41402a`,
+      `<PostResponse><Location>http://127.0.0.1:${api.port}/photos/k%26k</Location><Bucket>photos</Bucket><Key>k&amp;k</Key><ETag>&#34;5d41402a`,
     );
     const behindTls = await post(allowed({ key: 'k' }), { headers: { 'x-forwarded-proto': 'https' } });
-    expect(behindTls.headers.get('location')).toBe(`https://127.0.0.1:${door.port}/photos/k`);
+    expect(behindTls.headers.get('location')).toBe(`https://127.0.0.1:${api.port}/photos/k`);
     const sentOn = await post(allowed({ key: 'k', success_action_redirect: 'https://example.com/done?x=1' }));
     expect(sentOn.status).toBe(303);
     expect(sentOn.headers.get('location')).toBe(
@@ -254,7 +254,7 @@ describe('a form is refused', () => {
       { key: 'no', ...signed({ expiration: new Date(NOW_MS).toISOString(), conditions: [] }) },
       denied('Policy expired'),
     );
-    await door.store.makeBucket('other', {});
+    await api.store.makeBucket('other', {});
     await refused(allowed({ key: 'no' }), denied('$bucket'), { bucket: 'other' });
     await refused(
       {
@@ -305,7 +305,7 @@ describe('a form is refused', () => {
     for (const [name, value] of Object.entries(allowed({ key: 'no' }))) form.append(name, value);
     form.append('file', new Blob(['1']), 'a');
     form.append('file', new Blob(['2']), 'b');
-    const answer = await fetch(`http://127.0.0.1:${door.port}/photos`, { method: 'POST', body: form });
+    const answer = await fetch(`http://127.0.0.1:${api.port}/photos`, { method: 'POST', body: form });
     expect(await answer.text()).toContain('<Code>IncorrectNumberOfFilesInPostRequest</Code>');
     await refused(
       { ...allowed({ key: 'no' }), 'x-ignore-a': 'a'.repeat(12_000), 'x-ignore-b': 'b'.repeat(12_000) },
@@ -320,13 +320,13 @@ describe('a form is refused', () => {
   it('when it is sent to a key', async () => {
     const body = new FormData();
     body.append('file', new Blob(['1']), 'a');
-    const answer = await fetch(`http://127.0.0.1:${door.port}/photos/a`, { method: 'POST', body });
+    const answer = await fetch(`http://127.0.0.1:${api.port}/photos/a`, { method: 'POST', body });
     expect([answer.status, await answer.text()]).toEqual([405, expect.stringContaining('MethodNotAllowed')]);
   });
 
   it('when it is not well formed', async () => {
     const send = async (type: string, body: string) => {
-      const answer = await fetch(`http://127.0.0.1:${door.port}/photos`, {
+      const answer = await fetch(`http://127.0.0.1:${api.port}/photos`, {
         method: 'POST',
         headers: { 'content-type': type },
         body,

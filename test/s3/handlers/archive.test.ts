@@ -6,9 +6,9 @@ import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 
 onEachStore((backend) => {
   it('lists and reads the files in a zip archive', async () => {
-    const door: DoorFixture<ObjectStore> = await openDoorOn(backend);
+    const api: DoorFixture<ObjectStore> = await openDoorOn(backend);
     const ask = (method: string, target: string, headers = {}, body?: Buffer): Promise<RawAnswer> =>
-      request(door.port, {
+      request(api.port, {
         method,
         target: `/zips${target}`,
         headers: { 'x-minio-extract': 'true', ...headers },
@@ -16,7 +16,7 @@ onEachStore((backend) => {
         timeMs: Date.now(),
       });
     try {
-      await door.store.makeBucket('zips', {});
+      await api.store.makeBucket('zips', {});
       const files = ['docs/b', 'docs/a', 'top', 'empty'].map((name) => ({
         name,
         bytes: Buffer.from(name === 'empty' ? '' : `this is ${name}`),
@@ -46,7 +46,7 @@ onEachStore((backend) => {
       expect(await list('prefix=d%2Fa.zip%2Fdocs%2F&start-after=d%2Fa.zip%2Fdocs%2Fa')).toEqual(['d/a.zip/docs/b']);
       expect(await list('prefix=d%2Fb.zip%2F')).toEqual([]);
     } finally {
-      await door.close();
+      await api.close();
     }
   });
 });

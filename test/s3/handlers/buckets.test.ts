@@ -14,18 +14,18 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openDoor, openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
+import { openApi, openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
 
 onEachStore((backend) => {
-  let door: DoorFixture<ObjectStore>;
+  let api: DoorFixture<ObjectStore>;
   let s3: S3Client;
   beforeAll(async () => {
-    door = await openDoorOn(backend);
-    s3 = door.client();
+    api = await openDoorOn(backend);
+    s3 = api.client();
   });
-  afterAll(() => door.close());
+  afterAll(() => api.close());
   const codeOf = async (promise: Promise<unknown>) =>
     promise.then(
       () => 'no error',
@@ -73,7 +73,7 @@ onEachStore((backend) => {
       await s3.send(new CreateBucketCommand({ Bucket: 'full' }));
       await s3.send(new PutObjectCommand({ Bucket: 'full', Key: 'a', Body: 'x' }));
       expect(await codeOf(s3.send(new DeleteBucketCommand({ Bucket: 'full' })))).toBe('BucketNotEmpty');
-      const forced = await request(door.port, {
+      const forced = await request(api.port, {
         method: 'DELETE',
         target: '/full',
         headers: { 'x-minio-force-delete': 'true' },
@@ -84,17 +84,17 @@ onEachStore((backend) => {
 
     it('force-delete a key and everything below it, with all versions', async () => {
       const force = (target: string, value = 'true') =>
-        request(door.port, {
+        request(api.port, {
           method: 'DELETE',
           target,
           headers: { 'x-minio-force-delete': value },
           timeMs: Date.now(),
         });
-      await door.store.makeBucket('kept', { versioning: 'enabled' });
+      await api.store.makeBucket('kept', { versioning: 'enabled' });
       for (const Key of ['a', 'a', 'a/b', 'a/b/c', 'ab', 'd/e'])
         await s3.send(new PutObjectCommand({ Bucket: 'kept', Key, Body: 'x' }));
       const left = async () => {
-        const { versions } = await door.store.listVersions('kept', { prefix: '', delimiter: '', after: '', limit: 99 });
+        const { versions } = await api.store.listVersions('kept', { prefix: '', delimiter: '', after: '', limit: 99 });
         return versions.map(({ key }) => key);
       };
       expect(await force('/kept/a?versionId=null')).toMatchObject({ status: 400, code: 'InvalidArgument' });
@@ -107,13 +107,13 @@ onEachStore((backend) => {
     });
 
     it('with object lock refuse forced deletion', async () => {
-      await door.store.makeBucket('held', { objectLock: true });
+      await api.store.makeBucket('held', { objectLock: true });
       for (const [target, status] of [
         ['/held', 405],
         ['/held/a', 400],
       ] as const) {
         const headers = { 'x-minio-force-delete': 'true' };
-        expect(await request(door.port, { method: 'DELETE', target, headers, timeMs: Date.now() })).toMatchObject({
+        expect(await request(api.port, { method: 'DELETE', target, headers, timeMs: Date.now() })).toMatchObject({
           status,
         });
       }
@@ -124,7 +124,7 @@ onEachStore((backend) => {
       ['us-east-1', 'us-east-1'],
       ['eu-central-1', 'eu-central-1'],
     ] as const)('report their location as MinIO does: in region "%s", %s', async (region, location) => {
-      const other = await openDoor({ region, realTime: true });
+      const other = await openApi({ region, realTime: true });
       await other.store.makeBucket('one', {});
       const client = other.client({ region: region || 'us-east-1' });
       expect((await client.send(new GetBucketLocationCommand({ Bucket: 'one' }))).LocationConstraint).toBe(location);
@@ -143,7 +143,7 @@ onEachStore((backend) => {
         '/absent/key',
         '/absent/?list-type=2&max-keys=0',
       ]) {
-        expect(await request(door.port, { method: 'GET', target, timeMs: Date.now() })).toMatchObject({
+        expect(await request(api.port, { method: 'GET', target, timeMs: Date.now() })).toMatchObject({
           status: 404,
           code: 'NoSuchBucket',
         });
@@ -163,7 +163,7 @@ onEachStore((backend) => {
         ['PUT', 'one/key', { 'x-amz-copy-source': `${name}/key` }],
       ] as const)
         expect(
-          await request(door.port, { method, target: `/${target}`, body: '', headers, timeMs: Date.now() }),
+          await request(api.port, { method, target: `/${target}`, body: '', headers, timeMs: Date.now() }),
           `${method} ${target}`,
         ).toMatchObject({ status: 400, code: 'InvalidBucketName' });
     },
@@ -182,7 +182,7 @@ onEachStore((backend) => {
         body: '<VersioningConfiguration><Status>Off</Status></VersioningConfiguration>',
         timeMs: Date.now(),
       };
-      expect(await request(door.port, off)).toMatchObject({ status: 400, code: 'MalformedXML' });
+      expect(await request(api.port, off)).toMatchObject({ status: 400, code: 'MalformedXML' });
     });
 
     it('versioning of a bucket with object lock cannot be suspended', async () => {
@@ -204,7 +204,7 @@ onEachStore((backend) => {
     ])('%s that would prevent MinIO from opening the bucket is refused (%s)', async (name, content) => {
       const root = name === 'tagging' ? 'Tagging' : 'VersioningConfiguration';
       const body = `<${root}>${content}</${root}>`;
-      const answer = await request(door.port, { method: 'PUT', target: `/one?${name}`, body, timeMs: Date.now() });
+      const answer = await request(api.port, { method: 'PUT', target: `/one?${name}`, body, timeMs: Date.now() });
       expect(answer.status).toBe(400);
     });
 
@@ -223,7 +223,7 @@ onEachStore((backend) => {
         { Permission: 'FULL_CONTROL' },
       ]);
       const put = (acl: string) =>
-        request(door.port, {
+        request(api.port, {
           method: 'PUT',
           target: '/one?acl',
           body: '',
@@ -245,7 +245,7 @@ onEachStore((backend) => {
       ['ownershipControls', 'OwnershipControlsNotFoundError'],
       ['publicAccessBlock', 'NoSuchPublicAccessBlockConfiguration'],
     ])('%s, unset, returns %s', async (name, code) => {
-      expect(await request(door.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() })).toMatchObject({
+      expect(await request(api.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() })).toMatchObject({
         status: 404,
         code,
       });
@@ -258,14 +258,14 @@ onEachStore((backend) => {
       ['logging', 'BucketLoggingStatus'],
       ['policyStatus', 'PolicyStatus'],
     ])('%s, unset, is an empty %s', async (name, root) => {
-      const answer = await request(door.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() });
+      const answer = await request(api.port, { method: 'GET', target: `/one?${name}`, timeMs: Date.now() });
       expect(answer.status).toBe(200);
       expect(answer.body).toContain(`<${root} `);
     });
 
     it('documents that a real MinIO left are shown as they are', async () => {
-      await door.store.updateBucket('one', new Map([['PolicyConfigJSON', Buffer.from('{"Version":"2012-10-17"}')]]));
-      expect(await request(door.port, { method: 'GET', target: '/one?policy', timeMs: Date.now() })).toMatchObject({
+      await api.store.updateBucket('one', new Map([['PolicyConfigJSON', Buffer.from('{"Version":"2012-10-17"}')]]));
+      expect(await request(api.port, { method: 'GET', target: '/one?policy', timeMs: Date.now() })).toMatchObject({
         status: 200,
         body: '{"Version":"2012-10-17"}',
         headers: { 'content-type': 'application/json' },

@@ -30,18 +30,18 @@ const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).diges
 
 onEachStore((backend) => {
   let rules: CompressionRules | undefined;
-  let door: DoorFixture<ObjectStore>;
+  let api: DoorFixture<ObjectStore>;
   let s3: S3Client;
   beforeAll(async () => {
     rules = { extensions: ['.txt'], types: ['text/*'], includesEncrypted: false };
-    door = await openDoorOn(backend, { kms, compression: () => rules });
-    s3 = door.client();
+    api = await openDoorOn(backend, { kms, compression: () => rules });
+    s3 = api.client();
     await s3.send(new CreateBucketCommand({ Bucket }));
   });
-  afterAll(() => door.close());
+  afterAll(() => api.close());
 
   const kept = async (key: string) => {
-    const info = await door.store.stat(Bucket, key, {});
+    const info = await api.store.stat(Bucket, key, {});
     return { how: transformations(info), size: info.size, indexes: info.parts.filter(({ index }) => index).length };
   };
 
@@ -86,7 +86,7 @@ onEachStore((backend) => {
     await expect(
       s3.send(new PutObjectCommand({ Bucket, Key: 'wrong.txt', Body: text(300_000), ContentMD5 })),
     ).rejects.toMatchObject({ name: 'BadDigest' });
-    await expect(door.store.stat(Bucket, 'wrong.txt', {})).rejects.toMatchObject({ code: 'object-not-found' });
+    await expect(api.store.stat(Bucket, 'wrong.txt', {})).rejects.toMatchObject({ code: 'object-not-found' });
   });
 
   it('each part of an upload is compressed separately, copied ones too, and large ones get an index', async () => {

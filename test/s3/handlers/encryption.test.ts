@@ -20,19 +20,19 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isTransformed, parseKmsKeys } from '../../../src/content/index.js';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 
 const kms = parseKmsKeys({ secret: `a-key:${Buffer.alloc(32, 7).toString('base64')}` });
 const HELLO = '"5d41402abc4b2a76b9719d911017c592"';
 const Bucket = 'photos';
-let door: DoorFixture;
+let api: DoorFixture;
 let s3: S3Client;
 beforeAll(async () => {
-  door = await openDoor({ kms, realTime: true });
-  s3 = door.client();
+  api = await openApi({ kms, realTime: true });
+  s3 = api.client();
   await s3.send(new CreateBucketCommand({ Bucket }));
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const refusal = (sent: Promise<unknown>): Promise<string> =>
   sent.then(
@@ -41,7 +41,7 @@ const refusal = (sent: Promise<unknown>): Promise<string> =>
   );
 const text = async (Key: string): Promise<string | undefined> =>
   (await s3.send(new GetObjectCommand({ Bucket, Key }))).Body?.transformToString();
-const isStoredSealed = async (key: string): Promise<boolean> => isTransformed(await door.store.stat(Bucket, key, {}));
+const isStoredSealed = async (key: string): Promise<boolean> => isTransformed(await api.store.stat(Bucket, key, {}));
 
 function promise(client: S3Client, bucket: string, rule: ServerSideEncryptionByDefault): Promise<unknown> {
   const ServerSideEncryptionConfiguration = { Rules: [{ ApplyServerSideEncryptionByDefault: rule }] };
@@ -55,18 +55,21 @@ it.each([
     { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: 'a-key', SSEKMSEncryptionContext: 'eyJhIjoiMSJ9' },
     { ServerSideEncryption: 'aws:kms', SSEKMSKeyId: 'arn:aws:kms:a-key' },
   ],
-] as const)('an object uploaded with %o reports its encryption, and is read back unchanged', async (asked, told) => {
-  const put = await s3.send(new PutObjectCommand({ Bucket, Key: 'one', Body: 'hello', ...asked }));
-  expect(put).toMatchObject(told);
-  expect(await isStoredSealed('one')).toBe(true);
-  const head = await s3.send(new HeadObjectCommand({ Bucket, Key: 'one', ChecksumMode: 'ENABLED' }));
-  expect(head).toMatchObject({ ...told, ETag: put.ETag, ContentLength: 5, ChecksumCRC32: put.ChecksumCRC32 });
-  expect(await text('one')).toBe('hello');
-  const listed = await s3.send(new ListObjectsV2Command({ Bucket, Prefix: 'one' }));
-  expect(listed.Contents).toMatchObject([{ Size: 5, ETag: put.ETag }]);
-  const attributes = new GetObjectAttributesCommand({ Bucket, Key: 'one', ObjectAttributes: ['ETag', 'ObjectSize'] });
-  expect(await s3.send(attributes)).toMatchObject({ ObjectSize: 5, ETag: put.ETag?.replaceAll('"', '') });
-});
+] as const)(
+  'an object uploaded with %o reports its encryption, and is read back unchanged',
+  async (asked, reported) => {
+    const put = await s3.send(new PutObjectCommand({ Bucket, Key: 'one', Body: 'hello', ...asked }));
+    expect(put).toMatchObject(reported);
+    expect(await isStoredSealed('one')).toBe(true);
+    const head = await s3.send(new HeadObjectCommand({ Bucket, Key: 'one', ChecksumMode: 'ENABLED' }));
+    expect(head).toMatchObject({ ...reported, ETag: put.ETag, ContentLength: 5, ChecksumCRC32: put.ChecksumCRC32 });
+    expect(await text('one')).toBe('hello');
+    const listed = await s3.send(new ListObjectsV2Command({ Bucket, Prefix: 'one' }));
+    expect(listed.Contents).toMatchObject([{ Size: 5, ETag: put.ETag }]);
+    const attributes = new GetObjectAttributesCommand({ Bucket, Key: 'one', ObjectAttributes: ['ETag', 'ObjectSize'] });
+    expect(await s3.send(attributes)).toMatchObject({ ObjectSize: 5, ETag: put.ETag?.replaceAll('"', '') });
+  },
+);
 
 it.each([
   [{ SSEKMSKeyId: 'a-key' }, 'InvalidArgument'],
@@ -142,9 +145,9 @@ it('a copy is encrypted as requested, whatever its source, also onto itself', as
   await copy('sealed again', 'sealed', 'aws:kms');
   await copy('opened', 'sealed again');
   expect(await isStoredSealed('opened')).toBe(false);
-  const before = await door.store.stat(Bucket, 'sealed', {});
+  const before = await api.store.stat(Bucket, 'sealed', {});
   await copy('sealed', 'sealed', 'AES256');
-  const after = await door.store.stat(Bucket, 'sealed', {});
+  const after = await api.store.stat(Bucket, 'sealed', {});
   const keyName = 'X-Minio-Internal-Server-Side-Encryption-S3-Sealed-Key';
   expect(after.metaSys.get(keyName)).not.toEqual(before.metaSys.get(keyName));
   for (const key of ['sealed', 'sealed again', 'opened']) expect(await text(key)).toBe('hello');
@@ -177,7 +180,7 @@ it('a bucket’s default encryption applies to requests without encryption heade
 });
 
 it('a server without a KMS key refuses writes that require encryption', async () => {
-  const poor = await openDoor({ realTime: true });
+  const poor = await openApi({ realTime: true });
   const client = poor.client();
   try {
     await client.send(new CreateBucketCommand({ Bucket }));
@@ -202,7 +205,7 @@ it('a server without a KMS key refuses writes that require encryption', async ()
 });
 
 it('automatic encryption applies if neither the client nor the bucket specifies any', async () => {
-  const strict = await openDoor({ kms, encryptsAll: true, realTime: true });
+  const strict = await openApi({ kms, encryptsAll: true, realTime: true });
   const client = strict.client();
   try {
     await client.send(new CreateBucketCommand({ Bucket }));

@@ -17,9 +17,9 @@ const Bucket = 'expiring';
 
 onEachStore((backend) => {
   it('stores the lifecycle rules of a bucket, and reports when each object expires', async () => {
-    const door: DoorFixture<ObjectStore> = await openDoorOn(backend);
+    const api: DoorFixture<ObjectStore> = await openDoorOn(backend);
     try {
-      const s3 = door.client();
+      const s3 = api.client();
       const put = (...Rules: LifecycleRule[]): Promise<unknown> =>
         s3.send(new PutBucketLifecycleConfigurationCommand({ Bucket, LifecycleConfiguration: { Rules } }));
       const rules = async (): Promise<unknown> =>
@@ -36,7 +36,7 @@ onEachStore((backend) => {
       await put(logs);
       expect(await rules()).toEqual([logs]);
       // mc reads no other form.
-      const answer = await request(door.port, {
+      const answer = await request(api.port, {
         method: 'GET',
         timeMs: Date.now(),
         target: `/${Bucket}?lifecycle=&withUpdatedAt=true`,
@@ -56,7 +56,7 @@ onEachStore((backend) => {
       await s3.send(new DeleteBucketLifecycleCommand({ Bucket }));
       await expect(rules()).rejects.toMatchObject({ name: 'NoSuchLifecycleConfiguration' });
     } finally {
-      await door.close();
+      await api.close();
     }
   });
 });

@@ -14,16 +14,16 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { OWNER_ID } from '../../../src/s3/handlers/listing-entries.js';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 import { presign } from '../requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 let s3: S3Client;
 beforeAll(async () => {
-  door = await openDoor({ realTime: true });
-  s3 = door.client();
+  api = await openApi({ realTime: true });
+  s3 = api.client();
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const makeBuckets = async (...names: string[]): Promise<void> => {
   for (const Bucket of names) await s3.send(new CreateBucketCommand({ Bucket }));
@@ -46,7 +46,7 @@ const toLogs = (TargetBucket: string): LoggingEnabled => ({ TargetBucket, Target
 
 /** Lines by their fields, with what is in quotes or brackets as one. */
 async function linesIn(bucket: string): Promise<string[][]> {
-  const { objects } = await door.store.list(bucket, { prefix: '', delimiter: '', after: '', limit: 100 });
+  const { objects } = await api.store.list(bucket, { prefix: '', delimiter: '', after: '', limit: 100 });
   const lines: string[][] = [];
   for (const { key } of objects) {
     const { Body } = await s3.send(new GetObjectCommand({ Bucket: bucket, Key: key }));
@@ -110,7 +110,7 @@ it('a bucket policy returns both its service statements and its anonymous statem
   expect(Statement[0]).toEqual(forAll);
   expect(Statement[1]).toMatchObject({ Principal: { Service: ['logging.s3.amazonaws.com'] } });
   // A real server could not read the second.
-  const { documents } = await door.store.bucketSettings('both');
+  const { documents } = await api.store.bucketSettings('both');
   expect(Buffer.from(documents.get('PolicyConfigJSON') ?? []).toString()).not.toContain('Service');
   await s3.send(new DeleteBucketPolicyCommand({ Bucket: 'both' }));
   await expect(s3.send(new GetBucketPolicyCommand({ Bucket: 'both' }))).rejects.toThrow(/does not exist/);
@@ -122,7 +122,7 @@ it('each request is logged for the bucket that it addresses', async () => {
   await setLogging('photos', toLogs('photo-logs'));
   await s3.send(new PutObjectCommand({ Bucket: 'photos', Key: 'a b', Body: 'hello' }));
   await s3.send(new CopyObjectCommand({ Bucket: 'copies', Key: 'c', CopySource: 'photos/a%20b' }));
-  const host = `127.0.0.1:${door.port}`;
+  const host = `127.0.0.1:${api.port}`;
   const target = presign({ method: 'GET', path: '/photos/a%20b', timeMs: Date.now(), signedHeaders: { host } });
   await fetch(`http://${host}${target}`, { headers: { Range: 'bytes=0-1', 'User-Agent': 'a "quoted" one' } });
   await fetch(`http://${host}/photos/secret?versionId=x%0Ay%F0%9F%98%80`);
@@ -133,8 +133,8 @@ it('each request is logged for the bucket that it addresses', async () => {
   const lines = await linesIn('photo-logs');
   expect(lines.every((fields) => fields.length === 26 && fields[0] === OWNER_ID && fields[1] === 'photos')).toBe(true);
   // Requester, operation, key, status, error.
-  const told = lines.map((fields) => [4, 6, 7, 9, 10].map((index) => fields[index]).join(' '));
-  expect(told).toEqual([
+  const reported = lines.map((fields) => [4, 6, 7, 9, 10].map((index) => fields[index]).join(' '));
+  expect(reported).toEqual([
     `${OWNER_ID} REST.PUT.LOGGING_STATUS - 200 -`,
     `${OWNER_ID} REST.PUT.OBJECT a%20b 200 -`,
     `${OWNER_ID} REST.COPY.OBJECT_GET a%20b 200 -`,

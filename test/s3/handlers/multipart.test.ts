@@ -21,18 +21,18 @@ import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
 
 onEachStore((backend) => {
-  let door: DoorFixture<ObjectStore>;
+  let api: DoorFixture<ObjectStore>;
   let s3: S3Client;
   const Bucket = 'photos';
   const PART = Buffer.alloc(5 * 1024 * 1024, 'abcdefghi');
   const TAIL = Buffer.from('the tail');
 
   beforeAll(async () => {
-    door = await openDoorOn(backend);
-    s3 = door.client();
-    await door.store.makeBucket(Bucket, {});
+    api = await openDoorOn(backend);
+    s3 = api.client();
+    await api.store.makeBucket(Bucket, {});
   });
-  afterAll(() => door.close());
+  afterAll(() => api.close());
 
   const create = async (Key: string, more: object = {}) =>
     (await s3.send(new CreateMultipartUploadCommand({ Bucket, Key, ...more }))).UploadId ?? '';
@@ -187,7 +187,7 @@ onEachStore((backend) => {
       const UploadId = await create('ranges');
       const target = `/photos/ranges?partNumber=1&uploadId=${UploadId}`;
       const headers = { 'x-amz-copy-source': '/photos/two', 'x-amz-copy-source-range': range };
-      expect(await request(door.port, { method: 'PUT', target, body: '', headers, timeMs: Date.now() })).toMatchObject({
+      expect(await request(api.port, { method: 'PUT', target, body: '', headers, timeMs: Date.now() })).toMatchObject({
         status: 400,
         code: 'InvalidArgument',
       });
@@ -203,7 +203,7 @@ onEachStore((backend) => {
       parts = [await upload(Key, UploadId, 1, TAIL), await upload(Key, UploadId, 2, TAIL)];
     });
     const send = (body: string) =>
-      request(door.port, { method: 'POST', target: `/photos/bad?uploadId=${UploadId}`, body, timeMs: Date.now() });
+      request(api.port, { method: 'POST', target: `/photos/bad?uploadId=${UploadId}`, body, timeMs: Date.now() });
     const part = (number: number | string, etag = '"00000000000000000000000000000000"') =>
       `<Part><PartNumber>${number}</PartNumber><ETag>${etag}</ETag></Part>`;
     const document = (inner: string) => `<CompleteMultipartUpload>${inner}</CompleteMultipartUpload>`;
@@ -240,7 +240,7 @@ onEachStore((backend) => {
       ['a thousand levels', '<a>'.repeat(1000) + '</a>'.repeat(1000), 'MalformedXML'],
       ['bytes that are no UTF-8', `<CompleteMultipartUpload>\xff`, 'MalformedXML'],
     ])('with %s is refused', async (_, body, code) => {
-      const answer = await request(door.port, {
+      const answer = await request(api.port, {
         method: 'POST',
         target: `/photos/bad?uploadId=${UploadId}`,
         body: Buffer.from(body, 'latin1'),
@@ -258,7 +258,7 @@ onEachStore((backend) => {
     it.each(['0', '-1', '10001', 'x', '', '1.5'])('"%s" is refused', async (number) => {
       const UploadId = await create('numbers');
       const target = `/photos/numbers?partNumber=${number}&uploadId=${UploadId}`;
-      expect(await request(door.port, { method: 'PUT', target, body: 'x', timeMs: Date.now() })).toMatchObject({
+      expect(await request(api.port, { method: 'PUT', target, body: 'x', timeMs: Date.now() })).toMatchObject({
         status: 400,
         code: 'InvalidArgument',
       });
@@ -266,7 +266,7 @@ onEachStore((backend) => {
 
     it('of an upload that does not exist are refused with NoSuchUpload', async () => {
       expect(
-        await request(door.port, {
+        await request(api.port, {
           method: 'PUT',
           target: '/photos/numbers?partNumber=1&uploadId=nope',
           body: 'x',
@@ -329,7 +329,7 @@ onEachStore((backend) => {
     it('must come with every part', async () => {
       const UploadId = await create('missing', { ChecksumAlgorithm: 'CRC32C' });
       const target = `/photos/missing?partNumber=1&uploadId=${UploadId}`;
-      expect(await request(door.port, { method: 'PUT', target, body: 'x', timeMs: Date.now() })).toMatchObject({
+      expect(await request(api.port, { method: 'PUT', target, body: 'x', timeMs: Date.now() })).toMatchObject({
         status: 400,
         code: 'InvalidRequest',
       });
@@ -343,7 +343,7 @@ onEachStore((backend) => {
     ])('cannot be %s of type %s', async (algorithm, type, code = 'InvalidRequest') => {
       const headers = { 'x-amz-checksum-algorithm': algorithm, 'x-amz-checksum-type': type };
       expect(
-        await request(door.port, {
+        await request(api.port, {
           method: 'POST',
           target: '/photos/x?uploads',
           body: '',

@@ -19,13 +19,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { Directory } from '../../../src/iam/index.js';
 import type { MemoryStore } from '../../doubles/memory-store.js';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
 const Bucket = 'locked';
 const NextYear = new Date(Date.UTC(new Date().getUTCFullYear() + 1, 5));
 
-let door: DoorFixture<MemoryStore>;
+let api: DoorFixture<MemoryStore>;
 let s3: S3Client;
 beforeAll(async () => {
   const directory = new Directory();
@@ -34,13 +34,13 @@ beforeAll(async () => {
   directory.learn('users/ada/identity.json', { credentials: { secretKey: 'ada-secret' } });
   directory.learn('policies/writer/policy.json', { Policy: { Version: '2012-10-17', Statement } });
   directory.learn('policydb/users/ada.json', { policy: 'writer' });
-  door = await openDoor({ directory, realTime: true });
-  s3 = door.client();
+  api = await openApi({ directory, realTime: true });
+  s3 = api.client();
   await s3.send(new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }));
   await s3.send(new CreateBucketCommand({ Bucket: 'open' }));
   await s3.send(new PutObjectCommand({ Bucket: 'open', Key: 'key', Body: 'x' }));
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const answerOf = (sent: Promise<unknown>): Promise<string> =>
   sent.then(
@@ -52,7 +52,7 @@ const answerOf = (sent: Promise<unknown>): Promise<string> =>
 /** A document as no SDK would send it. */
 const sent = async (target: string, body: string): Promise<string> => {
   const headers = { 'content-md5': createHash('md5').update(body).digest('base64') };
-  const { status, code } = await request(door.port, { method: 'PUT', target, body, headers, timeMs: Date.now() });
+  const { status, code } = await request(api.port, { method: 'PUT', target, body, headers, timeMs: Date.now() });
   return `${status} ${code}`;
 };
 
@@ -114,7 +114,7 @@ it('a user who may only write objects cannot set, bypass or read locks', async (
   const Key = 'of-root';
   const lock = { ObjectLockMode: 'GOVERNANCE', ObjectLockRetainUntilDate: NextYear } as const;
   const { VersionId } = await s3.send(new PutObjectCommand({ Bucket, Key, Body: 'x', ...lock }));
-  const ada = door.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
+  const ada = api.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
   const version = { Bucket, Key, VersionId };
   const Retention = { Mode: 'GOVERNANCE', RetainUntilDate: new Date(Date.now() + 60_000) } as const;
   const BypassGovernanceRetention = true;

@@ -20,15 +20,15 @@ import type { ObjectStore } from '../../../src/store/index.js';
 import { md5, request } from '../requester.js';
 
 onEachStore((backend) => {
-  let door: DoorFixture<ObjectStore>;
+  let api: DoorFixture<ObjectStore>;
   let s3: S3Client;
   const Bucket = 'photos';
   beforeAll(async () => {
-    door = await openDoorOn(backend);
-    s3 = door.client();
-    await door.store.makeBucket(Bucket, {});
+    api = await openDoorOn(backend);
+    s3 = api.client();
+    await api.store.makeBucket(Bucket, {});
   });
-  afterAll(() => door.close());
+  afterAll(() => api.close());
 
   const put = (Key: string, Body: string, more: object = {}) =>
     s3.send(new PutObjectCommand({ Bucket, Key, Body, ...more }));
@@ -54,7 +54,7 @@ onEachStore((backend) => {
         ContentLanguage: 'de',
         Expires: new Date('2030-01-01T00:00:00Z'),
       });
-      const raw = await door.store.stat(Bucket, 'meta', {});
+      const raw = await api.store.stat(Bucket, 'meta', {});
       expect([...raw.metaUser.keys()]).toEqual(
         expect.arrayContaining(['X-Amz-Meta-Color', 'X-Amz-Meta-Two-Words', 'content-type', 'etag']),
       );
@@ -72,23 +72,23 @@ onEachStore((backend) => {
 
     it('may be in any alphabet', async () => {
       const sent = Buffer.from('grün 你好').toString('latin1');
-      await request(door.port, {
+      await request(api.port, {
         method: 'PUT',
         target: '/photos/alphabet',
         body: 'x',
         timeMs: Date.now(),
         headers: { 'x-amz-meta-words': sent },
       });
-      expect((await door.store.stat(Bucket, 'alphabet', {})).metaUser.get('X-Amz-Meta-Words')).toBe('grün 你好');
+      expect((await api.store.stat(Bucket, 'alphabet', {})).metaUser.get('X-Amz-Meta-Words')).toBe('grün 你好');
       expect(
-        (await request(door.port, { method: 'HEAD', target: '/photos/alphabet', timeMs: Date.now() })).headers[
+        (await request(api.port, { method: 'HEAD', target: '/photos/alphabet', timeMs: Date.now() })).headers[
           'x-amz-meta-words'
         ],
       ).toBe('=?UTF-8?q?gr=C3=BCn_=E4=BD=A0=E5=A5=BD?=');
     });
 
     it('may use the property names of JavaScript objects', async () => {
-      const answer = await request(door.port, {
+      const answer = await request(api.port, {
         method: 'PUT',
         target: '/photos/proto',
         body: 'x',
@@ -96,7 +96,7 @@ onEachStore((backend) => {
         headers: { constructor: 'a', 'x-amz-meta-__proto__': 'b' },
       });
       expect(answer.status).toBe(200);
-      const head = await request(door.port, {
+      const head = await request(api.port, {
         method: 'HEAD',
         target: '/photos/proto?constructor=',
         timeMs: Date.now(),
@@ -107,13 +107,13 @@ onEachStore((backend) => {
     it("may use MinIO's header names as well as those of S3", async () => {
       const [method, target] = ['HEAD', '/photos/own'];
       const headers = { 'x-minio-meta-color': 'red' };
-      await request(door.port, { method: 'PUT', target, body: 'x', timeMs: Date.now(), headers });
-      expect((await door.store.stat(Bucket, 'own', {})).metaUser.get('X-Minio-Meta-Color')).toBe('red');
-      expect(await request(door.port, { method, target, timeMs: Date.now() })).toMatchObject({ headers });
+      await request(api.port, { method: 'PUT', target, body: 'x', timeMs: Date.now(), headers });
+      expect((await api.store.stat(Bucket, 'own', {})).metaUser.get('X-Minio-Meta-Color')).toBe('red');
+      expect(await request(api.port, { method, target, timeMs: Date.now() })).toMatchObject({ headers });
     });
 
     it('defaults to binary/octet-stream', async () => {
-      await request(door.port, { method: 'PUT', target: '/photos/untyped', body: 'x', timeMs: Date.now() });
+      await request(api.port, { method: 'PUT', target: '/photos/untyped', body: 'x', timeMs: Date.now() });
       expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'untyped' }))).ContentType).toBe(
         'binary/octet-stream',
       );
@@ -163,7 +163,7 @@ onEachStore((backend) => {
   it('are read with the requested response headers, however their parameters are written', async () => {
     await put('named', 'x', { ContentType: 'image/png' });
     const ask = async (query: string) =>
-      (await request(door.port, { method: 'GET', target: `/photos/named?${query}`, timeMs: Date.now() })).headers;
+      (await request(api.port, { method: 'GET', target: `/photos/named?${query}`, timeMs: Date.now() })).headers;
     expect(await ask('response-content-type=text%2Fplain')).toMatchObject({ 'content-type': 'text/plain' });
     expect(await ask('response-Content-Type=text%2Fplain')).toMatchObject({ 'content-type': 'text/plain' });
   });
@@ -171,7 +171,7 @@ onEachStore((backend) => {
   it('treat an empty version ID as no version in reads, copies and deletions', async () => {
     await put('idless', 'x');
     const ask = async (method: string, target: string, headers = {}) =>
-      (await request(door.port, { method, target: `/photos/${target}`, body: '', timeMs: Date.now(), headers })).status;
+      (await request(api.port, { method, target: `/photos/${target}`, body: '', timeMs: Date.now(), headers })).status;
     expect(await ask('GET', 'idless?versionId=')).toBe(200);
     expect(await ask('GET', 'idless?tagging&versionId=')).toBe(200);
     expect(await ask('PUT', 'idless2', { 'x-amz-copy-source': 'photos/idless?versionId=' })).toBe(200);
@@ -241,7 +241,7 @@ onEachStore((backend) => {
         const Key = `sum-${ChecksumAlgorithm}`;
         const shown = await s3.send(new HeadObjectCommand({ Bucket, Key, ChecksumMode: 'ENABLED' }));
         expect(shown).toMatchObject({ [field]: stored[field], ChecksumType: 'FULL_OBJECT' });
-        const unasked = await request(door.port, { method: 'HEAD', target: `/photos/${Key}`, timeMs: Date.now() });
+        const unasked = await request(api.port, { method: 'HEAD', target: `/photos/${Key}`, timeMs: Date.now() });
         expect(Object.keys(unasked.headers).filter((name) => name.startsWith('x-amz-checksum'))).toEqual([]);
         const attributes = await s3.send(
           new GetObjectAttributesCommand({
@@ -329,7 +329,7 @@ onEachStore((backend) => {
     });
 
     it('get a CRC64NVME where their source has no checksum', async () => {
-      await request(door.port, { method: 'PUT', target: '/photos/unsummed', body: '123456789', timeMs: Date.now() });
+      await request(api.port, { method: 'PUT', target: '/photos/unsummed', body: '123456789', timeMs: Date.now() });
       for (const Key of ['unsummed2', 'unsummed']) {
         const way = { MetadataDirective: 'REPLACE', Metadata: { a: 'b' } } as const;
         await s3.send(new CopyObjectCommand({ Bucket, Key, CopySource: `${Bucket}/unsummed`, ...way }));
@@ -341,7 +341,7 @@ onEachStore((backend) => {
     it.each(['', 'nokey', 'photos/', '/photos', '..%2Fx/y', 'photos/a/../b'])(
       'of the source "%s" are refused',
       async (source) => {
-        const answer = await request(door.port, {
+        const answer = await request(api.port, {
           method: 'PUT',
           target: '/photos/dest',
           body: '',
@@ -355,7 +355,7 @@ onEachStore((backend) => {
     it('show the ETag in a header, too, as with MinIO', async () => {
       const headers = { 'x-amz-copy-source': 'photos/summed' };
       const spec = { method: 'PUT', target: '/photos/dest', body: '', timeMs: Date.now(), headers };
-      expect((await request(door.port, spec)).headers['etag']).toBe('"9a0364b9e99bb480dd25e1f0284c8555"');
+      expect((await request(api.port, spec)).headers['etag']).toBe('"9a0364b9e99bb480dd25e1f0284c8555"');
     });
 
     it('of a missing source return 404', async () => {
@@ -371,7 +371,7 @@ onEachStore((backend) => {
   describe('listings', () => {
     const keys = ['a', 'b/1', 'b/2', 'c d', 'e+f', 'g<&>', 'h\u0001', 'ü'];
     beforeAll(async () => {
-      await door.store.makeBucket('listed', {});
+      await api.store.makeBucket('listed', {});
       for (const Key of keys) await s3.send(new PutObjectCommand({ Bucket: 'listed', Key, Body: 'x' }));
     });
 
@@ -421,7 +421,7 @@ onEachStore((backend) => {
           ?.DisplayName,
       ).toBe('minio');
       await put('tagged', 'x', { Metadata: { foo: 'bar' }, Tagging: 'k=v' });
-      const { body } = await request(door.port, {
+      const { body } = await request(api.port, {
         method: 'GET',
         target: '/photos/?list-type=2&metadata=true&prefix=tagged',
         timeMs: Date.now(),
@@ -438,9 +438,9 @@ onEachStore((backend) => {
       'list-type=2&continuation-token=%25%25',
       'versions=&version-id-marker=abc',
     ])('refuse %s', async (query) => {
-      expect(
-        await request(door.port, { method: 'GET', target: `/listed/?${query}`, timeMs: Date.now() }),
-      ).toMatchObject({ status: 400, code: 'InvalidArgument' });
+      expect(await request(api.port, { method: 'GET', target: `/listed/?${query}`, timeMs: Date.now() })).toMatchObject(
+        { status: 400, code: 'InvalidArgument' },
+      );
     });
   });
 
@@ -450,7 +450,7 @@ onEachStore((backend) => {
     let first: string;
     let second: string;
     beforeAll(async () => {
-      await door.store.makeBucket('versioned', {});
+      await api.store.makeBucket('versioned', {});
       await s3.send(new PutBucketVersioningCommand({ ...bucket, VersioningConfiguration: { Status: 'Enabled' } }));
       first = (await s3.send(new PutObjectCommand({ ...bucket, Key, Body: 'one' }))).VersionId ?? '';
       second = (await s3.send(new PutObjectCommand({ ...bucket, Key, Body: 'two' }))).VersionId ?? '';
@@ -474,13 +474,13 @@ onEachStore((backend) => {
       const deleted = await s3.send(new DeleteObjectCommand({ ...bucket, Key }));
       expect(deleted).toMatchObject({ DeleteMarker: true });
       const VersionId = deleted.VersionId ?? '';
-      const latest = await request(door.port, { method: 'GET', target: '/versioned/k', timeMs: Date.now() });
+      const latest = await request(api.port, { method: 'GET', target: '/versioned/k', timeMs: Date.now() });
       expect(latest).toMatchObject({
         status: 404,
         code: 'NoSuchKey',
         headers: { 'x-amz-delete-marker': 'true', 'x-amz-version-id': VersionId },
       });
-      const named = await request(door.port, {
+      const named = await request(api.port, {
         method: 'GET',
         target: `/versioned/k?versionId=${VersionId}`,
         timeMs: Date.now(),
@@ -514,15 +514,13 @@ onEachStore((backend) => {
   describe('keys that are excluded from versioning', () => {
     it('have one version, while other keys keep all', async () => {
       const bucket = { Bucket: 'partly' };
-      await door.store.makeBucket('partly', {});
+      await api.store.makeBucket('partly', {});
       const document =
         '<VersioningConfiguration><Status>Enabled</Status><ExcludedPrefixes><Prefix>*/_temporary/</Prefix></ExcludedPrefixes>' +
         '<ExcludedPrefixes><Prefix>logs/</Prefix></ExcludedPrefixes><ExcludeFolders>true</ExcludeFolders></VersioningConfiguration>';
       const target = '/partly?versioning=';
-      expect((await request(door.port, { method: 'PUT', target, body: document, timeMs: Date.now() })).status).toBe(
-        200,
-      );
-      const shown = await request(door.port, { method: 'GET', target, timeMs: Date.now() });
+      expect((await request(api.port, { method: 'PUT', target, body: document, timeMs: Date.now() })).status).toBe(200);
+      const shown = await request(api.port, { method: 'GET', target, timeMs: Date.now() });
       expect(shown.body).toContain(document.slice('<VersioningConfiguration>'.length));
       for (const [Key, isVersioned] of [
         ['a', true],
@@ -541,7 +539,7 @@ onEachStore((backend) => {
 
   describe('bulk deletions', () => {
     const send = (body: string, headers: Record<string, string> = { 'content-md5': md5(body) }) =>
-      request(door.port, { method: 'POST', target: '/photos/?delete=', body, headers, timeMs: Date.now() });
+      request(api.port, { method: 'POST', target: '/photos/?delete=', body, headers, timeMs: Date.now() });
 
     it('report a result for each key, even one that never existed', async () => {
       await put('d1', 'x');

@@ -17,16 +17,16 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 let s3: S3Client;
 beforeAll(async () => {
-  door = await openDoor({ realTime: true });
-  s3 = door.client();
+  api = await openApi({ realTime: true });
+  s3 = api.client();
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const policyFor = (bucket: string, principal: string): string =>
   JSON.stringify({
@@ -39,7 +39,7 @@ const block = (Bucket: string, PublicAccessBlockConfiguration: PublicAccessBlock
   s3.send(new PutPublicAccessBlockCommand({ Bucket, PublicAccessBlockConfiguration }));
 const putPolicy = (Bucket: string, principal = '*'): Promise<unknown> =>
   s3.send(new PutBucketPolicyCommand({ Bucket, Policy: policyFor(Bucket, principal) }));
-const status = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${door.port}/${path}`)).status;
+const status = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${api.port}/${path}`)).status;
 
 it('a restricted bucket denies anonymous access until the block is removed', async () => {
   const Bucket = 'restricted';
@@ -128,6 +128,6 @@ it.each([
   ['ownershipControls', '<OwnershipControls></OwnershipControls>'],
 ])('a document for %s without any known element is refused', async (name, body) => {
   await s3.send(new CreateBucketCommand({ Bucket: 'malformed' })).catch(() => undefined);
-  const answer = await request(door.port, { method: 'PUT', target: `/malformed?${name}`, body, timeMs: Date.now() });
+  const answer = await request(api.port, { method: 'PUT', target: `/malformed?${name}`, body, timeMs: Date.now() });
   expect([answer.status, answer.body.toString()]).toEqual([400, expect.stringContaining('MalformedXML')]);
 });

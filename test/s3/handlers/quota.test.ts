@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { openDoorOn } from '../api-fixture.js';
 
 it('accepts writes up to the quota', async () => {
-  const door = await openDoorOn('drives');
-  const s3 = door.client();
+  const api = await openDoorOn('drives');
+  const s3 = api.client();
   const put = (size: number): Promise<string> =>
     s3.send(new PutObjectCommand({ Bucket: 'small', Key: `${size}`, Body: 'x'.repeat(size) })).then(
       () => 'taken',
@@ -14,12 +14,12 @@ it('accepts writes up to the quota', async () => {
   try {
     await s3.send(new CreateBucketCommand({ Bucket: 'small' }));
     const quota = Buffer.from('{"quota":10,"size":10,"quotatype":"hard"}');
-    await door.store.updateBucket('small', new Map([['QuotaConfigJSON', quota]]));
+    await api.store.updateBucket('small', new Map([['QuotaConfigJSON', quota]]));
     expect(await put(11)).toBe('XMinioAdminBucketQuotaExceeded');
     expect(await put(6)).toBe('taken');
     expect(await put(5)).toBe('XMinioAdminBucketQuotaExceeded');
     expect(await put(4)).toBe('taken');
   } finally {
-    await door.close();
+    await api.close();
   }
 });

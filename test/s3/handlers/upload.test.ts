@@ -3,18 +3,18 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { crc } from '../../../src/hash/index.js';
 import { StorageError } from '../../../src/base/index.js';
-import { openDoor, override, type DoorFixture } from '../api-fixture.js';
+import { openApi, override, type DoorFixture } from '../api-fixture.js';
 import { encodeChunks, exchange, md5, rawRequest, request, sha256, sign, type ChunkPlan } from '../requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor();
-  await door.store.makeBucket('photos', {});
+  api = await openApi();
+  await api.store.makeBucket('photos', {});
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
-const head = (target: string) => request(door.port, { method: 'HEAD', target });
-const read = async (target: string) => (await request(door.port, { method: 'GET', target })).body;
+const head = (target: string) => request(api.port, { method: 'HEAD', target });
+const read = async (target: string) => (await request(api.port, { method: 'GET', target })).body;
 
 /** Something to wait for. */
 function signal(): { promise: Promise<void>; resolve: () => void } {
@@ -25,24 +25,24 @@ function signal(): { promise: Promise<void>; resolve: () => void } {
 
 describe('a plain body', () => {
   it('is stored under its MD5', async () => {
-    const answer = await request(door.port, { method: 'PUT', target: '/photos/plain', body: 'hello' });
+    const answer = await request(api.port, { method: 'PUT', target: '/photos/plain', body: 'hello' });
     expect(answer).toMatchObject({ status: 200, headers: { etag: '"5d41402abc4b2a76b9719d911017c592"' } });
     expect(await read('/photos/plain')).toBe('hello');
   });
 
   it('that is empty creates an empty object', async () => {
-    expect((await request(door.port, { method: 'PUT', target: '/photos/empty', body: '' })).headers['etag']).toBe(
+    expect((await request(api.port, { method: 'PUT', target: '/photos/empty', body: '' })).headers['etag']).toBe(
       '"d41d8cd98f00b204e9800998ecf8427e"',
     );
     expect((await head('/photos/empty')).headers['content-length']).toBe('0');
-    expect(await request(door.port, { method: 'GET', target: '/photos/empty' })).toMatchObject({
+    expect(await request(api.port, { method: 'GET', target: '/photos/empty' })).toMatchObject({
       status: 200,
       body: '',
     });
   });
 
   it('that differs from the signed hash is refused and stores nothing', async () => {
-    const answer = await request(door.port, {
+    const answer = await request(api.port, {
       method: 'PUT',
       target: '/photos/forged',
       body: 'hello',
@@ -77,20 +77,20 @@ describe('a plain body', () => {
     ['more than 2 KiB of metadata', { headers: { 'x-amz-meta-big': 'x'.repeat(2048) } }, 'MetadataTooLarge'],
     ['more than 5 GiB', { headers: { 'content-length': String(5 * 1024 ** 3 + 1) } }, 'EntityTooLarge'],
   ])('with %s is refused and stores nothing', async (_, spec, code) => {
-    const answer = await request(door.port, { method: 'PUT', target: '/photos/refused', body: 'hello', ...spec });
+    const answer = await request(api.port, { method: 'PUT', target: '/photos/refused', body: 'hello', ...spec });
     expect(answer.code).toBe(code);
     expect((await head('/photos/refused')).status).toBe(404);
   });
 
   it('without a body or length header creates an empty object, as curl -X PUT sends it', async () => {
     const [method, target] = ['PUT', '/photos/bodiless'];
-    expect((await request(door.port, { method, target })).status).toBe(200);
+    expect((await request(api.port, { method, target })).status).toBe(200);
     expect((await head(target)).headers['content-length']).toBe('0');
   });
 
   it('without a length is refused with MissingContentLength', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/chunked', payloadHash: 'UNSIGNED-PAYLOAD' });
-    const answer = await rawRequest(door.port, {
+    const answer = await rawRequest(api.port, {
       method: 'PUT',
       target: '/photos/chunked',
       headers: { ...headers, 'transfer-encoding': 'chunked' },
@@ -102,7 +102,7 @@ describe('a plain body', () => {
   it('that ends before its declared length stores nothing', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/short', body: 'hello world' });
     const lines = Object.entries({ ...headers, 'content-length': '11' }).map(([name, value]) => `${name}: ${value}`);
-    const socket = connect(door.port, '127.0.0.1');
+    const socket = connect(api.port, '127.0.0.1');
     await once(socket, 'connect');
     socket.end(`PUT /photos/short HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\nhello`);
     socket.resume();
@@ -114,7 +114,7 @@ describe('a plain body', () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/long', body: 'hello' });
     const lines = Object.entries({ ...headers, 'content-length': '5' }).map(([name, value]) => `${name}: ${value}`);
     const answer = await exchange(
-      door.port,
+      api.port,
       Buffer.from(`PUT /photos/long HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\nhello and more`),
     );
     expect([200, 400]).toContain(answer.status);
@@ -152,7 +152,7 @@ describe.each([
       ...change,
     });
     const body = change.cut?.(encoded) ?? encoded;
-    return rawRequest(door.port, {
+    return rawRequest(api.port, {
       method: 'PUT',
       target,
       headers: { ...seed.headers, 'content-length': String(body.length) },
@@ -205,7 +205,7 @@ describe.each([
 
   it('is refused when its decoded length is missing', async () => {
     const seed = sign({ method: 'PUT', target: refused, payloadHash });
-    const answer = await rawRequest(door.port, {
+    const answer = await rawRequest(api.port, {
       method: 'PUT',
       target: refused,
       headers: { ...seed.headers, 'content-length': '5' },
@@ -216,7 +216,10 @@ describe.each([
 
   if (isSigned)
     it.each([0, 1, 2, 3])('is refused when the signature of chunk %d is wrong', async (spoil) => {
-      expect(await upload(refused, { spoil })).toMatchObject({ status: 403, code: 'SignatureDoesNotMatch' });
+      expect(await upload(refused, { corruptChunk: spoil })).toMatchObject({
+        status: 403,
+        code: 'SignatureDoesNotMatch',
+      });
       await expectNothing();
     });
 
@@ -274,7 +277,7 @@ describe.each([
         await upload(refused, { announced: 'x-amz-checksum-xxhash64', trailers: ['x-amz-checksum-xxhash64:AAAA'] }),
       ).toMatchObject({ status: 400, code: 'InvalidArgument' });
       if (isSigned)
-        expect(await upload(refused, { spoilTrailer: true })).toMatchObject({
+        expect(await upload(refused, { corruptTrailer: true })).toMatchObject({
           status: 403,
           code: 'SignatureDoesNotMatch',
         });
@@ -288,7 +291,7 @@ describe('Expect: 100-continue', () => {
     const lines = Object.entries({ ...headers, 'content-length': '5', expect: '100-continue' }).map(
       ([name, value]) => `${name}: ${value}`,
     );
-    const socket = connect(door.port, '127.0.0.1');
+    const socket = connect(api.port, '127.0.0.1');
     socket.write(`PUT /photos/asked HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`);
     const [first] = (await once(socket, 'data')) as [Buffer];
     expect(first.toString()).toBe('HTTP/1.1 100 Continue\r\n\r\n');
@@ -300,7 +303,7 @@ describe('Expect: 100-continue', () => {
 
   it('gets 100 Continue for an empty body, which keeps the connection open', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/empty' });
-    const answer = await rawRequest(door.port, {
+    const answer = await rawRequest(api.port, {
       method: 'PUT',
       target: '/photos/empty',
       headers: { ...headers, 'content-length': '0', expect: '100-continue' },
@@ -310,7 +313,7 @@ describe('Expect: 100-continue', () => {
 
   it('gets an error instead if the signature is invalid', async () => {
     const { headers } = sign({ method: 'PUT', target: '/photos/asked', body: 'hello', secretKey: 'wrong' });
-    const answer = await rawRequest(door.port, {
+    const answer = await rawRequest(api.port, {
       method: 'PUT',
       target: '/photos/asked',
       headers: { ...headers, 'content-length': '5000000000', expect: '100-continue' },
@@ -320,14 +323,14 @@ describe('Expect: 100-continue', () => {
   });
 
   it('gets an error instead if a condition fails', async () => {
-    await request(door.port, { method: 'PUT', target: '/photos/there', body: 'x' });
+    await request(api.port, { method: 'PUT', target: '/photos/there', body: 'x' });
     const { headers } = sign({
       method: 'PUT',
       target: '/photos/there',
       body: 'hello',
       headers: { 'if-none-match': '*' },
     });
-    const answer = await rawRequest(door.port, {
+    const answer = await rawRequest(api.port, {
       method: 'PUT',
       target: '/photos/there',
       headers: { ...headers, 'content-length': '5', expect: '100-continue' },
@@ -337,7 +340,7 @@ describe('Expect: 100-continue', () => {
 
   it('gets an error instead if the bucket does not exist', async () => {
     const { headers } = sign({ method: 'PUT', target: '/nowhere/asked', body: 'hello' });
-    const answer = await rawRequest(door.port, {
+    const answer = await rawRequest(api.port, {
       method: 'PUT',
       target: '/nowhere/asked',
       headers: { ...headers, 'content-length': '5', expect: '100-continue' },
@@ -349,12 +352,12 @@ describe('Expect: 100-continue', () => {
 describe('a refused upload whose body is still being sent', () => {
   it('gets its response before the connection is closed', async () => {
     const body = Buffer.alloc(2 * 1024 * 1024);
-    const answer = await request(door.port, { method: 'PUT', target: '/nowhere/big', body });
+    const answer = await request(api.port, { method: 'PUT', target: '/nowhere/big', body });
     expect(answer).toMatchObject({ status: 404, code: 'NoSuchBucket', headers: { connection: 'close' } });
   });
 
   it('gets its response if the client reads only after the last byte and the store refuses before the first', async () => {
-    const full = await openDoor({
+    const full = await openApi({
       wrap: (store) =>
         override(store, { put: () => Promise.reject(new StorageError('quota-exceeded', 'The bucket is full')) }),
     });
@@ -376,7 +379,7 @@ describe('a client that hangs up', () => {
   it('in the middle of an upload makes the store stop', async () => {
     let failure: unknown;
     const noticed = signal();
-    const other = await openDoor({
+    const other = await openApi({
       wrap: (store) =>
         override(store, {
           put: async (...args: Parameters<typeof store.put>) => {
@@ -405,7 +408,7 @@ describe('a client that hangs up', () => {
 
   it('in the middle of a download makes the store release the object', async () => {
     const released = signal();
-    const other = await openDoor({
+    const other = await openApi({
       wrap: (store) =>
         override(store, {
           open: async (...args: Parameters<typeof store.open>) => {
@@ -438,7 +441,7 @@ describe('a client that hangs up', () => {
 
 describe('a download that fails midway', () => {
   const failing = (before: number) =>
-    openDoor({
+    openApi({
       wrap: (store) =>
         override(store, {
           open: async (...args: Parameters<typeof store.open>) => ({

@@ -5,9 +5,9 @@ import { openDoorOn } from '../api-fixture.js';
 const PREFIX = '.system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c';
 
 it('serves the system and capacity documents of Veeam in every bucket', async () => {
-  const door = await openDoorOn('drives');
-  onTestFinished(() => door.close());
-  const s3 = door.client();
+  const api = await openDoorOn('drives');
+  onTestFinished(() => api.close());
+  const s3 = api.client();
   const read = async (name: string, more = {}): Promise<string> => {
     const { Body } = await s3.send(new GetObjectCommand({ Bucket: 'backups', Key: `${PREFIX}/${name}`, ...more }));
     return Body!.transformToString();
@@ -26,6 +26,6 @@ it('serves the system and capacity documents of Veeam in every bucket', async ()
   expect(Number(available)).toBeGreaterThan(0);
   expect(Number(total)).toBeGreaterThan(Number(available));
   const quota = Buffer.from('{"size":5000,"quotatype":"hard"}');
-  await door.store.updateBucket('backups', new Map([['QuotaConfigJSON', quota]]));
+  await api.store.updateBucket('backups', new Map([['QuotaConfigJSON', quota]]));
   expect(await read('capacity.xml')).toContain('<Capacity>5000</Capacity><Available>5000</Available><Used>0</Used>');
 });

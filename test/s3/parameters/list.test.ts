@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor();
-  await door.store.makeBucket('photos', {});
+  api = await openApi();
+  await api.store.makeBucket('photos', {});
   for (const key of ['a', 'a-1', 'a.txt', 'b'])
-    await request(door.port, { method: 'PUT', target: `/photos/${key}`, body: key });
+    await request(api.port, { method: 'PUT', target: `/photos/${key}`, body: key });
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 const MARKER = 'a[minio_cache:v2,id:0580f84a-098b-4f9f-82cf-8245e444e09e,p:0,s:0]';
 
@@ -19,6 +19,6 @@ it.each([
   ['ListObjectsV2', `list-type=2&continuation-token=${encodeURIComponent(Buffer.from(MARKER).toString('base64'))}`],
   ['ListObjectVersions', `versions=&key-marker=${encodeURIComponent(MARKER)}`],
 ])('continues after the page of %s that MinIO returned last', async (_, query) => {
-  const { body } = await request(door.port, { method: 'GET', target: `/photos?${query}` });
+  const { body } = await request(api.port, { method: 'GET', target: `/photos?${query}` });
   expect([...body.matchAll(/<Key>(.*?)<\/Key>/g)].map(([, key]) => key)).toEqual(['a-1', 'a.txt', 'b']);
 });

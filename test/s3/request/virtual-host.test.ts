@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { bucketOfHost } from '../../../src/s3/request/virtual-host.js';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor({ domains: ['s3.example.com', 'localhost'] });
-  await door.store.makeBucket('photos', {});
+  api = await openApi({ domains: ['s3.example.com', 'localhost'] });
+  await api.store.makeBucket('photos', {});
 });
-afterAll(async () => door.close());
+afterAll(async () => api.close());
 
 it.each([
   ['photos.s3.example.com', 'photos'],
@@ -23,21 +23,19 @@ it.each([
 
 it('objects are uploaded and listed with virtual-hosted-style requests', async () => {
   const headers = { host: 'photos.s3.example.com' };
-  expect((await request(door.port, { method: 'PUT', target: '/2024/cat.jpg', body: 'meow', headers })).status).toBe(
-    200,
-  );
-  expect((await request(door.port, { method: 'GET', target: '/photos/2024/cat.jpg' })).body.toString()).toBe('meow');
-  expect((await request(door.port, { method: 'GET', target: '/?list-type=2', headers })).body.toString()).toContain(
+  expect((await request(api.port, { method: 'PUT', target: '/2024/cat.jpg', body: 'meow', headers })).status).toBe(200);
+  expect((await request(api.port, { method: 'GET', target: '/photos/2024/cat.jpg' })).body.toString()).toBe('meow');
+  expect((await request(api.port, { method: 'GET', target: '/?list-type=2', headers })).body.toString()).toContain(
     '<Key>2024/cat.jpg</Key>',
   );
   expect(
-    (await request(door.port, { method: 'GET', target: '/', headers: { host: 's3.example.com' } })).body.toString(),
+    (await request(api.port, { method: 'GET', target: '/', headers: { host: 's3.example.com' } })).body.toString(),
   ).toContain('<Name>photos</Name>');
 });
 
 it('a completed multipart upload returns a location with the host that the client used', async () => {
   const send = (method: string, query: string, body: string) =>
-    request(door.port, { method, target: `/a%20b?${query}`, headers: { host: 'photos.s3.example.com' }, body });
+    request(api.port, { method, target: `/a%20b?${query}`, headers: { host: 'photos.s3.example.com' }, body });
   const uploadId = /<UploadId>(.*)<\/UploadId>/.exec((await send('POST', 'uploads', '')).body)?.[1] ?? '';
   const part = await send('PUT', `partNumber=1&uploadId=${uploadId}`, 'x');
   const parts = `<Part><PartNumber>1</PartNumber><ETag>${part.headers['etag'] ?? ''}</ETag></Part>`;

@@ -10,9 +10,9 @@ it.each([
   [{ 'x-forwarded-scheme': 'https' }, 'https'],
   [{ forwarded: 'for=192.0.2.7;host=s3.example.com;proto=https, for=192.0.2.8;proto=http' }, 'https'],
   [{ 'x-forwarded-proto': 'javascript' }, 'http'],
-])('is the URL that the client used, also behind a proxy that terminates TLS: %j', (told, scheme) => {
+])('is the URL that the client used, also behind a proxy that terminates TLS: %j', (reported, scheme) => {
   const message = {
-    headers: { host: 's3.example.com', ...told },
+    headers: { host: 's3.example.com', ...reported },
     rawHeaders: [],
     socket: {},
   } as unknown as MessageHead;

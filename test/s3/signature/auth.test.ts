@@ -1,17 +1,17 @@
 import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ACCESS_KEY, NOW_MS, openDoor, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
+import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
 import { presign, rawRequest, request, sign, type RequestSpec } from '../requester.js';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
-  door = await openDoor();
-  await door.store.makeBucket('photos', {});
-  await request(door.port, { method: 'PUT', target: '/photos/cat', body: 'meow' });
+  api = await openApi();
+  await api.store.makeBucket('photos', {});
+  await request(api.port, { method: 'PUT', target: '/photos/cat', body: 'meow' });
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
-const get = (spec: Partial<RequestSpec> = {}) => request(door.port, { method: 'GET', target: '/photos/cat', ...spec });
+const get = (spec: Partial<RequestSpec> = {}) => request(api.port, { method: 'GET', target: '/photos/cat', ...spec });
 
 describe('a signature in the Authorization header', () => {
   it('is accepted when it is right', async () => {
@@ -21,7 +21,7 @@ describe('a signature in the Authorization header', () => {
 
   it('covers keys with spaces, plus signs and other alphabets, and queries in any order', async () => {
     const target = '/photos/a%20b%2Bc/%E4%BD%A0%21?tagging=';
-    await request(door.port, { method: 'PUT', target: target.split('?')[0]!, body: 'x' });
+    await request(api.port, { method: 'PUT', target: target.split('?')[0]!, body: 'x' });
     expect((await get({ target })).status).toBe(200);
     expect((await get({ target: '/photos/?prefix=a%20b&list-type=2&delimiter=%2F' })).body).toContain(
       '<Prefix>a b+c/</Prefix>',
@@ -32,13 +32,13 @@ describe('a signature in the Authorization header', () => {
     const target = '/photos?max-keys=1&prefix=b&prefix=a';
     expect((await get({ target })).status).toBe(200);
     const sorted = sign({ method: 'GET', target: '/photos?max-keys=1&prefix=a&prefix=b' });
-    expect((await rawRequest(door.port, { method: 'GET', target, headers: sorted.headers })).status).toBe(200);
+    expect((await rawRequest(api.port, { method: 'GET', target, headers: sorted.headers })).status).toBe(200);
     const other = sign({ method: 'GET', target: '/photos?max-keys=1&prefix=a&prefix=a' });
-    expect((await rawRequest(door.port, { method: 'GET', target, headers: other.headers })).status).toBe(403);
+    expect((await rawRequest(api.port, { method: 'GET', target, headers: other.headers })).status).toBe(403);
   });
 
   it('is accepted for a path that the client signed as it sent it, though S3 would encode it otherwise', async () => {
-    await request(door.port, { method: 'PUT', target: "/photos/it's(1)", body: 'x' });
+    await request(api.port, { method: 'PUT', target: "/photos/it's(1)", body: 'x' });
     expect((await get({ target: "/photos/it's(1)" })).status).toBe(200);
     expect((await get({ target: '/photos/it%27s%281%29' })).status).toBe(200);
   });
@@ -46,7 +46,7 @@ describe('a signature in the Authorization header', () => {
   it('covers header values whose last byte is a space in latin1, and white space as clients join it', async () => {
     const latin1 = (text: string) => Buffer.from(text).toString('latin1');
     const put = (value: string, joined?: RegExp) =>
-      request(door.port, {
+      request(api.port, {
         method: 'PUT',
         target: '/photos/blanks',
         body: 'x',
@@ -62,17 +62,17 @@ describe('a signature in the Authorization header', () => {
   it('is refused with SignatureDoesNotMatch when anything signed was changed', async () => {
     expect(await get({ secretKey: 'wrong' })).toMatchObject({ status: 403, code: 'SignatureDoesNotMatch' });
     const { headers } = sign({ method: 'GET', target: '/photos/cat', headers: { 'x-amz-meta-a': '1' } });
-    expect(await rawRequest(door.port, { method: 'GET', target: '/photos/dog', headers })).toMatchObject({
+    expect(await rawRequest(api.port, { method: 'GET', target: '/photos/dog', headers })).toMatchObject({
       code: 'SignatureDoesNotMatch',
     });
-    expect(await rawRequest(door.port, { method: 'DELETE', target: '/photos/cat', headers })).toMatchObject({
+    expect(await rawRequest(api.port, { method: 'DELETE', target: '/photos/cat', headers })).toMatchObject({
       code: 'SignatureDoesNotMatch',
     });
-    expect(await rawRequest(door.port, { method: 'GET', target: '/photos/cat?acl', headers })).toMatchObject({
+    expect(await rawRequest(api.port, { method: 'GET', target: '/photos/cat?acl', headers })).toMatchObject({
       code: 'SignatureDoesNotMatch',
     });
     expect(
-      await rawRequest(door.port, {
+      await rawRequest(api.port, {
         method: 'GET',
         target: '/photos/cat',
         headers: { ...headers, 'x-amz-meta-a': '2' },
@@ -97,7 +97,7 @@ describe('a signature in the Authorization header', () => {
       expect((await get({ unsigned: { [name]: 'private' } })).status).toBe(200);
       const target = presign({ method: 'GET', path: '/photos/cat' });
       const headers = { host: '127.0.0.1', [name]: 'private' };
-      expect((await rawRequest(door.port, { method: 'GET', target, headers })).status).toBe(200);
+      expect((await rawRequest(api.port, { method: 'GET', target, headers })).status).toBe(200);
     },
   );
 
@@ -161,7 +161,7 @@ describe('a signature in the Authorization header', () => {
   it('is refused without any date', async () => {
     const { headers } = sign({ method: 'GET', target: '/photos/cat' });
     const rest = Object.fromEntries(Object.entries(headers).filter(([name]) => name !== 'x-amz-date'));
-    expect(await rawRequest(door.port, { method: 'GET', target: '/photos/cat', headers: rest })).toMatchObject({
+    expect(await rawRequest(api.port, { method: 'GET', target: '/photos/cat', headers: rest })).toMatchObject({
       status: 403,
       code: 'AccessDenied',
     });
@@ -171,7 +171,7 @@ describe('a signature in the Authorization header', () => {
     const { headers } = sign({ method: 'GET', target: '/photos/cat' });
     const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`);
     expect(
-      await rawRequest(door.port, {
+      await rawRequest(api.port, {
         method: 'GET',
         target: '/photos/cat',
         headers: [...lines, `authorization: ${headers['authorization']}`],
@@ -188,7 +188,7 @@ describe('a signature in the Authorization header', () => {
       'x-amz-meta-tag: b',
       'content-length: 0',
     ];
-    expect((await rawRequest(door.port, { method: 'PUT', target: '/photos/twice', headers: sent })).status).toBe(200);
+    expect((await rawRequest(api.port, { method: 'PUT', target: '/photos/twice', headers: sent })).status).toBe(200);
     expect((await get({ target: '/photos/twice', method: 'HEAD' })).headers['x-amz-meta-tag']).toBe('a,b');
   });
 
@@ -202,7 +202,7 @@ describe('a signature in the Authorization header', () => {
 
 describe('a request without a signature', () => {
   it.each(['/', '/photos', '/photos/cat', '/photos?policy'])('is refused at %s', async (target) => {
-    expect(await rawRequest(door.port, { method: 'GET', target, headers: { host: 'x' } })).toMatchObject({
+    expect(await rawRequest(api.port, { method: 'GET', target, headers: { host: 'x' } })).toMatchObject({
       status: 403,
       code: 'AccessDenied',
     });
@@ -211,18 +211,18 @@ describe('a request without a signature', () => {
 
 describe('a presigned URL', () => {
   const fetchUrl = (target: string, method = 'GET', headers: Record<string, string> = {}) =>
-    rawRequest(door.port, { method, target, headers: { host: '127.0.0.1', ...headers } });
+    rawRequest(api.port, { method, target, headers: { host: '127.0.0.1', ...headers } });
 
   it('keeps the metadata, class and tags that its signer moved into it', async () => {
     const query = 'x-amz-meta-artist=Bj%C3%B6rk&x-amz-storage-class=REDUCED_REDUNDANCY&x-amz-tagging=a%3Db';
-    const put = await rawRequest(door.port, {
+    const put = await rawRequest(api.port, {
       method: 'PUT',
       target: presign({ method: 'PUT', path: '/photos/hoisted', query }),
       headers: { host: '127.0.0.1', 'content-length': '1' },
       body: 'x',
     });
     expect(put.status).toBe(200);
-    const { headers } = await request(door.port, { method: 'HEAD', target: '/photos/hoisted' });
+    const { headers } = await request(api.port, { method: 'HEAD', target: '/photos/hoisted' });
     expect(headers).toMatchObject({ 'x-amz-storage-class': 'REDUCED_REDUNDANCY', 'x-amz-tagging-count': '1' });
     expect(headers['x-amz-meta-artist']).toContain('rk');
   });
@@ -270,8 +270,8 @@ describe('a presigned URL', () => {
   });
 
   it.each(['/forced/dir', '/forced'])('force-deletes %s only if that header is signed', async (path) => {
-    await request(door.port, { method: 'PUT', target: '/forced' });
-    await request(door.port, { method: 'PUT', target: '/forced/dir/a', body: 'x' });
+    await request(api.port, { method: 'PUT', target: '/forced' });
+    await request(api.port, { method: 'PUT', target: '/forced/dir/a', body: 'x' });
     const force = { 'x-minio-force-delete': 'true' };
     expect((await fetchUrl(presign({ method: 'DELETE', path }), 'DELETE', force)).code).toBe('AccessDenied');
     expect((await get({ target: '/forced/dir/a' })).status).toBe(200);
@@ -296,11 +296,11 @@ describe('a presigned URL', () => {
     // The AWS SDK for JavaScript adds this checksum to every presigned PUT.
     const target = presign({ method: 'PUT', path: '/photos/copy', query: 'x-amz-checksum-crc32=AAAAAA%3D%3D' });
     const headers = { host: '127.0.0.1', 'content-length': '1' };
-    expect((await rawRequest(door.port, { method: 'PUT', target, headers, body: 'x' })).status).toBe(200);
+    expect((await rawRequest(api.port, { method: 'PUT', target, headers, body: 'x' })).status).toBe(200);
   });
 
   it('applies the lock and the delete conditions that its signer moved into it', async () => {
-    await door.store.makeBucket('locked', { objectLock: true, versioning: 'enabled' });
+    await api.store.makeBucket('locked', { objectLock: true, versioning: 'enabled' });
     const hold = presign({ method: 'PUT', path: '/locked/a', query: 'x-amz-object-lock-legal-hold=ON' });
     expect((await fetchUrl(hold, 'PUT', { 'content-length': '0' })).status).toBe(200);
     expect((await get({ target: '/locked/a' })).headers['x-amz-object-lock-legal-hold']).toBe('ON');
@@ -316,7 +316,7 @@ describe('a presigned URL', () => {
   it('is not accepted beside an Authorization header', async () => {
     const { headers } = sign({ method: 'GET', target: '/photos/cat' });
     expect(
-      await rawRequest(door.port, { method: 'GET', target: presign({ method: 'GET', path: '/photos/cat' }), headers }),
+      await rawRequest(api.port, { method: 'GET', target: presign({ method: 'GET', path: '/photos/cat' }), headers }),
     ).toMatchObject({ status: 400, code: 'InvalidArgument' });
   });
 });
@@ -325,7 +325,7 @@ describe('signature version 2', () => {
   const date = new Date(NOW_MS).toUTCString();
   const v2 = (text: string, secret = SECRET_KEY) => createHmac('sha1', secret).update(text).digest('base64');
   const send = (method: string, target: string, headers: Record<string, string>) =>
-    rawRequest(door.port, { method, target, headers: { host: '127.0.0.1', ...headers } });
+    rawRequest(api.port, { method, target, headers: { host: '127.0.0.1', ...headers } });
 
   it('is accepted in the header, also with amz headers and sub-resources', async () => {
     const plain = `AWS ${ACCESS_KEY}:${v2(`GET\n\n\n${date}\n/photos/cat`)}`;
@@ -383,7 +383,7 @@ describe('signature version 2', () => {
   };
 
   it('does not force-delete with a URL, which cannot sign that header', async () => {
-    await request(door.port, { method: 'PUT', target: '/photos/dir/a', body: 'x' });
+    await request(api.port, { method: 'PUT', target: '/photos/dir/a', body: 'x' });
     const url = presignV2('DELETE', '/photos/dir');
     expect((await send('DELETE', url, { 'x-minio-force-delete': 'true' })).code).toBe('AccessDenied');
     expect((await send('DELETE', url, {})).status).toBe(204);

@@ -2,11 +2,11 @@ import { createHmac } from 'node:crypto';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Directory } from '../../../src/iam/index.js';
-import { openDoor, type DoorFixture } from '../api-fixture.js';
+import { openApi, type DoorFixture } from '../api-fixture.js';
 
 const SECRET = 'a-new-secret';
 
-let door: DoorFixture;
+let api: DoorFixture;
 beforeAll(async () => {
   const directory = new Directory();
   const Statement = [{ Effect: 'Allow', Action: ['s3:PutObject'], Resource: ['arn:aws:s3:::*'] }];
@@ -19,10 +19,10 @@ beforeAll(async () => {
     directory.learn(`policydb/users/${accessKey}.json`, { policy: 'writes' });
     return Promise.resolve(true);
   };
-  door = await openDoor({ directory, look, realTime: true });
-  await door.store.makeBucket('photos', {});
+  api = await openApi({ directory, look, realTime: true });
+  await api.store.makeBucket('photos', {});
 });
-afterAll(() => door.close());
+afterAll(() => api.close());
 
 describe('credentials that were just created on another node', () => {
   it.each([
@@ -36,12 +36,12 @@ describe('credentials that were just created on another node', () => {
     for (const [name, value] of Object.entries({ key: 'a', AWSAccessKeyId: accessKey, policy, signature }))
       body.append(name, value);
     body.append('file', new Blob(['hello']), 'a');
-    expect((await fetch(`http://127.0.0.1:${door.port}/photos`, { method: 'POST', body })).status).toBe(status);
+    expect((await fetch(`http://127.0.0.1:${api.port}/photos`, { method: 'POST', body })).status).toBe(status);
   });
 
   it('are looked up for AssumeRole', async () => {
     const credentials = { accessKeyId: 'assumer', secretAccessKey: SECRET };
-    const sts = new STSClient({ endpoint: `http://127.0.0.1:${door.port}`, region: 'us-east-1', credentials });
+    const sts = new STSClient({ endpoint: `http://127.0.0.1:${api.port}`, region: 'us-east-1', credentials });
     onTestFinished(() => sts.destroy());
     const { Credentials } = await sts.send(new AssumeRoleCommand({ RoleArn: 'any', RoleSessionName: 'any' }));
     expect(Credentials?.SessionToken).toBeTruthy();

@@ -42,7 +42,7 @@ export interface Written {
   readonly versionId: string;
   readonly etag: string;
   /** `either`: a forced deletion of the bucket may or may not have covered it. */
-  fate: 'kept' | 'deleted' | 'either';
+  disposition: 'kept' | 'deleted' | 'either';
   /** Every site has had it. */
   isSettled: boolean;
   /** A later DeleteObject of its key, by the clock of the deleting site. */
@@ -58,11 +58,11 @@ export interface Listed {
 }
 
 export function versionViolations(written: readonly Written[], listed: readonly Listed[]): string[] {
-  return written.flatMap(({ bucket, key, versionId, etag, fate, hiddenAtMs = 0 }) => {
+  return written.flatMap(({ bucket, key, versionId, etag, disposition, hiddenAtMs = 0 }) => {
     const found = listed.find((one) => one.key === key && one.versionId === versionId && one.etag === etag);
     const name = `${bucket}/${key} (${versionId})`;
-    if (found === undefined) return fate === 'kept' ? [`lost: ${name}`] : [];
-    if (fate === 'deleted') return [`deleted version exists: ${name}`];
+    if (found === undefined) return disposition === 'kept' ? [`lost: ${name}`] : [];
+    if (disposition === 'deleted') return [`deleted version exists: ${name}`];
     return found.isLatest && found.modifiedAt.getTime() < hiddenAtMs ? [`deleted object is current: ${name}`] : [];
   });
 }

@@ -81,7 +81,7 @@ class History {
     for (const key of KEYS) {
       const first = this.#pick(holders);
       for (const site of [first, ...holders.filter((one) => one !== first)]) {
-        for (const earlier of this.#written) if (earlier.key === key) earlier.fate = 'deleted';
+        for (const earlier of this.#written) if (earlier.key === key) earlier.disposition = 'deleted';
         await this.#put(site, 'docs', key);
       }
     }
@@ -157,7 +157,7 @@ class History {
       const { key, versionId } = this.#pick(objects);
       await site.s3.delete(bucket, key, { versionId });
       for (const one of this.#written)
-        if (one.bucket === bucket && one.key === key && one.versionId === versionId) one.fate = 'deleted';
+        if (one.bucket === bucket && one.key === key && one.versionId === versionId) one.disposition = 'deleted';
       return `${bucket}/${key} ${versionId}`;
     },
     recreate: async (site) => {
@@ -165,7 +165,8 @@ class History {
       const seen = await this.#registers.get('policy')!.read(site.name);
       await site.s3.deleteBucket('share', { force });
       for (const one of this.#written)
-        if (force && one.bucket === 'share' && one.fate !== 'deleted') one.fate = one.isSettled ? 'deleted' : 'either';
+        if (force && one.bucket === 'share' && one.disposition !== 'deleted')
+          one.disposition = one.isSettled ? 'deleted' : 'either';
       this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
       await site.s3.createBucket('share');
       this.#registers.get('policy')!.write(site.name, NONE, seen);
@@ -225,7 +226,7 @@ class History {
     const content = `content ${this.#counter++}`;
     const etag = createHash('md5').update(content).digest();
     const versionId = await site.put(bucket, key, content, { 'content-md5': etag.toString('base64') });
-    this.#written.push({ bucket, key, versionId, etag: etag.toString('hex'), fate: 'kept', isSettled: false });
+    this.#written.push({ bucket, key, versionId, etag: etag.toString('hex'), disposition: 'kept', isSettled: false });
     if (bucket !== 'vault') return `${bucket}/${key} ${versionId}`;
     const headers = { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' };
     const header = async (one: Member, name: string): Promise<string> =>

@@ -4,19 +4,19 @@ import { describe, expect, it } from 'vitest';
 import { SystemClock, silentLog, systemRandom, type StorageError } from '../../../src/base/index.js';
 import { LocalLocker } from '../../../src/cluster/index.js';
 import { createStore } from '../../../src/store/index.js';
-import { NaughtyDrive } from '../../doubles/naughty-drive.js';
+import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
-import { body, content, judgeByMd5 } from '../life.js';
+import { body, content, finalizeWithMd5 } from '../test-set.js';
 
-const PUT = { metaUser: new Map<string, string>(), judge: judgeByMd5 } as const;
+const PUT = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 } as const;
 
 describe('removing a bucket', () => {
   it('waits for the drives to finish cleaning up after its deleted objects', async () => {
-    const slow: NaughtyDrive[] = [];
+    const slow: FaultyDrive[] = [];
     await using fresh = new FreshDeployment(4, (drive) => {
-      const naughty = new NaughtyDrive(drive);
-      slow.push(naughty);
-      return naughty;
+      const faulty = new FaultyDrive(drive);
+      slow.push(faulty);
+      return faulty;
     });
     const warnings: string[] = [];
     const store = storeOver(fresh, warnings);
@@ -45,7 +45,7 @@ describe('removing a bucket', () => {
   ] as const)('restores it in every erasure set if a later set fails with %s', async (fail, code) => {
     await using fresh = new FreshDeployment(4);
     const { id } = fresh.deployment;
-    const failing = fresh.drives.slice(2).map((drive) => new NaughtyDrive(drive).misbehave('deleteVolume', { fail }));
+    const failing = fresh.drives.slice(2).map((drive) => new FaultyDrive(drive).misbehave('deleteVolume', { fail }));
     const store = storeOver({ deployment: { id, pools: [poolOf([fresh.drives.slice(0, 2), failing], id)] } });
     await store.makeBucket('kept', {});
     await expect(store.deleteBucket('kept', { force: false })).rejects.toMatchObject({ code });
@@ -61,12 +61,12 @@ describe('creating a bucket', () => {
     ['commit', { loseAnswer: 'drive-timeout' }],
     ['makeVolume', { fail: 'drive-full' }],
     ['makeVolume', { loseAnswer: 'drive-timeout' }],
-  ] as const)('leaves no bucket or a complete one if %s ends with %j', async (call, mischief) => {
+  ] as const)('leaves no bucket or a complete one if %s ends with %j', async (call, fault) => {
     await using fresh = new FreshDeployment(4);
     const { id } = fresh.deployment;
-    const drives = fresh.drives.map((drive) => new NaughtyDrive(drive));
+    const drives = fresh.drives.map((drive) => new FaultyDrive(drive));
     const deployment = { id, pools: [poolOf([drives.slice(0, 2), drives.slice(2)], id)] };
-    for (const drive of drives.slice(call === 'makeVolume' ? 2 : 0)) drive.misbehave(call, mischief);
+    for (const drive of drives.slice(call === 'makeVolume' ? 2 : 0)) drive.misbehave(call, fault);
     const store = storeOver({ deployment });
     await expect(store.makeBucket('vault', LOCKED)).rejects.toThrow();
     await store.idle();
@@ -116,8 +116,8 @@ describe('settings of a bucket', () => {
 describe('a bucket that some drives missed', () => {
   /** Made, or removed, while two of six drives were away. */
   async function missed(change: 'made' | 'removed') {
-    const drives: NaughtyDrive[] = [];
-    const fresh = new FreshDeployment(6, (drive) => drives[drives.push(new NaughtyDrive(drive)) - 1]!);
+    const drives: FaultyDrive[] = [];
+    const fresh = new FreshDeployment(6, (drive) => drives[drives.push(new FaultyDrive(drive)) - 1]!);
     const store = storeOver(fresh);
     const away = (...slots: number[]): void =>
       drives.forEach((drive, slot) => (slots.includes(slot) ? drive.pretend('offline') : drive.behave()));
@@ -171,15 +171,15 @@ describe('a bucket that some drives missed', () => {
 
 describe('a bucket whose set has two newly replaced drives', () => {
   async function withNewDrives() {
-    const drives: NaughtyDrive[] = [];
-    const fresh = new FreshDeployment(4, (drive) => drives[drives.push(new NaughtyDrive(drive)) - 1]!);
+    const drives: FaultyDrive[] = [];
+    const fresh = new FreshDeployment(4, (drive) => drives[drives.push(new FaultyDrive(drive)) - 1]!);
     await storeOver(fresh).makeBucket('bucket', { versioning: 'enabled' });
     for (const slot of [2, 3]) {
       rmSync(join(fresh.paths[slot]!, 'bucket'), { recursive: true });
       fresh.deployment.pools[0]!.sets[0]!.setHealing(drives[slot]!, true);
     }
-    const misbehave = (mischief: Parameters<NaughtyDrive['misbehave']>[1]): void => {
-      for (const call of ['listVolumes', 'statVolume', 'makeVolume'] as const) drives[1]!.misbehave(call, mischief);
+    const misbehave = (fault: Parameters<FaultyDrive['misbehave']>[1]): void => {
+      for (const call of ['listVolumes', 'statVolume', 'makeVolume'] as const) drives[1]!.misbehave(call, fault);
     };
     return { fresh, store: storeOver(fresh), misbehave, [Symbol.asyncDispose]: () => fresh[Symbol.asyncDispose]() };
   }
@@ -191,20 +191,20 @@ describe('a bucket whose set has two newly replaced drives', () => {
 
   it.each(TROUBLES)(
     'exists, although it is from an old release and has no settings, with another drive %s',
-    async (_, mischief) => {
-      await using life = await withNewDrives();
-      for (const path of life.fresh.paths) rmSync(join(path, '.minio.sys/buckets/bucket'), { recursive: true });
-      life.misbehave(mischief);
-      expect((await life.store.listBuckets()).map(({ name }) => name)).toEqual(['bucket']);
-      expect((await life.store.bucketSettings('bucket')).versioning).toBe('unversioned');
+    async (_, fault) => {
+      await using testSet = await withNewDrives();
+      for (const path of testSet.fresh.paths) rmSync(join(path, '.minio.sys/buckets/bucket'), { recursive: true });
+      testSet.misbehave(fault);
+      expect((await testSet.store.listBuckets()).map(({ name }) => name)).toEqual(['bucket']);
+      expect((await testSet.store.bucketSettings('bucket')).versioning).toBe('unversioned');
     },
   );
 
-  it.each(TROUBLES)('keeps its settings if it is created again, with another drive %s', async (_, mischief) => {
-    await using life = await withNewDrives();
-    life.misbehave(mischief);
-    await expect(life.store.makeBucket('bucket', {})).rejects.toMatchObject({ code: 'bucket-exists' });
-    expect((await life.store.bucketSettings('bucket')).versioning).toBe('enabled');
+  it.each(TROUBLES)('keeps its settings if it is created again, with another drive %s', async (_, fault) => {
+    await using testSet = await withNewDrives();
+    testSet.misbehave(fault);
+    await expect(testSet.store.makeBucket('bucket', {})).rejects.toMatchObject({ code: 'bucket-exists' });
+    expect((await testSet.store.bucketSettings('bucket')).versioning).toBe('enabled');
   });
 });
 

@@ -3,10 +3,10 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { SystemClock, isStorageError } from '../../../src/base/index.js';
 import { createStore } from '../../../src/store/index.js';
-import { hurry, until } from '../heal/healing-life.js';
-import { BUCKET, Life, body, content, judgeByMd5 } from '../life.js';
+import { fastPause, until } from '../heal/healing-setup.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 
-const options = { metaUser: new Map<string, string>(), judge: judgeByMd5 };
+const options = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 };
 const REFUSED = 'quota-exceeded';
 
 class SkippingClock extends SystemClock {
@@ -24,19 +24,27 @@ const outcome = (work: Promise<unknown>): Promise<string> =>
 
 /** A bucket with a quota of 100 bytes. */
 async function open() {
-  const life = await Life.begin(4);
-  const { deployment, locker, random, log } = life.context;
+  const testSet = await TestSet.begin(4);
+  const { deployment, locker, random, log } = testSet.context;
   const clock = new SkippingClock();
-  const store = createStore({ deployment, locker, clock, random, log, schedule: hurry, scannerCycleMs: () => 1000 });
+  const store = createStore({
+    deployment,
+    locker,
+    clock,
+    random,
+    log,
+    schedule: fastPause,
+    scannerCycleMs: () => 1000,
+  });
   onTestFinished(async () => {
     await store.healing.close();
     await store.idle();
-    await life[Symbol.asyncDispose]();
+    await testSet[Symbol.asyncDispose]();
   });
   await store.updateBucket(BUCKET, new Map([['QuotaConfigJSON', Buffer.from('{"quota":100,"quotatype":"hard"}')]]));
   const put = (key: string, size: number): Promise<string> =>
     outcome(store.put(BUCKET, key, body(content(size)), options));
-  return { life, store, clock, put };
+  return { testSet, store, clock, put };
 }
 
 it('counts an overwritten object once, also under concurrent writes', async () => {
@@ -73,25 +81,34 @@ it('counts a repeated part once, and an aborted upload not at all', async () => 
     const { etag } = await store.putPart(BUCKET, 'key', uploadId, 1, body(content(60)), options);
     expect(await put('other', 41)).toBe(REFUSED);
     if (ending === 'abort') await store.abortUpload(BUCKET, 'key', uploadId);
-    else await store.completeUpload(BUCKET, 'key', uploadId, [{ number: 1, etag }], { judge: () => ({ etag: 'a-1' }) });
+    else
+      await store.completeUpload(BUCKET, 'key', uploadId, [{ number: 1, etag }], { finalize: () => ({ etag: 'a-1' }) });
   }
   expect([await put('other', 41), await put('other', 40)]).toEqual([REFUSED, 'ok']);
 });
 
 it('learns of a deletion by another process from a scan whose count did not change', async () => {
-  const { life, store, clock, put } = await open();
+  const { testSet, store, clock, put } = await open();
   const scanned = async (): Promise<void> => {
     const { cycle } = store.healing.scanner();
     await until(() => store.healing.scanner().cycle > cycle + 1);
   };
-  await life.put('kept', content(10));
+  await testSet.put('kept', content(10));
   store.healing.start();
   await scanned();
   await store.healing.close();
   expect(await put('gone', 90)).toBe('ok');
 
-  const { deployment, locker, random, log } = life.context;
-  const other = createStore({ deployment, locker, clock, random, log, schedule: hurry, scannerCycleMs: () => 1000 });
+  const { deployment, locker, random, log } = testSet.context;
+  const other = createStore({
+    deployment,
+    locker,
+    clock,
+    random,
+    log,
+    schedule: fastPause,
+    scannerCycleMs: () => 1000,
+  });
   await other.delete(BUCKET, 'gone', {});
   const { cycle } = store.healing.scanner();
   other.healing.start();
@@ -102,8 +119,8 @@ it('learns of a deletion by another process from a scan whose count did not chan
 });
 
 it('ignores the count of a deleted bucket with the same name', async () => {
-  const { life, store, put } = await open();
-  await life.put('old', content(90));
+  const { testSet, store, put } = await open();
+  await testSet.put('old', content(90));
   const { cycle } = store.healing.scanner();
   store.healing.start();
   await until(() => store.healing.scanner().cycle > cycle + 1);

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, s
 import { dirname, join, relative } from 'node:path';
 
 import type { HealItem, Store } from '../../../src/store/index.js';
-import type { Life } from '../life.js';
+import type { TestSet } from '../test-set.js';
 
 export type Damage =
   | 'no folder'
@@ -30,13 +30,13 @@ export function filesBelow(folder: string): Map<string, Buffer> {
   );
 }
 
-/** The files of one object on all drives of a life. */
+/** The files of one object on all drives of a test set. */
 export class ObjectFiles {
   readonly folders: readonly string[];
   readonly #whole: readonly ReadonlyMap<string, Buffer>[];
 
-  constructor(life: Life, bucket: string, key: string) {
-    this.folders = life.paths.map((path) => join(path, bucket, key));
+  constructor(testSet: TestSet, bucket: string, key: string) {
+    this.folders = testSet.paths.map((path) => join(path, bucket, key));
     this.#whole = this.folders.map(filesBelow);
   }
 

@@ -7,26 +7,26 @@ import { silentLog } from '../../../src/base/index.js';
 import { decodeHealingTracker, encodeHealingTracker, newHealingTracker } from '../../../src/format/index.js';
 import { createStore, type Store } from '../../../src/store/index.js';
 import type { StoreOptions } from '../../../src/store/store.js';
-import { BUCKET, Life, content } from '../life.js';
+import { BUCKET, TestSet, content } from '../test-set.js';
 import { filesBelow } from './damage.js';
-import { hurry, notes, until } from './healing-life.js';
+import { fastPause, journalEntries, until } from './healing-setup.js';
 
 const SLOT = 1;
 
-function storeOver(life: Life, more: Partial<StoreOptions> = {}): Store {
-  const { deployment, locker, clock, random } = life.context;
-  return createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry, ...more });
+function storeOver(testSet: TestSet, more: Partial<StoreOptions> = {}): Store {
+  const { deployment, locker, clock, random } = testSet.context;
+  return createStore({ deployment, locker, clock, random, log: silentLog, schedule: fastPause, ...more });
 }
 
-const trackerOf = (life: Life): ReturnType<typeof decodeHealingTracker> =>
-  decodeHealingTracker(readFileSync(join(life.paths[SLOT]!, '.minio.sys/buckets/.healing.bin')));
+const trackerOf = (testSet: TestSet): ReturnType<typeof decodeHealingTracker> =>
+  decodeHealingTracker(readFileSync(join(testSet.paths[SLOT]!, '.minio.sys/buckets/.healing.bin')));
 
 /** What a replaced drive is when the cluster has given it its identity: empty, with a tracker. */
-async function replaceDrive(life: Life): Promise<void> {
-  await life.idle();
-  rmSync(life.paths[SLOT]!, { recursive: true });
-  mkdirSync(join(life.paths[SLOT]!, '.minio.sys'), { recursive: true });
-  const endpoint = life.paths[SLOT]!;
+async function replaceDrive(testSet: TestSet): Promise<void> {
+  await testSet.idle();
+  rmSync(testSet.paths[SLOT]!, { recursive: true });
+  mkdirSync(join(testSet.paths[SLOT]!, '.minio.sys'), { recursive: true });
+  const endpoint = testSet.paths[SLOT]!;
   const tracker = newHealingTracker({
     driveId: '',
     poolIndex: 0,
@@ -36,103 +36,103 @@ async function replaceDrive(life: Life): Promise<void> {
     endpoint,
     startedNs: BigInt(Date.now()) * 1_000_000n,
   });
-  await life.drives[SLOT]!.writeFile('.minio.sys', 'buckets/.healing.bin', encodeHealingTracker(tracker));
-  setHealing(life);
+  await testSet.drives[SLOT]!.writeFile('.minio.sys', 'buckets/.healing.bin', encodeHealingTracker(tracker));
+  setHealing(testSet);
 }
 
-function setHealing(life: Life): void {
-  const [set] = life.context.deployment.pools[0]!.sets;
+function setHealing(testSet: TestSet): void {
+  const [set] = testSet.context.deployment.pools[0]!.sets;
   set!.setHealing(set!.drives[SLOT]!, true);
 }
 
-const lasting = (life: Life): Map<string, Buffer> =>
+const lasting = (testSet: TestSet): Map<string, Buffer> =>
   new Map(
-    [...filesBelow(life.paths[SLOT]!)].filter(
+    [...filesBelow(testSet.paths[SLOT]!)].filter(
       ([name]) => !/^\.minio\.sys\/(tmp|mts)|\.healing\.bin$|\.usage\.json/.test(name),
     ),
   );
 
-async function populated(life: Life): Promise<Map<string, Buffer>> {
-  const store = storeOver(life);
+async function populated(testSet: TestSet): Promise<Map<string, Buffer>> {
+  const store = storeOver(testSet);
   await store.makeBucket('older', {});
-  for (let i = 0; i < 30; i++) await life.put(`dir-${i % 3}/key-${i}`, content(i % 5 === 0 ? 300_000 : 3000, i));
-  await life.put('versions', content(1000, 50), { versioning: 'enabled' });
-  await life.put('versions', content(300_000, 51), { versioning: 'enabled' });
-  await life.idle();
-  return lasting(life);
+  for (let i = 0; i < 30; i++) await testSet.put(`dir-${i % 3}/key-${i}`, content(i % 5 === 0 ? 300_000 : 3000, i));
+  await testSet.put('versions', content(1000, 50), { versioning: 'enabled' });
+  await testSet.put('versions', content(300_000, 51), { versioning: 'enabled' });
+  await testSet.idle();
+  return lasting(testSet);
 }
 
 describe('an emptied drive', () => {
   it('is marked as healed on all other servers before its own reports it', async () => {
-    await using life = await Life.begin(4);
-    await populated(life);
-    await replaceDrive(life);
-    const [set] = life.context.deployment.pools[0]!.sets;
-    const told: boolean[][] = [];
+    await using testSet = await TestSet.begin(4);
+    await populated(testSet);
+    await replaceDrive(testSet);
+    const [set] = testSet.context.deployment.pools[0]!.sets;
+    const reported: boolean[][] = [];
     const announceDrives = (): Promise<void> =>
-      Promise.resolve(void told.push([trackerOf(life).isFinished, set!.isHealing(set!.drives[SLOT]!)]));
-    const store = storeOver(life, { announceDrives });
+      Promise.resolve(void reported.push([trackerOf(testSet).isFinished, set!.isHealing(set!.drives[SLOT]!)]));
+    const store = storeOver(testSet, { announceDrives });
     store.healing.start();
     await until(() => !set!.isHealing(set!.drives[SLOT]!));
     await store.healing.close();
     await store.idle();
-    expect(told).toEqual([[true, true]]);
+    expect(reported).toEqual([[true, true]]);
   });
 
   it('is rebuilt, system data first, and its tracker records the progress', async () => {
-    await using life = await Life.begin(4);
-    const before = await populated(life);
-    await replaceDrive(life);
-    const store = storeOver(life);
-    expect(await life.get('versions')).toEqual(content(300_000, 51));
+    await using testSet = await TestSet.begin(4);
+    const before = await populated(testSet);
+    await replaceDrive(testSet);
+    const store = storeOver(testSet);
+    expect(await testSet.get('versions')).toEqual(content(300_000, 51));
     store.healing.start();
     await until(() => store.healing.driveHeals()[0]?.isFinished === true);
     await store.healing.close();
     await store.idle();
 
-    expect([...lasting(life).keys()]).toEqual([...before.keys()]);
-    for (const [name, bytes] of before) expect(lasting(life).get(name)?.equals(bytes), name).toBe(true);
-    const tracker = trackerOf(life);
+    expect([...lasting(testSet).keys()]).toEqual([...before.keys()]);
+    for (const [name, bytes] of before) expect(lasting(testSet).get(name)?.equals(bytes), name).toBe(true);
+    const tracker = trackerOf(testSet);
     expect(tracker).toMatchObject({ isFinished: true, queuedBuckets: [] });
     expect(tracker.healedBuckets.slice(0, 2)).toEqual(['.minio.sys/config', '.minio.sys/buckets']);
     expect(new Set(tracker.healedBuckets.slice(2))).toEqual(new Set([BUCKET, 'older']));
     expect(store.healing.driveHeals()[0]).toMatchObject({ slot: SLOT, itemsHealed: 33, itemsFailed: 0, failures: [] });
-    const [set] = life.context.deployment.pools[0]!.sets;
+    const [set] = testSet.context.deployment.pools[0]!.sets;
     expect(set!.isHealing(set!.drives[SLOT]!)).toBe(false);
   });
 
   it('resumes from its saved tracker after a crash', async () => {
-    await using life = await Life.begin(4);
-    const before = await populated(life);
-    await replaceDrive(life);
-    const first = storeOver(life);
-    life.naughty[SLOT]!.misbehave('commit', { delayMs: 20 });
+    await using testSet = await TestSet.begin(4);
+    const before = await populated(testSet);
+    await replaceDrive(testSet);
+    const first = storeOver(testSet);
+    testSet.faulty[SLOT]!.misbehave('commit', { delayMs: 20 });
     first.healing.start();
     await until(() => (first.healing.driveHeals()[0]?.itemsHealed ?? 0) >= 10);
     await first.healing.close();
-    expect(trackerOf(life)).toMatchObject({ isFinished: false, bucket: BUCKET });
-    const { object, counters } = trackerOf(life);
+    expect(trackerOf(testSet)).toMatchObject({ isFinished: false, bucket: BUCKET });
+    const { object, counters } = trackerOf(testSet);
     expect(object).toMatch(/^dir-/);
 
-    await life.restart();
-    setHealing(life);
-    const second = storeOver(life);
+    await testSet.restart();
+    setHealing(testSet);
+    const second = storeOver(testSet);
     second.healing.start();
     await until(() => second.healing.driveHeals()[0]?.isFinished === true);
     await second.healing.close();
     await second.idle();
-    expect([...lasting(life).keys()]).toEqual([...before.keys()]);
-    const staged = life.naughty[SLOT]!.counts.get('stage') ?? 0;
+    expect([...lasting(testSet).keys()]).toEqual([...before.keys()]);
+    const staged = testSet.faulty[SLOT]!.counts.get('stage') ?? 0;
     expect(staged).toBeLessThanOrEqual(33 - counters.get('ItemsHealed')! + 16);
-    expect(trackerOf(life).counters.get('RetryAttempts')).toBe(1);
+    expect(trackerOf(testSet).counters.get('RetryAttempts')).toBe(1);
   });
 
   it('finishes despite objects that fail, which are retried separately', async () => {
-    await using life = await Life.begin(4);
-    const before = await populated(life);
-    await replaceDrive(life);
-    const store = storeOver(life);
-    life.naughty[SLOT]!.misbehave('commit', { fail: 'drive-faulty' }, 7).misbehave(
+    await using testSet = await TestSet.begin(4);
+    const before = await populated(testSet);
+    await replaceDrive(testSet);
+    const store = storeOver(testSet);
+    testSet.faulty[SLOT]!.misbehave('commit', { fail: 'drive-faulty' }, 7).misbehave(
       'commit',
       { fail: 'drive-faulty' },
       12,
@@ -143,45 +143,45 @@ describe('an emptied drive', () => {
     expect(status).toMatchObject({ itemsFailed: 2, itemsHealed: 31 });
     expect(status?.failures).toHaveLength(2);
     expect(status?.failures[0]?.reason).toContain('drive-faulty');
-    await until(async () => (await notes(life)) === 0);
+    await until(async () => (await journalEntries(testSet)) === 0);
     await store.healing.close();
     await store.idle();
-    expect([...lasting(life).keys()]).toEqual([...before.keys()]);
+    expect([...lasting(testSet).keys()]).toEqual([...before.keys()]);
   });
 
   it('is not marked as healed while empty if the state of the other drives is unknown', async () => {
-    await using life = await Life.begin(4);
-    await Promise.all(life.drives.map((drive) => drive.deleteVolume(BUCKET, { force: false })));
-    await storeOver(life).makeBucket(BUCKET, {});
-    const before = await populated(life);
-    await replaceDrive(life);
-    const [set] = life.context.deployment.pools[0]!.sets;
-    const others = life.naughty.filter((_, slot) => slot !== SLOT);
+    await using testSet = await TestSet.begin(4);
+    await Promise.all(testSet.drives.map((drive) => drive.deleteVolume(BUCKET, { force: false })));
+    await storeOver(testSet).makeBucket(BUCKET, {});
+    const before = await populated(testSet);
+    await replaceDrive(testSet);
+    const [set] = testSet.context.deployment.pools[0]!.sets;
+    const others = testSet.faulty.filter((_, slot) => slot !== SLOT);
     for (const other of others) {
       // Drives of other nodes, which do not say whether they are being healed: each counts as if it were.
       Object.defineProperty(other, 'isLocal', { value: false });
       other.misbehave('readFile', { fail: 'drive-not-found' });
       set!.setHealing(other, true);
     }
-    const store = storeOver(life);
-    const looks = life.naughty[SLOT]!.counts;
+    const store = storeOver(testSet);
+    const looks = testSet.faulty[SLOT]!.counts;
     store.healing.start();
     await until(() => (looks.get('readFile') ?? 0) > 6);
-    expect(trackerOf(life).isFinished).toBe(false);
+    expect(trackerOf(testSet).isFinished).toBe(false);
     for (const other of others) other.behave();
     await until(() => store.healing.driveHeals()[0]?.isFinished === true);
     await store.healing.close();
     await store.idle();
-    expect([...lasting(life).keys()]).toEqual([...before.keys()]);
+    expect([...lasting(testSet).keys()]).toEqual([...before.keys()]);
   });
 
   it('is not evidence that an object is absent until it is rebuilt', async () => {
-    await using life = await Life.begin(4);
-    await populated(life);
-    await replaceDrive(life);
-    rmSync(join(life.paths[0]!, BUCKET, 'versions'), { recursive: true });
-    life.naughty[2]!.pretend('offline');
-    await expect(life.get('versions')).rejects.toMatchObject({ code: 'read-quorum' });
-    expect(existsSync(join(life.paths[3]!, BUCKET, 'versions'))).toBe(true);
+    await using testSet = await TestSet.begin(4);
+    await populated(testSet);
+    await replaceDrive(testSet);
+    rmSync(join(testSet.paths[0]!, BUCKET, 'versions'), { recursive: true });
+    testSet.faulty[2]!.pretend('offline');
+    await expect(testSet.get('versions')).rejects.toMatchObject({ code: 'read-quorum' });
+    expect(existsSync(join(testSet.paths[3]!, BUCKET, 'versions'))).toBe(true);
   });
 });

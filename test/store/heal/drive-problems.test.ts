@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest';
 import type { ErasureSet } from '../../../src/cluster/index.js';
 import type { Drive, DriveInfo } from '../../../src/drive/index.js';
 import { fullTooSoon, capacityOf, tooSmall } from '../../../src/store/heal/drive-capacity.js';
-import { BUCKET, Life, content } from '../life.js';
+import { BUCKET, TestSet, content } from '../test-set.js';
 import { filesBelow } from './damage.js';
-import { healingOf, notes, until, wanting } from './healing-life.js';
+import { healingOf, journalEntries, until, wanting } from './healing-setup.js';
 
 const MiB = 1024 * 1024;
 
@@ -49,54 +49,54 @@ describe('the capacity that a drive needs', () => {
 
 describe('a drive that cannot be healed', () => {
   it('is reported once if it is full, and resumes healing when there is space', async () => {
-    await using life = await Life.begin(4);
-    for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(300_000, i));
-    await life.idle();
-    rmSync(join(life.paths[1]!, BUCKET), { recursive: true });
-    life.naughty[1]!.misbehave('stage', { fail: 'drive-full' });
-    const healing = healingOf(life);
+    await using testSet = await TestSet.begin(4);
+    for (let i = 0; i < 5; i++) await testSet.put(`key-${i}`, content(300_000, i));
+    await testSet.idle();
+    rmSync(join(testSet.paths[1]!, BUCKET), { recursive: true });
+    testSet.faulty[1]!.misbehave('stage', { fail: 'drive-full' });
+    const healing = healingOf(testSet);
     healing.start();
-    await until(() => healing.troubles()[0]?.kind === 'full');
+    await until(() => healing.problems()[0]?.kind === 'full');
     await until(() => (healing.driveHeals()[0]?.retryAttempts ?? 0) >= 2);
     expect(healing.driveHeals()[0]).toMatchObject({ isFinished: false, itemsHealed: 0, itemsFailed: 0 });
-    expect(life.warnings.filter((warning) => /ran out of space|too small/.test(warning))).toHaveLength(1);
-    life.naughty[1]!.behave();
-    await until(() => healing.troubles().length === 0);
+    expect(testSet.warnings.filter((warning) => /ran out of space|too small/.test(warning))).toHaveLength(1);
+    testSet.faulty[1]!.behave();
+    await until(() => healing.problems().length === 0);
     expect(healing.driveHeals()).toMatchObject([{ isFinished: true, itemsHealed: 5 }]);
     await healing.close();
     expect(await wanting(healing)).toEqual([]);
   });
 
   it('is reported with the reason while its files belong to another user', async () => {
-    await using life = await Life.begin(4);
-    life.naughty[2]!.misbehave('stage', { fail: 'file-access-denied' });
-    for (let i = 0; i < 5; i++) await life.put(`key-${i}`, content(3000, i));
-    await life.idle();
-    const healing = healingOf(life);
+    await using testSet = await TestSet.begin(4);
+    testSet.faulty[2]!.misbehave('stage', { fail: 'file-access-denied' });
+    for (let i = 0; i < 5; i++) await testSet.put(`key-${i}`, content(3000, i));
+    await testSet.idle();
+    const healing = healingOf(testSet);
     healing.start();
-    await until(() => healing.troubles().length > 0);
-    expect(healing.troubles()).toMatchObject([{ endpoint: life.paths[2], kind: 'denied' }]);
-    expect(life.warnings.filter((warning) => warning.includes('cannot be healed'))).toHaveLength(1);
-    life.naughty[2]!.behave();
-    await until(async () => (await notes(life)) === 0);
-    await until(() => healing.troubles().length === 0);
+    await until(() => healing.problems().length > 0);
+    expect(healing.problems()).toMatchObject([{ endpoint: testSet.paths[2], kind: 'denied' }]);
+    expect(testSet.warnings.filter((warning) => warning.includes('cannot be healed'))).toHaveLength(1);
+    testSet.faulty[2]!.behave();
+    await until(async () => (await journalEntries(testSet)) === 0);
+    await until(() => healing.problems().length === 0);
     await healing.close();
   });
 });
 
 describe('a drive whose bucket directory was removed', () => {
   it('is not healthy until the bucket is rebuilt, even without reads or writes', async () => {
-    await using life = await Life.begin(4);
-    for (let i = 0; i < 20; i++) await life.put(`key-${i}`, content(3000, i));
-    await life.idle();
-    const healing = healingOf(life);
+    await using testSet = await TestSet.begin(4);
+    for (let i = 0; i < 20; i++) await testSet.put(`key-${i}`, content(3000, i));
+    await testSet.idle();
+    const healing = healingOf(testSet);
     healing.start();
     await until(() => healing.scanner().cycle > 0 && !healing.scanner().isRunning);
-    const folder = join(life.paths[3]!, BUCKET);
+    const folder = join(testSet.paths[3]!, BUCKET);
     const before = filesBelow(folder);
-    const away = join(mkdtempSync(`${life.paths[3]!}-away-`), BUCKET);
+    const away = join(mkdtempSync(`${testSet.paths[3]!}-away-`), BUCKET);
     renameSync(folder, away);
-    const [set] = life.context.deployment.pools[0]!.sets;
+    const [set] = testSet.context.deployment.pools[0]!.sets;
     await until(() => set!.isHealing(set!.drives[3]!));
     await until(() => !set!.isHealing(set!.drives[3]!));
     await healing.close();
@@ -105,16 +105,16 @@ describe('a drive whose bucket directory was removed', () => {
   });
 
   it('is also detected if the directory exists but its contents are gone', async () => {
-    await using life = await Life.begin(4);
-    for (let i = 0; i < 150; i++) await life.put(`key-${i}`, content(100, i));
-    await life.idle();
-    const healing = healingOf(life);
+    await using testSet = await TestSet.begin(4);
+    for (let i = 0; i < 150; i++) await testSet.put(`key-${i}`, content(100, i));
+    await testSet.idle();
+    const healing = healingOf(testSet);
     healing.start();
     await until(() => healing.scanner().cycle > 0 && !healing.scanner().isRunning);
-    const folder = join(life.paths[3]!, BUCKET);
+    const folder = join(testSet.paths[3]!, BUCKET);
     const before = filesBelow(folder);
     for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
-    const [set] = life.context.deployment.pools[0]!.sets;
+    const [set] = testSet.context.deployment.pools[0]!.sets;
     await until(() => set!.isHealing(set!.drives[3]!));
     await until(() => !set!.isHealing(set!.drives[3]!));
     await healing.close();
@@ -122,18 +122,18 @@ describe('a drive whose bucket directory was removed', () => {
   });
 
   it('is distinguished from one that was offline when the bucket was created', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(3000));
-    await life.idle();
-    rmSync(join(life.paths[3]!, BUCKET), { recursive: true });
-    await life.drives[0]!.noteMissed([3], { volume: BUCKET, path: '' });
-    const healing = healingOf(life);
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(3000));
+    await testSet.idle();
+    rmSync(join(testSet.paths[3]!, BUCKET), { recursive: true });
+    await testSet.drives[0]!.noteMissed([3], { volume: BUCKET, path: '' });
+    const healing = healingOf(testSet);
     const items = healing.heal(
       { bucket: BUCKET },
       { recursive: false, isDryRun: false, scan: 'normal', remove: false },
     );
     for await (const { outcome } of items) expect(outcome).toBe('healed');
-    const [set] = life.context.deployment.pools[0]!.sets;
+    const [set] = testSet.context.deployment.pools[0]!.sets;
     expect(set!.isHealing(set!.drives[3]!)).toBe(false);
     await healing.close();
   });

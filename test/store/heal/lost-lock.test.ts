@@ -9,7 +9,7 @@ import type { ObjectHealOptions } from '../../../src/store/heal/heal-options.js'
 import { DriveQuarantine } from '../../../src/store/heal/quarantine.js';
 import { removeStale } from '../../../src/store/heal/remove-stale.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
-import { BUCKET, Life, content, litter } from '../life.js';
+import { BUCKET, TestSet, content, leftovers } from '../test-set.js';
 import { ObjectFiles } from './damage.js';
 
 /** Grants locks that have already expired, so that other writers can take them. */
@@ -24,61 +24,61 @@ const expired: Locker = {
     }),
 };
 
-function heal(life: Life, locker: Locker, options: Partial<ObjectHealOptions> = {}): Promise<HealItem[]> {
-  const set = life.context.deployment.pools[0]!.sets[0]!;
+function heal(testSet: TestSet, locker: Locker, options: Partial<ObjectHealOptions> = {}): Promise<HealItem[]> {
+  const set = testSet.context.deployment.pools[0]!.sets[0]!;
   return healObject(
-    { context: { ...life.context, locker }, set, volume: BUCKET, path: 'key' },
+    { context: { ...testSet.context, locker }, set, volume: BUCKET, path: 'key' },
     { isDryRun: false, scan: 'normal', ...options },
   );
 }
 
 /** Leaves the object on one drive of four. */
-async function makeDangling(life: Life): Promise<void> {
-  await life.put('key', content(300_000, 1));
-  await life.idle();
-  for (const path of life.paths.slice(0, 3)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
+async function makeDangling(testSet: TestSet): Promise<void> {
+  await testSet.put('key', content(300_000, 1));
+  await testSet.idle();
+  for (const path of testSet.paths.slice(0, 3)) rmSync(join(path, BUCKET, 'key'), { recursive: true });
 }
 
 describe('a heal that has lost its lock', () => {
   it.each(['quarantine', 'remove'])('does not %s the object that replaced a dangling one', async (action) => {
-    await using life = await Life.begin(4);
-    await makeDangling(life);
-    const quarantine = new DriveQuarantine(life.context);
+    await using testSet = await TestSet.begin(4);
+    await makeDangling(testSet);
+    const quarantine = new DriveQuarantine(testSet.context);
     let written: ObjectFiles | undefined;
-    const items = await heal(life, expired, {
+    const items = await heal(testSet, expired, {
       onDangling: async (dangling) => {
-        await life.put('key', content(300_000, 2));
-        await life.idle();
-        written = new ObjectFiles(life, BUCKET, 'key');
+        await testSet.put('key', content(300_000, 2));
+        await testSet.idle();
+        written = new ObjectFiles(testSet, BUCKET, 'key');
         return action === 'quarantine' ? quarantine.put(dangling) : removeStale(dangling);
       },
     });
     expect(items).toMatchObject([{ outcome: 'failed' }]);
     expect(written?.changed()).toEqual([]);
     expect(await quarantine.list()).toEqual([]);
-    expect(litter(life)).toEqual([]);
+    expect(leftovers(testSet)).toEqual([]);
   });
 
   it('does not restore a quarantined version', async () => {
-    await using life = await Life.begin(4);
-    await makeDangling(life);
-    const quarantine = new DriveQuarantine(life.context);
-    await heal(life, life.context.locker, { onDangling: (dangling) => quarantine.put(dangling) });
+    await using testSet = await TestSet.begin(4);
+    await makeDangling(testSet);
+    const quarantine = new DriveQuarantine(testSet.context);
+    await heal(testSet, testSet.context.locker, { onDangling: (dangling) => quarantine.put(dangling) });
     const [entry] = await quarantine.list();
-    const restoring = new DriveQuarantine({ ...life.context, locker: expired }).restore(entry!.id);
+    const restoring = new DriveQuarantine({ ...testSet.context, locker: expired }).restore(entry!.id);
     await expect(restoring).rejects.toMatchObject({ code: 'write-quorum' });
-    expect(await heal(life, life.context.locker)).toEqual([]);
+    expect(await heal(testSet, testSet.context.locker)).toEqual([]);
     await quarantine.restore(entry!.id);
-    expect(await heal(life, life.context.locker)).toMatchObject([{ outcome: 'dangling' }]);
+    expect(await heal(testSet, testSet.context.locker)).toMatchObject([{ outcome: 'dangling' }]);
   });
 
   it('does not rewrite corrupted metadata', async () => {
-    await using life = await Life.begin(4);
-    for (const seed of [1, 2]) await life.put('key', content(5000, seed), { versioning: 'enabled' });
-    await life.idle();
-    const files = new ObjectFiles(life, BUCKET, 'key');
-    writeFileSync(join(life.paths[2]!, BUCKET, 'key/xl.meta'), 'corrupted');
-    await expect(heal(life, expired)).rejects.toMatchObject({ code: 'write-quorum' });
+    await using testSet = await TestSet.begin(4);
+    for (const seed of [1, 2]) await testSet.put('key', content(5000, seed), { versioning: 'enabled' });
+    await testSet.idle();
+    const files = new ObjectFiles(testSet, BUCKET, 'key');
+    writeFileSync(join(testSet.paths[2]!, BUCKET, 'key/xl.meta'), 'corrupted');
+    await expect(heal(testSet, expired)).rejects.toMatchObject({ code: 'write-quorum' });
     expect(files.changed()).toEqual([2]);
   });
 });

@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 import { flipBits, ofFixture } from '../../fixtures/fixture.js';
 import { FixtureDeployment, storeOver } from '../deployment.js';
 import { checkAll } from '../fixture-objects.js';
-import { contextOver } from '../life.js';
+import { contextOver } from '../test-set.js';
 import { healAll } from './damage.js';
 
-/** Takes the drives in these places away for good. */
+/** Takes the drives in these slots away for good. */
 function lose(fixture: FixtureDeployment, lost: readonly number[]): void {
   for (const i of lost)
     for (const bucket of Object.keys(fixture.fixture.manifest.buckets))

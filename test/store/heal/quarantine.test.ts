@@ -7,7 +7,7 @@ import { deleteObject } from '../../../src/store/write/delete.js';
 import { healObject } from '../../../src/store/heal/heal-object.js';
 import { DriveQuarantine } from '../../../src/store/heal/quarantine.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
-import { BUCKET, Life, content, litter } from '../life.js';
+import { BUCKET, TestSet, content, leftovers } from '../test-set.js';
 import { ObjectFiles } from './damage.js';
 
 const MINUTE_MS = 60_000;
@@ -19,30 +19,30 @@ class LaterClock implements Clock {
   monotonicMs = (): number => performance.now() + this.aheadMs;
 }
 
-/** A life in which three of four copies of an object were removed by hand. */
+/** A test set in which three of four copies of an object were removed by hand. */
 async function stranded(size = 300_000): Promise<
   {
-    life: Life;
+    testSet: TestSet;
     files: ObjectFiles;
     quarantine: DriveQuarantine;
     clock: LaterClock;
     heal: () => Promise<HealItem[]>;
   } & AsyncDisposable
 > {
-  const life = await Life.begin(4);
-  await life.put('dir/key', content(size));
-  await life.idle();
-  const files = new ObjectFiles(life, BUCKET, 'dir/key');
+  const testSet = await TestSet.begin(4);
+  await testSet.put('dir/key', content(size));
+  await testSet.idle();
+  const files = new ObjectFiles(testSet, BUCKET, 'dir/key');
   for (const slot of [0, 1, 2]) files.damage(slot, 'no folder');
   const clock = new LaterClock();
-  const quarantine = new DriveQuarantine({ ...life.context, clock });
-  const set = life.context.deployment.pools[0]!.sets[0]!;
+  const quarantine = new DriveQuarantine({ ...testSet.context, clock });
+  const set = testSet.context.deployment.pools[0]!.sets[0]!;
   const heal = (): Promise<HealItem[]> =>
     healObject(
-      { context: life.context, set, volume: BUCKET, path: 'dir/key' },
-      { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.judge(stray) },
+      { context: testSet.context, set, volume: BUCKET, path: 'dir/key' },
+      { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.handleDangling(stray) },
     );
-  return { life, files, quarantine, clock, heal, [Symbol.asyncDispose]: () => life[Symbol.asyncDispose]() };
+  return { testSet, files, quarantine, clock, heal, [Symbol.asyncDispose]: () => testSet[Symbol.asyncDispose]() };
 }
 
 describe('the quarantine', () => {
@@ -50,7 +50,7 @@ describe('the quarantine', () => {
     'takes a version of %d bytes after two checks and an hour, and restores it unchanged',
     async (size) => {
       await using stuck = await stranded(size);
-      const { life, files, quarantine, clock, heal } = stuck;
+      const { testSet, files, quarantine, clock, heal } = stuck;
       expect((await heal())[0]?.outcome).toBe('dangling');
       clock.aheadMs = 11 * MINUTE_MS;
       expect((await heal())[0]?.outcome, 'too young').toBe('dangling');
@@ -66,63 +66,63 @@ describe('the quarantine', () => {
         object: 'dir/key',
         versionId: 'null',
         size,
-        drives: [life.paths[3]],
+        drives: [testSet.paths[3]],
       });
 
       await quarantine.restore(entry!.id);
       expect(files.changed()).toEqual([0, 1, 2]);
       expect(await quarantine.list()).toEqual([]);
       files.restore();
-      expect(await life.get('dir/key')).toEqual(content(size));
-      expect(litter(life)).toEqual([]);
+      expect(await testSet.get('dir/key')).toEqual(content(size));
+      expect(leftovers(testSet)).toEqual([]);
     },
   );
 
   it('lists and keeps an entry whose age cannot be read', async () => {
     await using stuck = await stranded();
-    const { life, quarantine, clock, heal } = stuck;
+    const { testSet, quarantine, clock, heal } = stuck;
     await heal();
     clock.aheadMs = 61 * MINUTE_MS;
     await heal();
     const [entry] = await quarantine.list();
-    const about = join(life.paths[3]!, '.minio.sys/mts/quarantine', entry!.id, 'about.json');
+    const about = join(testSet.paths[3]!, '.minio.sys/mts/quarantine', entry!.id, 'about.json');
     const right = readFileSync(about);
     clock.aheadMs = 1000 * MINUTE_MS;
     writeFileSync(about, right.subarray(0, 20));
     expect(await quarantine.list()).toMatchObject([{ bucket: '', object: '' }]);
     expect(await quarantine.empty({ olderThanMs: MINUTE_MS })).toBe(0);
     writeFileSync(about, right);
-    life.naughty[3]!.misbehave('readFile', { fail: 'drive-timeout' });
+    testSet.faulty[3]!.misbehave('readFile', { fail: 'drive-timeout' });
     expect(await quarantine.empty({ olderThanMs: MINUTE_MS })).toBe(0);
-    life.naughty[3]!.behave();
+    testSet.faulty[3]!.behave();
     expect(await quarantine.list()).toHaveLength(1);
     await quarantine.restore(entry!.id);
   });
 
   it('takes nothing that was seen only once, and nothing while a drive is offline', async () => {
     await using stuck = await stranded();
-    const { life, files, clock, heal } = stuck;
+    const { testSet, files, clock, heal } = stuck;
     clock.aheadMs = 2 * 61 * MINUTE_MS;
     expect((await heal())[0]?.outcome).toBe('dangling');
     clock.aheadMs += 11 * MINUTE_MS;
-    life.naughty[0]!.pretend('offline');
+    testSet.faulty[0]!.pretend('offline');
     expect((await heal())[0]?.outcome).toBe('failed');
     expect(files.isThere(3)).toBe(true);
-    await expect(life.get('dir/key')).rejects.toMatchObject({ code: 'object-not-found' });
+    await expect(testSet.get('dir/key')).rejects.toMatchObject({ code: 'object-not-found' });
     expect(files.isThere(3), 'a GET deletes nothing').toBe(true);
   });
 
   it('includes damaged metadata that is left beside a quarantined version', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(300_000));
-    await life.idle();
-    const folders = life.paths.map((path) => join(path, BUCKET, 'key'));
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(300_000));
+    await testSet.idle();
+    const folders = testSet.paths.map((path) => join(path, BUCKET, 'key'));
     for (const folder of folders.slice(0, 2)) rmSync(folder, { recursive: true });
     writeFileSync(join(folders[2]!, 'xl.meta'), 'rotten');
-    const quarantine = new DriveQuarantine(life.context);
-    const set = life.context.deployment.pools[0]!.sets[0]!;
+    const quarantine = new DriveQuarantine(testSet.context);
+    const set = testSet.context.deployment.pools[0]!.sets[0]!;
     const items = await healObject(
-      { context: life.context, set, volume: BUCKET, path: 'key' },
+      { context: testSet.context, set, volume: BUCKET, path: 'key' },
       {
         isDryRun: false,
         scan: 'normal',
@@ -136,43 +136,43 @@ describe('the quarantine', () => {
   });
 
   it('leaves the other versions of the object alone', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(300_000, 1), { versioning: 'enabled' });
-    const old = await life.put('key', content(300_000, 2), { versioning: 'enabled' });
-    await life.put('key', content(300_000, 3), { versioning: 'enabled' });
-    await life.idle();
-    const files = new ObjectFiles(life, BUCKET, 'key');
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(300_000, 1), { versioning: 'enabled' });
+    const old = await testSet.put('key', content(300_000, 2), { versioning: 'enabled' });
+    await testSet.put('key', content(300_000, 3), { versioning: 'enabled' });
+    await testSet.idle();
+    const files = new ObjectFiles(testSet, BUCKET, 'key');
     for (const slot of [0, 1, 2]) rmSync(`${files.folders[slot]!}/${old.dataDir}`, { recursive: true });
-    const quarantine = new DriveQuarantine(life.context);
-    const set = life.context.deployment.pools[0]!.sets[0]!;
+    const quarantine = new DriveQuarantine(testSet.context);
+    const set = testSet.context.deployment.pools[0]!.sets[0]!;
     const items = await healObject(
-      { context: life.context, set, volume: BUCKET, path: 'key' },
+      { context: testSet.context, set, volume: BUCKET, path: 'key' },
       { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.put(stray) },
     );
     expect(items.map(({ outcome }) => outcome)).toEqual(['ok', 'quarantined', 'ok']);
-    expect(await life.get('key')).toEqual(content(300_000, 3));
+    expect(await testSet.get('key')).toEqual(content(300_000, 3));
     await quarantine.restore((await quarantine.list())[0]!.id);
     expect(files.changed()).toEqual([0, 1, 2]);
     files.restore();
-    expect(await life.get('key', { versionId: old.versionId })).toEqual(content(300_000, 2));
+    expect(await testSet.get('key', { versionId: old.versionId })).toEqual(content(300_000, 2));
   });
 
   it('completes a restore that one drive missed when it is repeated', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(300_000));
-    await life.idle();
-    const files = new ObjectFiles(life, BUCKET, 'key');
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(300_000));
+    await testSet.idle();
+    const files = new ObjectFiles(testSet, BUCKET, 'key');
     for (const slot of [0, 1, 2]) files.damage(slot, 'no part');
-    const quarantine = new DriveQuarantine(life.context);
-    const set = life.context.deployment.pools[0]!.sets[0]!;
+    const quarantine = new DriveQuarantine(testSet.context);
+    const set = testSet.context.deployment.pools[0]!.sets[0]!;
     await healObject(
-      { context: life.context, set, volume: BUCKET, path: 'key' },
+      { context: testSet.context, set, volume: BUCKET, path: 'key' },
       { isDryRun: false, scan: 'normal', onDangling: (stray) => quarantine.put(stray) },
     );
     const [entry] = await quarantine.list();
-    life.naughty[3]!.pretend('offline');
+    testSet.faulty[3]!.pretend('offline');
     await quarantine.restore(entry!.id);
-    life.naughty[3]!.behave();
+    testSet.faulty[3]!.behave();
 
     await quarantine.restore(entry!.id);
     expect(await quarantine.list()).toEqual([]);
@@ -181,45 +181,45 @@ describe('the quarantine', () => {
 
   it('does not restore over a rewritten object, and is emptied by age', async () => {
     await using stuck = await stranded();
-    const { life, quarantine, clock, heal } = stuck;
+    const { testSet, quarantine, clock, heal } = stuck;
     await heal();
     clock.aheadMs = 61 * MINUTE_MS;
     await heal();
     const [entry] = await quarantine.list();
-    await life.put('dir/key', content(100));
+    await testSet.put('dir/key', content(100));
     await expect(quarantine.restore(entry!.id)).rejects.toMatchObject({ code: 'precondition-failed' });
     await expect(quarantine.restore('nothing')).rejects.toMatchObject({ code: 'object-not-found' });
     expect(await quarantine.empty({ olderThanMs: MINUTE_MS })).toBe(0);
     clock.aheadMs += 2 * MINUTE_MS;
     expect(await quarantine.empty({ olderThanMs: MINUTE_MS })).toBe(1);
     expect(await quarantine.list()).toEqual([]);
-    expect(await life.get('dir/key')).toEqual(content(100));
+    expect(await testSet.get('dir/key')).toEqual(content(100));
   });
 
   it('takes the remnants of a deletion on a drive that could not read them, but no objects below that key', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(300_000));
-    await life.put('key/below', content(300_000));
-    await life.idle();
-    const folder = join(life.paths[2]!, BUCKET, 'key');
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(300_000));
+    await testSet.put('key/below', content(300_000));
+    await testSet.idle();
+    const folder = join(testSet.paths[2]!, BUCKET, 'key');
     writeFileSync(join(folder, 'xl.meta'), 'rotten');
-    await deleteObject(life.context, BUCKET, 'key', { versioning: 'unversioned' });
-    await life.idle();
-    const quarantine = new DriveQuarantine(life.context);
-    const set = life.context.deployment.pools[0]!.sets[0]!;
+    await deleteObject(testSet.context, BUCKET, 'key', { versioning: 'unversioned' });
+    await testSet.idle();
+    const quarantine = new DriveQuarantine(testSet.context);
+    const set = testSet.context.deployment.pools[0]!.sets[0]!;
     const heal = (): Promise<HealItem[]> =>
       healObject(
-        { context: life.context, set, volume: BUCKET, path: 'key' },
+        { context: testSet.context, set, volume: BUCKET, path: 'key' },
         { isDryRun: false, scan: 'normal', onRemnant: (remnant) => quarantine.putRemnant(remnant) },
       );
     expect(await heal()).toMatchObject([{ outcome: 'quarantined' }]);
     expect(await heal()).toEqual([]);
     expect(readdirSync(folder)).toEqual(['below']);
     const [entry] = await quarantine.list();
-    expect(entry).toMatchObject({ bucket: BUCKET, object: 'key', versionId: '', drives: [life.paths[2]] });
-    expect(readdirSync(join(life.paths[2]!, '.minio.sys/mts/quarantine', entry!.id))).toHaveLength(3);
+    expect(entry).toMatchObject({ bucket: BUCKET, object: 'key', versionId: '', drives: [testSet.paths[2]] });
+    expect(readdirSync(join(testSet.paths[2]!, '.minio.sys/mts/quarantine', entry!.id))).toHaveLength(3);
     await expect(quarantine.restore(entry!.id)).rejects.toMatchObject({ code: 'precondition-failed' });
     expect(await quarantine.empty({ olderThanMs: 0 })).toBe(1);
-    expect(await life.get('key/below')).toEqual(content(300_000));
+    expect(await testSet.get('key/below')).toEqual(content(300_000));
   });
 });

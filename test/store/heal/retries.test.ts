@@ -6,7 +6,7 @@ import { DriveProblems } from '../../../src/store/heal/drive-problems.js';
 import { HealQueue } from '../../../src/store/heal/heal-queue.js';
 import { Journal } from '../../../src/store/heal/journal.js';
 import { Retries } from '../../../src/store/heal/retries.js';
-import { BUCKET, Life } from '../life.js';
+import { BUCKET, TestSet } from '../test-set.js';
 
 /** Numbers of the rounds in which something that always fails is tried. */
 function triesOf(retries: Retries, rounds: number): number[] {
@@ -45,12 +45,12 @@ describe('a heal that fails repeatedly', () => {
 
 describe('the journal', () => {
   it('backs off from an object that cannot be healed, and heals the others meanwhile', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     const tried = new Map<string, number[]>();
     let round = 0;
     const journal = new Journal({
-      troubles: new DriveProblems(silentLog),
-      deployment: life.context.deployment,
+      problems: new DriveProblems(silentLog),
+      deployment: testSet.context.deployment,
       queue: new HealQueue(4),
       locker: new LocalLocker(),
       log: silentLog,
@@ -61,7 +61,7 @@ describe('the journal', () => {
       },
       healWholeDrive: () => Promise.resolve(),
     });
-    const note = (path: string): Promise<void> => life.drives[0]!.noteMissed([2], { volume: BUCKET, path });
+    const note = (path: string): Promise<void> => testSet.drives[0]!.noteMissed([2], { volume: BUCKET, path });
     const rounds = async (count: number): Promise<void> => {
       for (const last = round + count; round < last;) {
         round++;
@@ -76,9 +76,9 @@ describe('the journal', () => {
     expect(tried.get('whole')).toEqual([21]);
     expect((await journal.status())[0]?.drives[0]?.missed).toBe(1);
 
-    life.naughty[1]!.pretend('offline');
+    testSet.faulty[1]!.pretend('offline');
     await rounds(2);
-    life.naughty[1]!.pretend(undefined);
+    testSet.faulty[1]!.pretend(undefined);
     await rounds(1);
     expect(tried.get('broken')).toEqual([1, 2, 4, 8, 16, 22, 23, 24]);
   });

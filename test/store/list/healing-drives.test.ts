@@ -4,18 +4,18 @@ import { expect, it } from 'vitest';
 
 import { listObjects } from '../../../src/store/list/list.js';
 import { markLate } from '../../../src/store/read/late-drives.js';
-import { BUCKET, Life, content } from '../life.js';
+import { BUCKET, TestSet, content } from '../test-set.js';
 
 it('a listing does not rely only on drives that are being rebuilt', async () => {
-  await using life = await Life.begin(4);
-  await life.put('key', content(5000));
-  await life.idle();
-  const { deployment } = life.context;
+  await using testSet = await TestSet.begin(4);
+  await testSet.put('key', content(5000));
+  await testSet.idle();
+  const { deployment } = testSet.context;
   for (const slot of [0, 1]) {
-    rmSync(join(life.paths[slot]!, BUCKET, 'key'), { recursive: true });
-    deployment.pools[0]!.sets[0]!.setHealing(life.naughty[slot]!, true);
+    rmSync(join(testSet.paths[slot]!, BUCKET, 'key'), { recursive: true });
+    deployment.pools[0]!.sets[0]!.setHealing(testSet.faulty[slot]!, true);
   }
-  const complete = life.naughty.slice(2);
+  const complete = testSet.faulty.slice(2);
   const page = { prefix: '', delimiter: '', after: '', limit: 1000, mayHoldDeleteMarkers: false };
   const keys = async (): Promise<string[]> =>
     (await listObjects(deployment, BUCKET, page)).objects.map(({ key }) => key);

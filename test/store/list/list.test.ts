@@ -126,7 +126,7 @@ describe('a key whose versions lie in two pools', () => {
       const body = { size: 1, stream: Readable.from([Buffer.from('x')]), digests: [] };
       const put = await store.put('united', 'key', body, {
         metaUser: new Map(),
-        judge: () => ({ etag: 'e' }),
+        finalize: () => ({ etag: 'e' }),
       });
       versionIds.unshift(put.versionId);
       await store.idle();

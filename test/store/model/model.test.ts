@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { it } from 'vitest';
 
 import type { Versioning } from '../../../src/bucket/index.js';
-import { HandClock } from '../../doubles/hand-clock.js';
+import { ManualClock } from '../../doubles/manual-clock.js';
 import { FreshDeployment, storeOver } from '../deployment.js';
 import { Model } from './model.js';
 import { expectSame, steps } from './steps.js';
@@ -23,7 +23,7 @@ async function run(sequences: number): Promise<void> {
       fc.constantFrom(...Object.entries(BUCKETS)),
       fc.commands(steps, { maxCommands: 15 }),
       async ([bucket, { versioning, objectLock = false }], commands) => {
-        const clock = new HandClock();
+        const clock = new ManualClock();
         const store = storeOver(fresh, [], clock);
         const model = new Model(clock, versioning, objectLock);
         const real = new StoreBucket(store, fresh, clock, bucket, `${++count}/`);

@@ -1,6 +1,6 @@
-/** What a bucket keeps, told as simply as possible: the judge of a store, or of a server. */
+/** What a bucket keeps, modelled as simply as possible: the reference for a store, or of a server. */
 import type { LegalHold, Retention, Tag, Versioning } from '../../../src/bucket/index.js';
-import type { HandClock } from '../../doubles/hand-clock.js';
+import type { ManualClock } from '../../doubles/manual-clock.js';
 
 export interface ModelVersion {
   readonly id: string;
@@ -18,7 +18,7 @@ export class Model {
   #newestMs = 0;
 
   constructor(
-    readonly clock: HandClock,
+    readonly clock: ManualClock,
     public versioning: Versioning,
     readonly hasLocks: boolean,
   ) {}

@@ -1,4 +1,4 @@
-/** What a sequence of steps is told to: a bucket of a store (store-bucket.ts), or of a server beside MinIO. */
+/** What a sequence of steps is applied to: a bucket of a store (store-bucket.ts), or of a server beside MinIO. */
 import type { LegalHold, LifecycleRule, Retention, Tag, Versioning } from '../../../src/bucket/index.js';
 
 export interface KeptVersion {
@@ -11,7 +11,7 @@ export interface KeptVersion {
 }
 
 /** `locked` where a lock forbids it. */
-export type Answer = 'done' | 'locked';
+export type ModelResponse = 'done' | 'locked';
 
 export interface RealBucket {
   setVersioning(versioning: Versioning): Promise<void>;
@@ -19,9 +19,9 @@ export interface RealBucket {
   put(key: string, size: number, tags: readonly Tag[], retention: Retention | undefined): Promise<string>;
   /** A deletion that names no version. Gives the id of its marker, undefined where there is none. */
   hide(key: string): Promise<string | undefined>;
-  remove(key: string, versionId: string, mayBypass: boolean): Promise<Answer>;
+  remove(key: string, versionId: string, mayBypass: boolean): Promise<ModelResponse>;
   tag(key: string, versionId: string, tags: readonly Tag[]): Promise<void>;
-  retain(key: string, versionId: string, retention: Retention | undefined, mayBypass: boolean): Promise<Answer>;
+  retain(key: string, versionId: string, retention: Retention | undefined, mayBypass: boolean): Promise<ModelResponse>;
   hold(key: string, versionId: string, legalHold: LegalHold): Promise<void>;
   /** By key, newest first. */
   versions(): Promise<readonly KeptVersion[]>;

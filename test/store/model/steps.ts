@@ -28,10 +28,12 @@ const hasLocks: Step['check'] = (model) => model.hasLocks;
 
 const put = fc
   .tuple(key, fc.constantFrom(0, 10, 20), TAGS, fc.option(fc.record({ mode, days }), { nil: undefined }))
-  .map(([name, size, itsTags, wish]) =>
-    step(`put ${name} ${size} ${JSON.stringify([itsTags, wish])}`, async (model, real) => {
+  .map(([name, size, itsTags, options]) =>
+    step(`put ${name} ${size} ${JSON.stringify([itsTags, options])}`, async (model, real) => {
       const retention =
-        wish && model.hasLocks ? { mode: wish.mode, untilMs: model.clock.rightMs + wish.days * DAY_MS } : undefined;
+        options && model.hasLocks
+          ? { mode: options.mode, untilMs: model.clock.rightMs + options.days * DAY_MS }
+          : undefined;
       const id = await real.put(name, size, itsTags, retention);
       expect(id === 'null').toBe(model.versioning !== 'enabled');
       model.put(name, { id, size, tags: itsTags, retention });

@@ -14,9 +14,9 @@ import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
 import { keysOfSet } from '../../../src/store/list/set-keys.js';
 import type { Store } from '../../../src/store/index.js';
 import type { FreshDeployment } from '../deployment.js';
-import { body, content, contextOver, judgeByMd5 } from '../life.js';
+import { body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 import { below } from './rules.js';
-import type { Answer, ExpiringBucket, KeptVersion } from './real.js';
+import type { ModelResponse, ExpiringBucket, KeptVersion } from './real.js';
 
 const TAGGING = 'X-Amz-Tagging';
 
@@ -38,7 +38,7 @@ export class StoreBucket implements ExpiringBucket {
   async put(key: string, size: number, tags: readonly Tag[], retention: Retention | undefined): Promise<string> {
     const { versionId } = await this.store.put(this.bucket, this.prefix + key, body(content(size)), {
       metaUser: new Map(tags.length === 0 ? [] : [[TAGGING, tagText(tags)]]),
-      judge: judgeByMd5,
+      finalize: finalizeWithMd5,
       ...(retention && { lock: { retention } }),
     });
     return versionId;
@@ -48,7 +48,7 @@ export class StoreBucket implements ExpiringBucket {
     return (await this.store.delete(this.bucket, this.prefix + key, {})).versionId;
   }
 
-  remove(key: string, versionId: string, mayBypass: boolean): Promise<Answer> {
+  remove(key: string, versionId: string, mayBypass: boolean): Promise<ModelResponse> {
     return answerOf(this.store.delete(this.bucket, this.prefix + key, { versionId, mayBypass }));
   }
 
@@ -60,7 +60,7 @@ export class StoreBucket implements ExpiringBucket {
     });
   }
 
-  retain(key: string, versionId: string, retention: Retention | undefined, mayBypass: boolean): Promise<Answer> {
+  retain(key: string, versionId: string, retention: Retention | undefined, mayBypass: boolean): Promise<ModelResponse> {
     return answerOf(this.store.setLock(this.bucket, this.prefix + key, { versionId, mayBypass }, { retention }));
   }
 
@@ -100,7 +100,7 @@ export class StoreBucket implements ExpiringBucket {
 
 const tagText = (tags: readonly Tag[]): string => new URLSearchParams([...tags] as [string, string][]).toString();
 
-async function answerOf(work: Promise<unknown>): Promise<Answer> {
+async function answerOf(work: Promise<unknown>): Promise<ModelResponse> {
   try {
     await work;
     return 'done';

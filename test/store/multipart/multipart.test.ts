@@ -14,33 +14,33 @@ import { putPart } from '../../../src/store/multipart/put-part.js';
 import { createUpload } from '../../../src/store/multipart/create.js';
 import { completedUpload, findUpload } from '../../../src/store/multipart/upload.js';
 import type { PartInfo, UploadInfo } from '../../../src/store/types.js';
-import { BUCKET, Life, body, content, judgeByMd5, litter, md5 } from '../life.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5, leftovers, md5 } from '../test-set.js';
 
 const FULL = 5 * 1024 * 1024;
-let life: Life;
+let testSet: TestSet;
 beforeAll(async () => {
-  life = await Life.begin(4);
+  testSet = await TestSet.begin(4);
 });
 afterEach(async () => {
-  for (const drive of life.naughty) drive.behave();
-  await life.idle();
+  for (const drive of testSet.faulty) drive.behave();
+  await testSet.idle();
 });
 afterAll(async () => {
-  await life[Symbol.asyncDispose]();
+  await testSet[Symbol.asyncDispose]();
 });
 
 const begin = (key: string, metaUser: readonly [string, string][] = []): Promise<UploadInfo> =>
-  createUpload(life.context, BUCKET, key, { versioning: 'unversioned', metaUser: new Map(metaUser) });
+  createUpload(testSet.context, BUCKET, key, { versioning: 'unversioned', metaUser: new Map(metaUser) });
 const UNVERSIONED = (): Promise<'unversioned'> => Promise.resolve('unversioned');
 const send = (upload: UploadInfo, number: number, bytes: Uint8Array): Promise<PartInfo> =>
-  putPart(life.context, BUCKET, upload.key, upload.uploadId, number, body(bytes), {
-    judge: judgeByMd5,
+  putPart(testSet.context, BUCKET, upload.key, upload.uploadId, number, body(bytes), {
+    finalize: finalizeWithMd5,
     versioning: UNVERSIONED,
   });
 const complete = (upload: UploadInfo, parts: readonly { number: number; etag: string }[]) =>
-  completeUpload(life.context, BUCKET, upload.key, upload.uploadId, parts, {
+  completeUpload(testSet.context, BUCKET, upload.key, upload.uploadId, parts, {
     versioning: UNVERSIONED,
-    judge: (chosen) => ({
+    finalize: (chosen) => ({
       etag: `${createHash('md5')
         .update(Buffer.concat(chosen.map(({ etag }) => Buffer.from(etag, 'hex'))))
         .digest('hex')}-${chosen.length}`,
@@ -48,7 +48,7 @@ const complete = (upload: UploadInfo, parts: readonly { number: number; etag: st
   });
 /** Uploads and parts of uploads on all drives. */
 const uploadFolders = (): string[] =>
-  life.paths.flatMap((path) => {
+  testSet.paths.flatMap((path) => {
     try {
       return readdirSync(join(path, '.minio.sys/multipart'));
     } catch {
@@ -72,7 +72,9 @@ describe('a multipart upload', () => {
     ];
     expect(unused.number).toBe(8);
     const parts = [
-      ...(await readParts(life.context, await findUpload(life.context, BUCKET, upload.key, upload.uploadId))).values(),
+      ...(
+        await readParts(testSet.context, await findUpload(testSet.context, BUCKET, upload.key, upload.uploadId))
+      ).values(),
     ].map(({ info }) => info);
     expect(parts.map(({ number, size }) => [number, size])).toEqual([
       [3, one.length],
@@ -86,36 +88,36 @@ describe('a multipart upload', () => {
     expect([...info.metaSys.keys()]).toEqual(['X-Minio-Internal-actual-size']);
     expect(info.parts.map(({ number }) => number)).toEqual([3, 7, 9]);
     const whole = Buffer.concat([one, two, last]);
-    expect((await life.get(upload.key)).equals(whole)).toBe(true);
+    expect((await testSet.get(upload.key)).equals(whole)).toBe(true);
     const range = { start: FULL - 10, length: FULL + 30 };
     expect(
-      (await life.get(upload.key, { range })).equals(whole.subarray(range.start, range.start + range.length)),
+      (await testSet.get(upload.key, { range })).equals(whole.subarray(range.start, range.start + range.length)),
     ).toBe(true);
-    expect(await statObject(life.context, BUCKET, upload.key, {})).toMatchObject({ size: whole.length });
-    await life.idle();
-    expect(litter(life)).toEqual([]);
+    expect(await statObject(testSet.context, BUCKET, upload.key, {})).toMatchObject({ size: whole.length });
+    await testSet.idle();
+    expect(leftovers(testSet)).toEqual([]);
     expect(uploadFolders()).toEqual([]);
-    for (const path of life.paths)
+    for (const path of testSet.paths)
       expect(readdirSync(join(path, BUCKET, upload.key, info.dataDir)).sort()).toEqual(['part.3', 'part.7', 'part.9']);
     await expect(complete(upload, kept)).rejects.toMatchObject({ code: 'upload-not-found' });
   });
 
   it('lists its parts page by page, across gaps, and reads only the records of each page', async () => {
     const { key, uploadId } = await begin('pages');
-    const upload = await findUpload(life.context, BUCKET, key, uploadId);
+    const upload = await findUpload(testSet.context, BUCKET, key, uploadId);
     for (const number of [1, 2, 1001, 10_000]) await send(upload.info, number, content(10, number));
     const after = async (marker: number, limit: number): Promise<number[]> =>
-      (await partsAfter(life.context, upload, { after: marker, limit })).map(({ number }) => number);
+      (await partsAfter(testSet.context, upload, { after: marker, limit })).map(({ number }) => number);
     expect((await after(0, 1)).slice(0, 2)).toEqual([1, 2]);
     expect((await after(1, 2)).slice(0, 3)).toEqual([2, 1001, 10_000]);
     expect(await after(2000, 1000)).toEqual([10_000]);
     expect(await after(10_000, 1000)).toEqual([]);
-    expect([...(await readParts(life.context, upload, { first: 2, last: 1001 })).keys()]).toEqual([2, 1001]);
-    await abortUpload(life.context, BUCKET, key, uploadId);
+    expect([...(await readParts(testSet.context, upload, { first: 2, last: 1001 })).keys()]).toEqual([2, 1001]);
+    await abortUpload(testSet.context, BUCKET, key, uploadId);
   });
 
   it('is recognized by its ID as long as its object is the current version', async () => {
-    const known = (upload: UploadInfo) => completedUpload(life.context, BUCKET, upload.key, upload.uploadId);
+    const known = (upload: UploadInfo) => completedUpload(testSet.context, BUCKET, upload.key, upload.uploadId);
     const [upload, twin] = [await begin('again'), await begin('again')];
     const [part] = [await send(upload, 1, content(10)), await send(twin, 1, content(10))];
     await expect(known(upload)).rejects.toMatchObject({ code: 'upload-not-found', uploadId: upload.uploadId });
@@ -126,39 +128,39 @@ describe('a multipart upload', () => {
     // The same bytes, put there by somebody else.
     await complete(twin, [part]);
     await expect(known(upload)).rejects.toMatchObject({ code: 'upload-not-found' });
-    await deleteObject(life.context, BUCKET, 'again', { versioning: 'enabled' });
+    await deleteObject(testSet.context, BUCKET, 'again', { versioning: 'enabled' });
     await expect(known(twin)).rejects.toMatchObject({ code: 'upload-not-found' });
   });
 
   it('is recognized as completed if its server was killed before removing it', async () => {
     const upload = await begin('cut-off');
     const part = await send(upload, 1, content(1000));
-    for (const drive of life.naughty) drive.misbehave('remove', { fail: 'drive-faulty' });
+    for (const drive of testSet.faulty) drive.misbehave('remove', { fail: 'drive-faulty' });
     await complete(upload, [part]);
-    for (const drive of life.naughty) drive.behave();
+    for (const drive of testSet.faulty) drive.behave();
     expect(uploadFolders()).not.toEqual([]);
     await expect(complete(upload, [part])).rejects.toMatchObject({ code: 'upload-not-found' });
-    expect(await completedUpload(life.context, BUCKET, 'cut-off', upload.uploadId)).toMatchObject({ size: 1000 });
+    expect(await completedUpload(testSet.context, BUCKET, 'cut-off', upload.uploadId)).toMatchObject({ size: 1000 });
     expect(uploadFolders()).toEqual([]);
   });
 
   it('replaces the object only when it is completed, and is removed when it is aborted', async () => {
-    await life.put('replaced', content(10));
+    await testSet.put('replaced', content(10));
     const upload = await begin('replaced');
     await send(upload, 1, content(50, 4));
-    expect((await life.get('replaced')).equals(content(10))).toBe(true);
-    await abortUpload(life.context, BUCKET, 'replaced', upload.uploadId);
-    await expect(abortUpload(life.context, BUCKET, 'replaced', upload.uploadId)).rejects.toMatchObject({
+    expect((await testSet.get('replaced')).equals(content(10))).toBe(true);
+    await abortUpload(testSet.context, BUCKET, 'replaced', upload.uploadId);
+    await expect(abortUpload(testSet.context, BUCKET, 'replaced', upload.uploadId)).rejects.toMatchObject({
       code: 'upload-not-found',
     });
     await expect(send(upload, 2, content(5))).rejects.toMatchObject({ code: 'upload-not-found' });
     for (const id of ['', 'x', '../../../etc', 'AAAA', `${upload.uploadId}A`]) {
-      await expect(findUpload(life.context, BUCKET, 'replaced', id)).rejects.toMatchObject({
+      await expect(findUpload(testSet.context, BUCKET, 'replaced', id)).rejects.toMatchObject({
         code: 'upload-not-found',
       });
     }
-    expect((await life.get('replaced')).equals(content(10))).toBe(true);
-    expect(litter(life)).toEqual([]);
+    expect((await testSet.get('replaced')).equals(content(10))).toBe(true);
+    expect(leftovers(testSet)).toEqual([]);
   });
 
   it('is refused with the wrong parts, and stays as it was', async () => {
@@ -178,55 +180,58 @@ describe('a multipart upload', () => {
     });
     await expect(send(upload, 0, content(1))).rejects.toMatchObject({ code: 'part-number-invalid' });
     await expect(send(upload, 10_001, content(1))).rejects.toMatchObject({ code: 'part-number-invalid' });
-    await expect(life.get('wrong')).rejects.toMatchObject({ code: 'object-not-found' });
+    await expect(testSet.get('wrong')).rejects.toMatchObject({ code: 'object-not-found' });
     await complete(upload, [two]);
-    expect((await life.get('wrong')).equals(content(100, 2))).toBe(true);
+    expect((await testSet.get('wrong')).equals(content(100, 2))).toBe(true);
   });
 
   it('survives drives that fail at any step', async () => {
     for (const [slot, call] of (['stage', 'writePart', 'commitPart', 'closePart'] as const).entries()) {
-      life.naughty[slot]!.misbehave(call, { fail: 'drive-faulty' });
+      testSet.faulty[slot]!.misbehave(call, { fail: 'drive-faulty' });
       const upload = await begin(`fail/${call}`);
       const parts = [await send(upload, 1, content(FULL, slot)), await send(upload, 2, content(1000, slot))];
-      life.naughty[slot]!.behave();
+      testSet.faulty[slot]!.behave();
       await complete(upload, parts);
       const whole = Buffer.concat([content(FULL, slot), content(1000, slot)]);
       for (const away of [0, 1, 2, 3].filter((other) => other !== slot)) {
-        life.naughty[away]!.pretend('offline');
-        expect((await life.get(upload.key)).equals(whole)).toBe(true);
-        life.naughty[away]!.behave();
+        testSet.faulty[away]!.pretend('offline');
+        expect((await testSet.get(upload.key)).equals(whole)).toBe(true);
+        testSet.faulty[away]!.behave();
       }
     }
     const upload = await begin('fail/two');
-    for (const slot of [0, 2]) life.naughty[slot]!.misbehave('commitPart', { fail: 'drive-faulty' });
+    for (const slot of [0, 2]) testSet.faulty[slot]!.misbehave('commitPart', { fail: 'drive-faulty' });
     await expect(send(upload, 1, content(100))).rejects.toMatchObject({ code: 'write-quorum' });
-    for (const drive of life.naughty) drive.behave();
+    for (const drive of testSet.faulty) drive.behave();
     const part = await send(upload, 1, content(200));
-    for (const slot of [0, 2]) life.naughty[slot]!.misbehave('stage', { fail: 'drive-faulty' });
+    for (const slot of [0, 2]) testSet.faulty[slot]!.misbehave('stage', { fail: 'drive-faulty' });
     await expect(complete(upload, [part])).rejects.toMatchObject({ code: 'write-quorum' });
-    for (const drive of life.naughty) drive.behave();
+    for (const drive of testSet.faulty) drive.behave();
     await complete(upload, [part]);
-    expect((await life.get('fail/two')).equals(content(200))).toBe(true);
-    await life.idle();
-    expect(litter(life)).toEqual([]);
+    expect((await testSet.get('fail/two')).equals(content(200))).toBe(true);
+    await testSet.idle();
+    expect(leftovers(testSet)).toEqual([]);
   });
 
   it('waits for a drive that stores a part slightly later than the others', async () => {
     const upload = await begin('patient');
-    life.naughty[2]!.misbehave('commitPart', { delayMs: 1200 });
+    testSet.faulty[2]!.misbehave('commitPart', { delayMs: 1200 });
     await send(upload, 1, content(100));
-    const parts = await readParts(life.context, await findUpload(life.context, BUCKET, upload.key, upload.uploadId));
+    const parts = await readParts(
+      testSet.context,
+      await findUpload(testSet.context, BUCKET, upload.key, upload.uploadId),
+    );
     expect(parts.get(1)?.slots).toEqual([0, 1, 2, 3]);
-    await abortUpload(life.context, BUCKET, upload.key, upload.uploadId);
+    await abortUpload(testSet.context, BUCKET, upload.key, upload.uploadId);
   });
 
   it('never reports an acknowledged part as missing if offline drives may have it', async () => {
     const away = (...slots: number[]): void =>
-      life.naughty.forEach((drive, slot) => (slots.includes(slot) ? drive.pretend('offline') : drive.behave()));
+      testSet.faulty.forEach((drive, slot) => (slots.includes(slot) ? drive.pretend('offline') : drive.behave()));
     const upload = await begin('away');
     away(3);
     const part = await send(upload, 1, content(FULL));
-    await life.idle();
+    await testSet.idle();
     away(0, 1);
     await expect(complete(upload, [part])).rejects.toMatchObject({ code: 'read-quorum' });
     away();
@@ -237,7 +242,7 @@ describe('a multipart upload', () => {
     const uploads: UploadInfo[] = [];
     for (const key of ['l/a', 'l/b/1', 'l/b/2', 'l/c', 'l/c', 'other']) uploads.push(await begin(key));
     const list = (options = {}) =>
-      listUploads(life.context, BUCKET, { prefix: 'l/', delimiter: '', after: '', limit: 1000, ...options });
+      listUploads(testSet.context, BUCKET, { prefix: 'l/', delimiter: '', after: '', limit: 1000, ...options });
     const all = await list();
     expect(all.uploads.map(({ key, uploadId }) => [key, uploadId])).toEqual(
       uploads.slice(0, 5).map(({ key, uploadId }) => [key, uploadId]),
@@ -253,18 +258,18 @@ describe('a multipart upload', () => {
     }
     expect(seen).toEqual(uploads.slice(0, 5).map(({ uploadId }) => uploadId));
     expect(
-      (await listUploads(life.context, 'elsewhere', { prefix: '', delimiter: '', after: '', limit: 10 })).uploads,
+      (await listUploads(testSet.context, 'elsewhere', { prefix: '', delimiter: '', after: '', limit: 10 })).uploads,
     ).toEqual([]);
 
     // One that only one drive still has goes with the others, though nobody sees it any more.
-    const folder = (await findUpload(life.context, BUCKET, 'other', uploads[5]!.uploadId)).folder;
-    for (const drive of life.drives.slice(1)) await drive.remove('.minio.sys', folder);
-    await expect(findUpload(life.context, BUCKET, 'other', uploads[5]!.uploadId)).rejects.toMatchObject({
+    const folder = (await findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).folder;
+    for (const drive of testSet.drives.slice(1)) await drive.remove('.minio.sys', folder);
+    await expect(findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).rejects.toMatchObject({
       code: 'upload-not-found',
     });
     const withoutRules = () => Promise.resolve(settingsOf(undefined));
-    expect(await expireUploads(life.context, 3_600_000, withoutRules)).toBe(0);
-    expect(await expireUploads(life.context, -1000, withoutRules)).toBe(6);
+    expect(await expireUploads(testSet.context, 3_600_000, withoutRules)).toBe(0);
+    expect(await expireUploads(testSet.context, -1000, withoutRules)).toBe(6);
     expect((await list()).uploads).toEqual([]);
     expect(uploadFolders()).toEqual([]);
   });
@@ -272,7 +277,10 @@ describe('a multipart upload', () => {
   it('accepts concurrent parts, and the last of the same number wins', async () => {
     const upload = await begin('parallel');
     const sent = await Promise.all(Array.from({ length: 12 }, (_, i) => send(upload, 1 + (i % 4), content(FULL, i))));
-    const parts = await readParts(life.context, await findUpload(life.context, BUCKET, 'parallel', upload.uploadId));
+    const parts = await readParts(
+      testSet.context,
+      await findUpload(testSet.context, BUCKET, 'parallel', upload.uploadId),
+    );
     expect([...parts.keys()]).toEqual([1, 2, 3, 4]);
     for (const [number, { info }] of parts)
       expect(sent.filter((part) => part.number === number).map(({ etag }) => etag)).toContain(info.etag);
@@ -280,7 +288,7 @@ describe('a multipart upload', () => {
       upload,
       [...parts.values()].map(({ info: part }) => part),
     );
-    expect((await life.get('parallel')).length).toBe(info.size);
+    expect((await testSet.get('parallel')).length).toBe(info.size);
   });
 });
 

@@ -10,7 +10,7 @@ import { findUpload, writeUploadRecord } from '../../../src/store/multipart/uplo
 import { updatePoolList } from '../../../src/store/pools/pool-list.js';
 import { systemObjects } from '../../../src/store/system-objects.js';
 import { moveKey } from '../../../src/store/transfer/move-key.js';
-import { body, content, contextOver, judgeByMd5 } from '../life.js';
+import { body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 import { ALL, BUCKET, GIB, TwoPools, WAIT, put, read, snapshot } from './two-pools.js';
 
 const LARGE = 1_200_000;
@@ -28,7 +28,7 @@ async function transition(store: Store, key: string): Promise<string> {
 
 async function complete(store: Store, key: string, uploadId: string): Promise<Buffer> {
   const { parts } = await store.listParts(BUCKET, key, uploadId);
-  await store.completeUpload(BUCKET, key, uploadId, parts, { judge: () => ({ etag: `etag-${parts.length}` }) });
+  await store.completeUpload(BUCKET, key, uploadId, parts, { finalize: () => ({ etag: `etag-${parts.length}` }) });
   return read(store, key);
 }
 
@@ -69,7 +69,7 @@ it('moves every kind of version, open uploads and system objects out of the firs
   await transition(old, 'tiered');
   await old.delete(BUCKET, 'freed', { versionId: await transition(old, 'freed') });
   const { uploadId } = await old.createUpload(BUCKET, 'open', { metaUser: new Map() });
-  await old.putPart(BUCKET, 'open', uploadId, 3, body(content(LARGE, 7)), { judge: judgeByMd5 });
+  await old.putPart(BUCKET, 'open', uploadId, 3, body(content(LARGE, 7)), { finalize: finalizeWithMd5 });
   const context = contextOver({ ...pools.undisturbed, pools: pools.undisturbed.pools.slice(0, 1) });
   const documents = ['config/iam/users/u/identity.json', 'batch-jobs/job', 'mts/unknown/document'];
   for (const path of documents) await systemObjects(context).write(path, Buffer.from(path));
@@ -108,8 +108,8 @@ it('a PUT and a part that began before the decommission and end after it are not
   const { uploadId } = await pools.only(0).createUpload(BUCKET, 'open', { metaUser: new Map() });
   const [object, part] = [stalling(content(LARGE, 1)), stalling(content(LARGE, 2))];
   const writes = Promise.all([
-    store.put(BUCKET, 'key', object.body, { metaUser: new Map(), judge: judgeByMd5 }),
-    store.putPart(BUCKET, 'open', uploadId, 1, part.body, { judge: judgeByMd5 }),
+    store.put(BUCKET, 'key', object.body, { metaUser: new Map(), finalize: finalizeWithMd5 }),
+    store.putPart(BUCKET, 'open', uploadId, 1, part.body, { finalize: finalizeWithMd5 }),
   ]);
   await Promise.all([object.stalled, part.stalled]);
   expect(await pools.decommission(0)).toMatchObject({ state: 'completed' });
@@ -131,11 +131,10 @@ it('a read and a listing find a key that moves while they wait for its pool', as
   await Promise.all(keys.map((key, i) => put(stores[i % 20 === 1 ? 1 : 0]!, key, content(1))));
   await markDraining(pools, 0);
   await store.list(BUCKET, ALL);
-  for (const drive of pools.naughty[0]!)
-    drive.misbehave('readXlMeta', { hang: true }).misbehave('walk', { hang: true });
+  for (const drive of pools.faulty[0]!) drive.misbehave('readXlMeta', { hang: true }).misbehave('walk', { hang: true });
   const reading = Promise.all([store.stat(BUCKET, 'key00', {}), store.list(BUCKET, { ...ALL, limit: 2 })]);
   await moveKey(contextOver(undisturbed), objectRef(BUCKET, 'key00'), setFor(undisturbed.pools[0]!, 'key00'));
-  for (const drive of pools.naughty[0]!) drive.behave();
+  for (const drive of pools.faulty[0]!) drive.behave();
   const [found, page] = await reading;
   expect([found.key, ...page.objects.map(({ key }) => key)]).toEqual(['key00', 'key00', 'key01']);
   // A delimiter makes one page read several windows of the source pool.
@@ -209,7 +208,7 @@ it('a full destination refuses the start, or fails the job and loses nothing; ca
   await expect(moves.startDecommission([0], 'root')).rejects.toThrow('free some space or add a pool');
 
   pools.space[1]!.freeBytes = 50 * GIB;
-  for (const drive of pools.naughty[1]!) drive.misbehave('writePart', { fail: 'drive-full' });
+  for (const drive of pools.faulty[1]!) drive.misbehave('writePart', { fail: 'drive-full' });
   expect(await pools.decommission(0)).toMatchObject({
     state: 'failed',
     error: expect.stringContaining('space') as string,
@@ -229,14 +228,14 @@ it('a job that is resumed after a cancellation also moves what the pool took in 
   const { store } = pools;
   await store.makeBucket(BUCKET, {});
   for (const key of ['b', 'c']) await put(pools.only(0), key, content(key === 'b' ? 10 : LARGE));
-  for (const drive of pools.naughty[1]!) drive.misbehave('verifyPart', { hang: true });
+  for (const drive of pools.faulty[1]!) drive.misbehave('verifyPart', { hang: true });
   const moves = await pools.moves();
   await moves.startDecommission([0], 'root');
   await expect.poll(() => pools.has(0, 'b'), WAIT).toBe(false);
   await expect(moves.startRebalance('root')).rejects.toThrow('is being decommissioned');
   const canceled = moves.cancelDecommission(0);
   await expect.poll(async () => (await store.jobs.list())[0]!.state, WAIT).not.toBe('running');
-  for (const drive of pools.naughty[1]!) drive.behave();
+  for (const drive of pools.faulty[1]!) drive.behave();
   await canceled;
   const { id, state } = await pools.ended();
   expect([state, (await store.pools.leaving()).size]).toEqual(['canceled', 0]);
@@ -258,7 +257,7 @@ it.each([
     const { store, undisturbed } = pools;
     await store.makeBucket(BUCKET, {});
     const { uploadId } = await pools.only(0).createUpload(BUCKET, 'open', { metaUser: new Map() });
-    await store.putPart(BUCKET, 'open', uploadId, 1, body(content(100)), { judge: judgeByMd5 });
+    await store.putPart(BUCKET, 'open', uploadId, 1, body(content(100)), { finalize: finalizeWithMd5 });
     const upload = await findUpload(contextOver(undisturbed), BUCKET, 'open', uploadId);
     await writeUploadRecord(contextOver(undisturbed), {
       ...upload,

@@ -10,7 +10,7 @@ import { objectRef, setWithSpace, type LeavingState } from '../../../src/store/c
 import type { TierTarget } from '../../../src/store/index.js';
 import { TierJournal } from '../../../src/store/tier/journal.js';
 import { transition } from '../../../src/store/tier/transition.js';
-import { content, contextOver } from '../life.js';
+import { content, contextOver } from '../test-set.js';
 import { BUCKET, TwoPools, put } from './two-pools.js';
 
 it('a transition keeps the remote object if an error follows its commit', async () => {

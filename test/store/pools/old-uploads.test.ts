@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { Deployment } from '../../../src/cluster/index.js';
 import type { Store } from '../../../src/store/index.js';
 import { FixtureDeployment, FreshDeployment, poolOf, storeOver } from '../deployment.js';
-import { body, content, judgeByMd5, md5 } from '../life.js';
+import { body, content, finalizeWithMd5, md5 } from '../test-set.js';
 import { ALL, WAIT } from './two-pools.js';
 
 function uploadOf({ fixture }: FixtureDeployment): readonly [bucket: string, key: string, uploadId: string] {
@@ -52,7 +52,7 @@ it.each([
   const upload = uploadOf(old);
   const [bucket, key, uploadId] = upload;
   const sendPart = (store: Store): Promise<unknown> =>
-    store.putPart(...upload, 2, body(content(100)), { judge: judgeByMd5 });
+    store.putPart(...upload, 2, body(content(100)), { finalize: finalizeWithMd5 });
   const before = storeOver(old);
   const [first] = (await before.listParts(...upload)).parts;
   if (when === 'before') await sendPart(before);
@@ -63,7 +63,7 @@ it.each([
   expect((await store.listUploads(bucket, { ...ALL, prefix: key })).uploads).toMatchObject([{ key, uploadId }]);
   if (when === 'after') await sendPart(store);
   await store.completeUpload(...upload, (await store.listParts(...upload)).parts, {
-    judge: () => ({ etag: 'etag-2' }),
+    finalize: () => ({ etag: 'etag-2' }),
   });
   const bytes = await bytesOf(store, bucket, key);
   expect([md5(bytes.subarray(0, -100)), bytes.subarray(-100)]).toEqual([first!.etag, content(100)]);

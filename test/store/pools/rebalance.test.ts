@@ -8,7 +8,7 @@ import {
   type Rebalance,
 } from '../../../src/format/index.js';
 import { updateRebalance } from '../../../src/store/pools/pool-list.js';
-import { content, contextOver } from '../life.js';
+import { content, contextOver } from '../test-set.js';
 import { BUCKET, TwoPools, WAIT, put, snapshot } from './two-pools.js';
 
 const SIZE = 100_000;
@@ -54,13 +54,13 @@ it('can be stopped, excludes a decommission while it runs, and does nothing on b
   const { store } = pools;
   const before = await snapshot(store);
   const moves = await pools.moves();
-  for (const drive of pools.naughty[0]!) drive.misbehave('verifyPart', { hang: true });
+  for (const drive of pools.faulty[0]!) drive.misbehave('verifyPart', { hang: true });
   await moves.startRebalance('root');
   await expect(moves.startRebalance('root')).rejects.toMatchObject({ code: 'rebalance-running' });
   await expect(moves.startDecommission([1], 'root')).rejects.toMatchObject({ code: 'rebalance-running' });
   const stopped = moves.stopRebalance();
   await expect.poll(async () => (await store.jobs.list())[0]!.state, WAIT).not.toBe('running');
-  for (const drive of pools.naughty[0]!) drive.behave();
+  for (const drive of pools.faulty[0]!) drive.behave();
   await stopped;
   const { id, state } = await pools.ended();
   expect([state, (await moves.rebalanceStatus()).rebalance.pools[1]!.status]).toEqual(['canceled', 'Stopped']);

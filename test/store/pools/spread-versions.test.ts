@@ -4,8 +4,8 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { scaled } from '../../soak.js';
-import { until } from '../heal/healing-life.js';
-import { content } from '../life.js';
+import { until } from '../heal/healing-setup.js';
+import { content } from '../test-set.js';
 import { ALL, BUCKET, TwoPools, put } from './two-pools.js';
 
 const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;

@@ -6,9 +6,9 @@ import type { Deployment } from '../../../src/cluster/index.js';
 import type { Drive } from '../../../src/drive/index.js';
 import type { JobStatus } from '../../../src/jobs/index.js';
 import { exportVersion, type ObjectInfo, type PoolMoves, type Store } from '../../../src/store/index.js';
-import { NaughtyDrive } from '../../doubles/naughty-drive.js';
+import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
-import { body, judgeByMd5, md5 } from '../life.js';
+import { body, finalizeWithMd5, md5 } from '../test-set.js';
 
 export const BUCKET = 'bucket';
 export const ALL = { prefix: '', delimiter: '', after: '', limit: 1000 };
@@ -19,11 +19,11 @@ export class TwoPools implements AsyncDisposable {
   readonly #fresh = [new FreshDeployment(4), new FreshDeployment(4)];
   /** By pool: the size of each drive. */
   readonly space = [0, 1].map(() => ({ totalBytes: 100 * GIB, freeBytes: 50 * GIB }));
-  readonly naughty = this.#fresh.map(({ drives }, pool) =>
+  readonly faulty = this.#fresh.map(({ drives }, pool) =>
     drives.map((drive) => {
-      const naughty = new NaughtyDrive(drive);
-      naughty.info = async () => ({ ...(await drive.info()), ...this.space[pool] });
-      return naughty;
+      const faulty = new FaultyDrive(drive);
+      faulty.info = async () => ({ ...(await drive.info()), ...this.space[pool] });
+      return faulty;
     }),
   );
   readonly deployment: Deployment;
@@ -32,7 +32,7 @@ export class TwoPools implements AsyncDisposable {
 
   /** @param setCounts how many sets the four drives of each pool form */
   constructor(private readonly setCounts: readonly number[] = [2, 1]) {
-    this.deployment = this.#deploymentOf(this.naughty);
+    this.deployment = this.#deploymentOf(this.faulty);
     this.store = this.#open(this.deployment);
     this.store.jobs.open();
   }
@@ -81,7 +81,7 @@ export class TwoPools implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const drive of this.naughty.flat()) drive.behave();
+    for (const drive of this.faulty.flat()) drive.behave();
     await this.store.jobs.close();
     for (const store of this.#stores) await store.idle();
     for (const fresh of this.#fresh) await fresh[Symbol.asyncDispose]();
@@ -109,7 +109,7 @@ export function put(
   bytes: Uint8Array,
   options: Partial<Parameters<Store['put']>[3]> = {},
 ): Promise<ObjectInfo> {
-  return store.put(BUCKET, key, body(bytes), { metaUser: new Map(), judge: judgeByMd5, ...options });
+  return store.put(BUCKET, key, body(bytes), { metaUser: new Map(), finalize: finalizeWithMd5, ...options });
 }
 
 export async function read(store: Store, key: string): Promise<Buffer> {

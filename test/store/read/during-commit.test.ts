@@ -5,26 +5,26 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { acrossCommits } from '../../../src/store/read/during-commit.js';
 import { statObject } from '../../../src/store/read/get.js';
 import { deleteObject } from '../../../src/store/write/delete.js';
-import { until } from '../heal/healing-life.js';
-import { BUCKET, Life, content, md5 } from '../life.js';
+import { until } from '../heal/healing-setup.js';
+import { BUCKET, TestSet, content, md5 } from '../test-set.js';
 
 describe('a read of a 12+4 set while only some drives have committed a change', () => {
-  let life: Life;
-  beforeAll(async () => void (life = await Life.begin(16)));
-  afterAll(() => life[Symbol.asyncDispose]());
+  let testSet: TestSet;
+  beforeAll(async () => void (testSet = await TestSet.begin(16)));
+  afterAll(() => testSet[Symbol.asyncDispose]());
 
   /** Holds the commit on all but `count` drives until the read is repeated. */
   async function during<T>(key: string, change: () => Promise<unknown>, read: () => Promise<T>, count = 9): Promise<T> {
-    await life.idle();
+    await testSet.idle();
     const metaOn = (path: string): string => {
       const file = join(path, BUCKET, key, 'xl.meta');
       return existsSync(file) ? readFileSync(file, 'hex') : '';
     };
-    const before = life.paths.map(metaOn);
-    const held = life.naughty.slice(count);
+    const before = testSet.paths.map(metaOn);
+    const held = testSet.faulty.slice(count);
     for (const drive of held) drive.misbehave('commit', { hang: true });
     const changing = change();
-    await until(() => life.paths.slice(0, count).every((path, slot) => metaOn(path) !== before[slot]));
+    await until(() => testSet.paths.slice(0, count).every((path, slot) => metaOn(path) !== before[slot]));
     const asked = held[0]!.counts.get('readXlMeta') ?? 0;
     const reading = read();
     reading.catch(() => undefined);
@@ -36,11 +36,11 @@ describe('a read of a 12+4 set while only some drives have committed a change', 
 
   it.each([100, 2_000_000])('returns the new content of an overwritten object of %d bytes', async (size) => {
     const key = `overwritten-${size}`;
-    await life.put(key, content(size, 1));
+    await testSet.put(key, content(size, 1));
     const read = await during(
       key,
-      () => life.put(key, content(size, 2)),
-      () => life.get(key),
+      () => testSet.put(key, content(size, 2)),
+      () => testSet.get(key),
     );
     expect(read.equals(content(size, 2))).toBe(true);
   });
@@ -48,27 +48,29 @@ describe('a read of a 12+4 set while only some drives have committed a change', 
   it('finds a new object', async () => {
     const info = await during(
       'new',
-      () => life.put('new', content(100)),
-      () => statObject(life.context, BUCKET, 'new', {}),
+      () => testSet.put('new', content(100)),
+      () => statObject(testSet.context, BUCKET, 'new', {}),
     );
     expect(info.metaUser.get('etag')).toBe(md5(content(100)));
   });
 
   it('returns the version that a listing already shows', async () => {
-    const put = (seed: number): Promise<unknown> => life.put('versions', content(100, seed), { versioning: 'enabled' });
+    const put = (seed: number): Promise<unknown> =>
+      testSet.put('versions', content(100, seed), { versioning: 'enabled' });
     await put(1);
     const read = await during(
       'versions',
       () => put(2),
-      () => life.get('versions'),
+      () => testSet.get('versions'),
     );
     expect(read).toEqual(content(100, 2));
   });
 
   it('does not find an object that is being deleted', async () => {
-    await life.put('deleted', content(100));
-    const remove = (): Promise<unknown> => deleteObject(life.context, BUCKET, 'deleted', { versioning: 'unversioned' });
-    await expect(during('deleted', remove, () => life.get('deleted'), 6)).rejects.toMatchObject({
+    await testSet.put('deleted', content(100));
+    const remove = (): Promise<unknown> =>
+      deleteObject(testSet.context, BUCKET, 'deleted', { versioning: 'unversioned' });
+    await expect(during('deleted', remove, () => testSet.get('deleted'), 6)).rejects.toMatchObject({
       code: 'object-not-found',
     });
   });

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeVersion, parseXlMeta, type Version } from '../../../src/format/index.js';
 import type { Store } from '../../../src/store/index.js';
 import { FixtureDeployment, storeOver } from '../deployment.js';
-import { body, judgeByMd5 } from '../life.js';
+import { body, finalizeWithMd5 } from '../test-set.js';
 
 const NOT_THERE = 'object-not-found';
 /** Moved and not restored, in a bucket without versions and in one with them. */
@@ -117,7 +117,7 @@ describe('objects on a tier', () => {
 
     await store.put('plainopen', 'cold/3', body(Buffer.from('new')), {
       metaUser: new Map(),
-      judge: judgeByMd5,
+      finalize: finalizeWithMd5,
     });
     expect(freeOn(fixture, 'plainopen', 'cold/3').map(({ length }) => length)).toEqual([1, 1, 1, 1]);
   });

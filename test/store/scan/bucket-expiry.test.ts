@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 
 import { SystemClock, type Log } from '../../../src/base/index.js';
 import { createStore, type Store } from '../../../src/store/index.js';
-import { BUCKET, Life, body, content, judgeByMd5 } from '../life.js';
-import { hurry, until } from '../heal/healing-life.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
+import { fastPause, until } from '../heal/healing-setup.js';
 
 const DAY_MS = 24 * 3_600_000;
 
@@ -20,7 +20,7 @@ const expiresAfter = (days: number, filter: string, more = ''): string =>
 
 describe('lifecycle expiration', () => {
   it('deletes only the due objects in the next scan cycle', async () => {
-    await using life = await Life.begin(4);
+    await using testSet = await TestSet.begin(4);
     const clock = new MovedClock();
     const said: string[] = [];
     const log: Log = {
@@ -28,20 +28,23 @@ describe('lifecycle expiration', () => {
       warn: (message) => void said.push(message),
       error: (message) => void said.push(message),
     };
-    const { deployment, locker, random } = life.context;
-    const told: string[] = [];
+    const { deployment, locker, random } = testSet.context;
+    const reported: string[] = [];
     const store = createStore({
       deployment,
       locker,
       clock,
       random,
       log,
-      schedule: hurry,
+      schedule: fastPause,
       scannerCycleMs: () => 1000,
-      onExpired: ({ key }) => Promise.resolve(void told.push(key)),
+      onExpired: ({ key }) => Promise.resolve(void reported.push(key)),
     });
     const put = (key: string, tags = ''): Promise<unknown> =>
-      store.put(BUCKET, key, body(content(10)), { metaUser: new Map([['X-Amz-Tagging', tags]]), judge: judgeByMd5 });
+      store.put(BUCKET, key, body(content(10)), {
+        metaUser: new Map([['X-Amz-Tagging', tags]]),
+        finalize: finalizeWithMd5,
+      });
     const walked = async (): Promise<void> => {
       const { cycle } = store.healing.scanner();
       await until(() => store.healing.scanner().cycle > cycle + 1);
@@ -102,7 +105,7 @@ describe('lifecycle expiration', () => {
       'tmp/b': 'do',
     };
     expect(await versionsIn(store)).toEqual(after);
-    expect([...new Set(told)].toSorted()).toEqual(['gone', 'null', 'often', 'red', 'tmp/a', 'tmp/b', 'whole']);
+    expect([...new Set(reported)].toSorted()).toEqual(['gone', 'null', 'often', 'red', 'tmp/a', 'tmp/b', 'whole']);
 
     // A clock that runs far ahead gets a day to be set right.
     clock.aheadMs = 400 * DAY_MS;

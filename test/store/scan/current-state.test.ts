@@ -7,7 +7,7 @@ import type { BucketDocumentName } from '../../../src/format/index.js';
 import { createStore, type ObjectInfo, type PutOptions, type Store } from '../../../src/store/index.js';
 import { keysOfSet, type SetKey } from '../../../src/store/list/set-keys.js';
 import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
-import { BUCKET, Life, body, content, judgeByMd5 } from '../life.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 
 const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;
 const VERSIONING = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
@@ -27,15 +27,15 @@ class Bucket {
   #age = 0n;
 
   private constructor(
-    readonly life: Life,
+    readonly testSet: TestSet,
     readonly store: Store,
   ) {}
 
   static async open(documents: Partial<Record<BucketDocumentName, string>>): Promise<Bucket> {
-    const life = await Life.begin(4);
-    onTestFinished(() => life[Symbol.asyncDispose]());
-    const { deployment, locker, clock, random, log } = life.context;
-    const bucket = new Bucket(life, createStore({ deployment, locker, clock, random, log }));
+    const testSet = await TestSet.begin(4);
+    onTestFinished(() => testSet[Symbol.asyncDispose]());
+    const { deployment, locker, clock, random, log } = testSet.context;
+    const bucket = new Bucket(testSet, createStore({ deployment, locker, clock, random, log }));
     await bucket.configure(documents);
     return bucket;
   }
@@ -52,7 +52,7 @@ class Bucket {
     const origin = { modTimeNs: LONG_AGO_NS + this.#age++ };
     return this.store.put(BUCKET, 'key', body(content(10)), {
       metaUser: new Map(),
-      judge: judgeByMd5,
+      finalize: finalizeWithMd5,
       origin,
       ...options,
     });
@@ -78,17 +78,17 @@ class Bucket {
 
   /** One scan, with a change between reading the keys and deleting what is due. */
   async scan(meanwhile: () => Promise<unknown> = () => Promise.resolve()): Promise<void> {
-    const { store, life } = this;
+    const { store, testSet } = this;
     await store.idle();
     const settings = { read: (name: string) => store.bucketSettings(name) };
-    const expiry = await expiryIn(life.context, settings, (...call) => store.delete(...call))(BUCKET, Date.now());
+    const expiry = await expiryIn(testSet.context, settings, (...call) => store.delete(...call))(BUCKET, Date.now());
     const keys: SetKey[] = [];
-    for await (const key of keysOfSet(allSets(life.context.deployment)[0]!, BUCKET, { prefix: '', from: '' }))
+    for await (const key of keysOfSet(allSets(testSet.context.deployment)[0]!, BUCKET, { prefix: '', from: '' }))
       keys.push(key);
     await meanwhile();
     for (const key of keys) await expiry?.visit(key);
     await expiry?.end();
-    expect(life.warnings).toEqual([]);
+    expect(testSet.warnings).toEqual([]);
   }
 }
 
@@ -162,7 +162,7 @@ it.each([
 });
 
 describe('a request that began before versioning was enabled keeps the null version:', () => {
-  const options = { metaUser: new Map<string, string>(), judge: judgeByMd5 };
+  const options = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 };
 
   it('a PUT', async () => {
     const bucket = await Bucket.open({});
@@ -183,7 +183,7 @@ describe('a request that began before versioning was enabled keeps the null vers
     const part = await store.putPart(BUCKET, 'key', uploadId, 1, body(content(10)), options);
     await bucket.configure({ VersioningConfigXML: VERSIONING });
     await store.completeUpload(BUCKET, 'key', uploadId, [{ number: 1, etag: part.etag }], {
-      judge: () => ({ etag: 'a-1' }),
+      finalize: () => ({ etag: 'a-1' }),
     });
     expect(await bucket.history()).toBe('oo');
   });

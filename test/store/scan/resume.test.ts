@@ -3,31 +3,31 @@ import { expect, it } from 'vitest';
 
 import { silentLog } from '../../../src/base/index.js';
 import { createStore, type ScanHook, type Store } from '../../../src/store/index.js';
-import { hurry, until } from '../heal/healing-life.js';
-import { BUCKET, Life, content } from '../life.js';
+import { fastPause, until } from '../heal/healing-setup.js';
+import { BUCKET, TestSet, content } from '../test-set.js';
 
-function scanning(life: Life, hook: ScanHook): Store {
-  const { deployment, locker, clock, random } = life.context;
-  const store = createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry });
+function scanning(testSet: TestSet, hook: ScanHook): Store {
+  const { deployment, locker, clock, random } = testSet.context;
+  const store = createStore({ deployment, locker, clock, random, log: silentLog, schedule: fastPause });
   store.addScanHook(hook);
   store.healing.start();
   return store;
 }
 
 it('continues an interrupted scan at its checkpoint, and counts every object once', async () => {
-  await using life = await Life.begin(2);
+  await using testSet = await TestSet.begin(2);
   const keys = Array.from({ length: 230 }, (_, i) => `key-${String(i).padStart(3, '0')}`);
   for (let i = 0; i < keys.length; i += 23)
-    await Promise.all(keys.slice(i, i + 23).map((key) => life.put(key, content(10))));
-  await life.idle();
-  const first = scanning(life, ({ signal }) => ({
+    await Promise.all(keys.slice(i, i + 23).map((key) => testSet.put(key, content(10))));
+  await testSet.idle();
+  const first = scanning(testSet, ({ signal }) => ({
     visit: ({ key }) => (key === 'key-220' ? until(() => signal.aborted, 60_000) : undefined),
   }));
   await until(async () => (await first.healing.scannerJob())?.done.objects === 220, 60_000);
   await first.healing.close();
 
   const cycles: string[][] = [];
-  const second = scanning(life, () => {
+  const second = scanning(testSet, () => {
     const visited: string[] = [];
     cycles.push(visited);
     return { visit: ({ key }) => void visited.push(key) };
@@ -40,11 +40,11 @@ it('continues an interrupted scan at its checkpoint, and counts every object onc
 });
 
 it('reports the key that a hook failed on, and visits it again although nothing changed', async () => {
-  await using life = await Life.begin(2);
-  await life.put('key', content(10));
-  await life.idle();
+  await using testSet = await TestSet.begin(2);
+  await testSet.put('key', content(10));
+  await testSet.idle();
   let isOffline = true;
-  const store = scanning(life, () => ({
+  const store = scanning(testSet, () => ({
     visit: () => (isOffline ? Promise.reject(new Error('the tier is offline')) : undefined),
   }));
   await expect

@@ -7,9 +7,9 @@ import { SystemClock, silentLog } from '../../../src/base/index.js';
 import { decodeUsageJson } from '../../../src/format/index.js';
 import { deleteObject } from '../../../src/store/write/delete.js';
 import { createStore, type Store } from '../../../src/store/index.js';
-import { BUCKET, Life, body, content, judgeByMd5, readAll } from '../life.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5, readAll } from '../test-set.js';
 import { ObjectFiles } from '../heal/damage.js';
-import { hurry, until } from '../heal/healing-life.js';
+import { fastPause, until } from '../heal/healing-setup.js';
 
 class MovedClock extends SystemClock {
   aheadMs = 0;
@@ -18,24 +18,24 @@ class MovedClock extends SystemClock {
   }
 }
 
-function storeOver(life: Life, clock: SystemClock = new SystemClock()): Store {
-  const { deployment, locker, random } = life.context;
-  return createStore({ deployment, locker, clock, random, log: silentLog, schedule: hurry });
+function storeOver(testSet: TestSet, clock: SystemClock = new SystemClock()): Store {
+  const { deployment, locker, random } = testSet.context;
+  return createStore({ deployment, locker, clock, random, log: silentLog, schedule: fastPause });
 }
 
 const put = (store: Store, key: string, size: number): Promise<unknown> =>
-  store.put(BUCKET, key, body(content(size)), { metaUser: new Map(), judge: judgeByMd5 });
+  store.put(BUCKET, key, body(content(size)), { metaUser: new Map(), finalize: finalizeWithMd5 });
 
 describe('the scanner', () => {
   it('counts bucket usage, stores it as MinIO does, and loads it after a restart', async () => {
-    await using life = await Life.begin(4);
-    await life.put('small', content(100));
-    await life.put('large', content(2_000_000));
-    await life.put('versions', content(1000), { versioning: 'enabled' });
-    await life.put('versions', content(2000), { versioning: 'enabled' });
-    await deleteObject(life.context, BUCKET, 'versions', { versioning: 'enabled' });
-    await life.idle();
-    const store = storeOver(life);
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('small', content(100));
+    await testSet.put('large', content(2_000_000));
+    await testSet.put('versions', content(1000), { versioning: 'enabled' });
+    await testSet.put('versions', content(2000), { versioning: 'enabled' });
+    await deleteObject(testSet.context, BUCKET, 'versions', { versioning: 'enabled' });
+    await testSet.idle();
+    const store = storeOver(testSet);
     store.healing.start();
     await until(() => store.healing.scanner().cycle > 0);
     await store.healing.close();
@@ -45,7 +45,7 @@ describe('the scanner', () => {
     expect(usage?.sizeHistogram.get('BETWEEN_1_MB_AND_10_MB')).toBe(1);
     expect(usage?.versionHistogram.get('BETWEEN_2_AND_10')).toBe(1);
 
-    const bytes = await readAll(life.context, '.minio.sys', 'buckets/.usage.json');
+    const bytes = await readAll(testSet.context, '.minio.sys', 'buckets/.usage.json');
     expect(JSON.parse(bytes.toString())).toMatchObject({
       objectsCount: 3,
       versionsCount: 4,
@@ -53,19 +53,19 @@ describe('the scanner', () => {
       bucketsSizes: { [BUCKET]: 2_003_100 },
     });
     expect(decodeUsageJson(bytes).buckets.get(BUCKET)?.size).toBe(2_003_100);
-    const again = storeOver(life);
+    const again = storeOver(testSet);
     await again.recover();
     expect(again.healing.usage().buckets.get(BUCKET)?.size).toBe(2_003_100);
   });
 
   it('heals what drives disagree on, without any read', async () => {
-    await using life = await Life.begin(4);
-    for (let i = 0; i < 20; i++) await life.put(`key-${i}`, content(3000, i));
-    await life.idle();
-    const files = new ObjectFiles(life, BUCKET, 'key-7');
+    await using testSet = await TestSet.begin(4);
+    for (let i = 0; i < 20; i++) await testSet.put(`key-${i}`, content(3000, i));
+    await testSet.idle();
+    const files = new ObjectFiles(testSet, BUCKET, 'key-7');
     files.damage(2, 'no folder');
-    rmSync(join(life.paths[0]!, BUCKET, 'key-11'), { recursive: true });
-    const store = storeOver(life);
+    rmSync(join(testSet.paths[0]!, BUCKET, 'key-11'), { recursive: true });
+    const store = storeOver(testSet);
     store.healing.start();
     await until(() => store.healing.scanner().cycle > 0);
     await store.healing.close();
@@ -74,16 +74,16 @@ describe('the scanner', () => {
   });
 
   it('checks every object within a fixed number of cycles, and every hash within a month', async () => {
-    await using life = await Life.begin(4);
-    await life.put('lost', content(300_000, 1));
-    await life.put('rotten', content(300_000, 2));
-    await life.idle();
-    const lost = new ObjectFiles(life, BUCKET, 'lost');
-    const rotten = new ObjectFiles(life, BUCKET, 'rotten');
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('lost', content(300_000, 1));
+    await testSet.put('rotten', content(300_000, 2));
+    await testSet.idle();
+    const lost = new ObjectFiles(testSet, BUCKET, 'lost');
+    const rotten = new ObjectFiles(testSet, BUCKET, 'rotten');
     lost.damage(3, 'no part');
     rotten.damage(1, 'flipped part');
     const clock = new MovedClock();
-    const store = storeOver(life, clock);
+    const store = storeOver(testSet, clock);
     store.healing.start();
     for (let cycle = 1; cycle <= 16; cycle++) {
       await until(() => store.healing.scanner().cycle >= cycle);
@@ -97,14 +97,14 @@ describe('the scanner', () => {
   });
 
   it('scans after midnight if rules expire objects, although nothing changed', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(3000));
-    await life.idle();
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(3000));
+    await testSet.idle();
     const clock = new MovedClock();
     const dayMs = 24 * 3_600_000;
     const toMidnightMs = dayMs - (Date.now() % dayMs);
     clock.aheadMs = toMidnightMs - 3_600_000;
-    const store = storeOver(life, clock);
+    const store = storeOver(testSet, clock);
     store.healing.start();
     await until(() => store.healing.scanner().cycle > 0);
     const before = store.healing.scanner().cycle;
@@ -114,17 +114,17 @@ describe('the scanner', () => {
   });
 
   it('touches nothing while nothing changes', async () => {
-    await using life = await Life.begin(4);
-    await life.put('key', content(3000));
-    await life.idle();
-    const store = storeOver(life);
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('key', content(3000));
+    await testSet.idle();
+    const store = storeOver(testSet);
     store.healing.start();
     await until(() => store.healing.scanner().cycle > 0);
     const before = store.healing.scanner().cycle;
-    const walks = life.naughty.map((drive) => drive.counts.get('walk'));
+    const walks = testSet.faulty.map((drive) => drive.counts.get('walk'));
     await new Promise((resolve) => setTimeout(resolve, 3 * (60_000 / 50)));
     expect(store.healing.scanner().cycle).toBe(before);
-    expect(life.naughty.map((drive) => drive.counts.get('walk'))).toEqual(walks);
+    expect(testSet.faulty.map((drive) => drive.counts.get('walk'))).toEqual(walks);
     await put(store, 'new', 10);
     await until(() => store.healing.scanner().cycle > before);
     await store.healing.close();

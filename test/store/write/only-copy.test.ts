@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import type { Store } from '../../../src/store/store.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
-import { BUCKET, body, judgeByMd5, md5 } from '../life.js';
+import { BUCKET, body, finalizeWithMd5, md5 } from '../test-set.js';
 
-const put = { metaUser: new Map(), judge: judgeByMd5 };
+const put = { metaUser: new Map(), finalize: finalizeWithMd5 };
 const suspended = Buffer.from('<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>');
 
 const CHANGES: [string, (store: Store) => Promise<unknown>][] = [
@@ -15,9 +15,9 @@ const CHANGES: [string, (store: Store) => Promise<unknown>][] = [
     async (store) => {
       const { uploadId } = await store.createUpload(BUCKET, 'key', { metaUser: new Map() });
       const part = Buffer.from('new');
-      await store.putPart(BUCKET, 'key', uploadId, 1, body(part), { judge: judgeByMd5 });
+      await store.putPart(BUCKET, 'key', uploadId, 1, body(part), { finalize: finalizeWithMd5 });
       const parts = [{ number: 1, etag: md5(part) }];
-      await store.completeUpload(BUCKET, 'key', uploadId, parts, { judge: () => ({ etag: 'e-1' }) });
+      await store.completeUpload(BUCKET, 'key', uploadId, parts, { finalize: () => ({ etag: 'e-1' }) });
     },
   ],
   [

@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { loadIdentities, parseEndpoint } from '../../../../src/client/index.js';
 import {
   argument,
-  ask,
+  prompt,
   EXIT_HELP,
   failWith,
   MtsCommand,
@@ -50,7 +50,7 @@ export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof I
   /** Prompts for missing credentials. */
   async #login(): Promise<string[]> {
     const { 'ldap-username': username, 'ldap-password': password } = this.flags;
-    const answers = await ask([
+    const answers = await prompt([
       ...(username === undefined ? [{ type: 'input', message: 'Enter LDAP Username:' } as const] : []),
       ...(password === undefined ? [{ type: 'password', message: 'Enter LDAP Password:' } as const] : []),
     ]);

@@ -43,31 +43,31 @@ export class KesKms implements Kms {
 
   async newDataKey(context: KmsContext, keyName = this.defaultKey): Promise<DataKey> {
     const bound = contextText(context);
-    const answer = await this.#ask('generate', keyName, { context: base64(bound) }, 'kms-key-unknown');
+    const answer = await this.#request('generate', keyName, { context: base64(bound) }, 'kms-key-unknown');
     const { plaintext, ciphertext } = valueOf<'plaintext' | 'ciphertext', string>(answer);
     const plain = Buffer.from(plaintext, 'base64');
-    this.#known.set(placeOf(keyName, ciphertext, bound), Promise.resolve(plain));
+    this.#known.set(locationOf(keyName, ciphertext, bound), Promise.resolve(plain));
     return { sealedBy: keyName, plain, sealed: Buffer.from(ciphertext, 'base64') };
   }
 
   openDataKey(sealedBy: string, sealed: Uint8Array, context: KmsContext): Promise<Uint8Array> {
     const keyName = sealedBy === '' ? this.defaultKey : sealedBy;
     const [ciphertext, bound] = [base64(sealed), contextText(context)];
-    const place = placeOf(keyName, ciphertext, bound);
-    const known = this.#known.get(place);
+    const location = locationOf(keyName, ciphertext, bound);
+    const known = this.#known.get(location);
     if (known !== undefined) return known;
     const asked = this.#open(keyName, { ciphertext, context: base64(bound) });
-    this.#known.set(place, asked);
-    asked.catch(() => this.#known.delete(place));
+    this.#known.set(location, asked);
+    asked.catch(() => this.#known.delete(location));
     return asked;
   }
 
   async createKey(keyName: string): Promise<void> {
-    await this.#ask('create', keyName, undefined, 'name-invalid');
+    await this.#request('create', keyName, undefined, 'name-invalid');
   }
 
   async listKeys(): Promise<readonly string[]> {
-    const answer = await this.servers.ask('GET', '/v1/key/list/*');
+    const answer = await this.servers.request('GET', '/v1/key/list/*');
     if (answer.status !== 200) throw await this.#refusal(answer, 'list', '*', 'name-invalid');
     return valueOf<'names', readonly string[] | null>(answer).names ?? [];
   }
@@ -94,12 +94,12 @@ export class KesKms implements Kms {
   }
 
   async #open(keyName: string, question: object): Promise<Uint8Array> {
-    const answer = await this.#ask('decrypt', keyName, question, 'key-wrong');
+    const answer = await this.#request('decrypt', keyName, question, 'key-wrong');
     return Buffer.from(valueOf<'plaintext', string>(answer).plaintext, 'base64');
   }
 
   /** @param ifWrong error code to use if the server rejects the request as invalid */
-  async #ask(
+  async #request(
     verb: string,
     keyName: string,
     question: object | undefined,
@@ -108,7 +108,7 @@ export class KesKms implements Kms {
     // An empty or dots-only name would resolve to another endpoint.
     const answer = /^\.*$/.test(keyName)
       ? { status: 400, text: '{"message":"the key name is missing"}' }
-      : await this.servers.ask('POST', `/v1/key/${verb}/${encodeURIComponent(keyName)}`, question);
+      : await this.servers.request('POST', `/v1/key/${verb}/${encodeURIComponent(keyName)}`, question);
     if (answer.status === 200) return answer;
     throw await this.#refusal(answer, verb, keyName, ifWrong);
   }
@@ -147,7 +147,7 @@ function valueOf<Name extends string, Value>({ text }: KesResponse): Readonly<Re
 const base64 = (bytes: Uint8Array | string): string => Buffer.from(bytes).toString('base64');
 
 /** A digest, because the client chooses the context: every entry of the cache has the same size. */
-const placeOf = (keyName: string, ciphertext: string, bound: string): string =>
+const locationOf = (keyName: string, ciphertext: string, bound: string): string =>
   createHash('sha256')
     .update(JSON.stringify([keyName, ciphertext, bound]))
     .digest('base64');

@@ -82,7 +82,7 @@ export class KesServers {
   }
 
   /** Throws kms-away if no server responds, immediately if all are known to be offline. */
-  async ask(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
+  async request(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
     const reasons: string[] = [];
     for (const server of this.#servers) {
       const answer = server.fault ?? (await this.#send(server, method, path, body, RESPONSE_TIMEOUT_MS));

@@ -79,7 +79,7 @@ export class ObjectMoves {
   }
 
   /** Moves an object's xl.meta into the work area. */
-  takeAway(transaction: string, state: StagedState): void {
+  moveToWorkArea(transaction: string, state: StagedState): void {
     const { root, area } = this.tools;
     const hasMeta = !root.holdsOldObjects || isThere(`${state.objectFolder}/xl.meta`);
     // The removal must not expose an xl.json that the xl.meta superseded.
@@ -93,16 +93,16 @@ export class ObjectMoves {
   }
 
   /** Removes a deleted object's empty directories and its removal markers; returns the deepest remaining directory. */
-  clearAway(transaction: string, state: StagedState): string {
+  removeEmptyDirectories(transaction: string, state: StagedState): string {
     const folder = pruneFolders(state.objectFolder, this.tools.root.folderOf(state.volume));
     this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
     return folder;
   }
 
-  /** `clearAway` and then `syncRemoval`. */
+  /** `removeEmptyDirectories` and then `syncRemoval`. */
   clearAndSync(transaction: string, state: StagedState): Promise<void> {
     return this.#pins.during([state.objectFolder, this.tools.area.path(transaction, 'removed')], () =>
-      this.syncRemoval(state, this.clearAway(transaction, state)),
+      this.syncRemoval(state, this.removeEmptyDirectories(transaction, state)),
     );
   }
 

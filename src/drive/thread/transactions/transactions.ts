@@ -172,7 +172,7 @@ export class Transactions {
     await this.#guarded(state.volume, `commit a change of ${state.volume}/${state.path}`, async () => {
       if (leavesTrace) spares.spend(state.spareUse, () => this.#leaveTrace(transaction, state));
       if (state.removesObject) {
-        this.#moves.takeAway(transaction, state);
+        this.#moves.moveToWorkArea(transaction, state);
         state.isVisible = true;
         if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectFolder);
         else await this.#moves.clearAndSync(transaction, state);
@@ -225,7 +225,7 @@ export class Transactions {
       for (const member of state.displaced) await removals.tree(area.path(transaction, member));
       // The transaction's marker files are removed last.
       if (state.replaced !== undefined) area.unlink(transaction, ['replaced']);
-      if (state.removesObject) this.#moves.clearAway(transaction, state);
+      if (state.removesObject) this.#moves.removeEmptyDirectories(transaction, state);
       else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);
       this.#forget(transaction);
     };

@@ -9,7 +9,7 @@ import type { WalkOptions } from '../../drive.js';
 import type { DriveRoot } from '../files/root.js';
 import { SmallDirectory, type DirectoryNames } from './key-parts.js';
 import { identityOf, isLarge, LargeDirectory } from './large-directory.js';
-import { ObjectCache, type CacheBudget } from './object-notes.js';
+import { ObjectCache, type CacheBudget } from './object-cache.js';
 import { hasSettled } from './settled.js';
 
 /** Below this, reading a directory again costs less than caching it. */

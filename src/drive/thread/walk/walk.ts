@@ -25,7 +25,7 @@ import { leadsToKey } from './first-key.js';
 import type { FolderNames } from './folder-names.js';
 import { DIRECTORY_SUFFIX, firstFrom, nameOf, precedes, SmallDirectory, type DirectoryNames } from './key-parts.js';
 import { isLarge } from './large-directory.js';
-import type { ObjectCache } from './object-notes.js';
+import type { ObjectCache } from './object-cache.js';
 
 /** Holds the index of nearly every object; a longer index takes further reads. */
 export const INDEX_PIECE_BYTES = 4096;

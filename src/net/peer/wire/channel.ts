@@ -90,13 +90,13 @@ export class Channel {
   send(message: OutgoingMessage): boolean {
     if (this.#isClosed || this.#outbox.bytes > OUTGOING_BYTES_MAX) return false;
     this.#outbox.add(message);
-    if (this.#outbox.bytes >= BULK_BYTES_MIN) this.hurry();
+    if (this.#outbox.bytes >= BULK_BYTES_MIN) this.flushSoon();
     else this.#schedule();
     return true;
   }
 
   /** Sends what is queued as soon as the current promise callbacks have run, instead of at the end of the turn. */
-  hurry(): void {
+  flushSoon(): void {
     if (this.#isHurried) return;
     this.#isHurried = true;
     process.nextTick(() => {

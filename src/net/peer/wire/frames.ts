@@ -27,7 +27,7 @@ export const KIND = {
   /** No more values from this side. */
   end: 6,
   /** Head: the sender's cluster information. */
-  facts: 7,
+  clusterInfo: 7,
   /** Head: why this side closes the connection. */
   refuse: 8,
   more: 9,

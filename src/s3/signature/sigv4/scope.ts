@@ -14,31 +14,35 @@ export interface CredentialScope {
 }
 
 /** The error code for a malformed part, which depends on where it was sent. */
-export type AuthPlace = 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError';
+export type MalformedAuthCode = 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError';
 
 /**
  * @param region the server's; an empty one accepts any.
- * @throws S3Error of code `place`
+ * @throws S3Error of code `malformedCode`
  */
 export function parseCredentialScope(
   credential: string,
   region: string,
-  place: AuthPlace,
+  malformedCode: MalformedAuthCode,
   wanted: CredentialScope['service'] = 's3',
 ): CredentialScope {
   const parts = credential.split('/');
   // An access key may itself hold slashes: count from the end.
   if (parts.length < 5) {
     throw new S3Error(
-      place,
+      malformedCode,
       'The credential is malformed; expecting "<access key>/YYYYMMDD/REGION/SERVICE/aws4_request".',
     );
   }
   const [date = '', scopeRegion = '', service = '', terminal = ''] = parts.slice(-4);
-  if (terminal !== 'aws4_request') throw new S3Error(place, 'The credential must end in "aws4_request".');
+  if (terminal !== 'aws4_request') throw new S3Error(malformedCode, 'The credential must end in "aws4_request".');
   if (service !== wanted)
-    throw new S3Error(place, `The credential specifies an incorrect service; this endpoint belongs to "${wanted}".`);
-  if (!/^\d{8}$/.test(date)) throw new S3Error(place, 'The date of the credential must be in the format "yyyyMMdd".');
+    throw new S3Error(
+      malformedCode,
+      `The credential specifies an incorrect service; this endpoint belongs to "${wanted}".`,
+    );
+  if (!/^\d{8}$/.test(date))
+    throw new S3Error(malformedCode, 'The date of the credential must be in the format "yyyyMMdd".');
   if (region !== '' && standardRegion(scopeRegion) !== standardRegion(region)) {
     // As on MinIO, a presigned URL gets the same error. Clients take the region from the message or from the field.
     throw new S3Error(
@@ -48,7 +52,7 @@ export function parseCredentialScope(
     );
   }
   const accessKey = parts.slice(0, -4).join('/');
-  if (accessKey === '') throw new S3Error(place, 'The credential has no access key.');
+  if (accessKey === '') throw new S3Error(malformedCode, 'The credential has no access key.');
   return {
     accessKey,
     date,

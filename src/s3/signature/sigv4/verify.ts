@@ -8,7 +8,7 @@ import {
   parseAmzDate,
   parseCredentialScope,
   formatAmzDate,
-  type AuthPlace,
+  type MalformedAuthCode,
   type CredentialScope,
 } from './scope.js';
 import { sign, signaturesEqual, type SigningKeys } from './signing-key.js';
@@ -61,22 +61,22 @@ export function verifyHeader(request: RawRequest, authorization: string, context
 }
 
 export function verifyPresigned(request: RawRequest, context: AuthContext): Verified {
-  const place = 'AuthorizationQueryParametersError';
+  const malformedCode = 'AuthorizationQueryParametersError';
   const { query } = request.target;
   const parameter = (name: string): string => {
     const value = query.get(name);
     if (value === undefined)
-      throw new S3Error(place, `A Signature Version 4 presigned URL requires the parameter ${name}.`);
+      throw new S3Error(malformedCode, `A Signature Version 4 presigned URL requires the parameter ${name}.`);
     return value;
   };
   if (parameter('X-Amz-Algorithm') !== ALGORITHM)
-    throw new S3Error(place, `X-Amz-Algorithm only supports "${ALGORITHM}".`);
-  const credential = parseCredentialScope(parameter('X-Amz-Credential'), context.region, place);
-  const signedHeaders = parseSignedHeaders(parameter('X-Amz-SignedHeaders'), place);
+    throw new S3Error(malformedCode, `X-Amz-Algorithm only supports "${ALGORITHM}".`);
+  const credential = parseCredentialScope(parameter('X-Amz-Credential'), context.region, malformedCode);
+  const signedHeaders = parseSignedHeaders(parameter('X-Amz-SignedHeaders'), malformedCode);
   const amzDate = parameter('X-Amz-Date');
   const startMs = parseAmzDate(amzDate);
   if (startMs === undefined)
-    throw new S3Error(place, 'X-Amz-Date must be in the ISO 8601 basic format "yyyyMMddTHHmmssZ".');
+    throw new S3Error(malformedCode, 'X-Amz-Date must be in the ISO 8601 basic format "yyyyMMddTHHmmssZ".');
   const expiresSeconds = parseExpires(parameter('X-Amz-Expires'));
   const identity = knownIdentity(context, credential.accessKey);
   if (startMs > context.nowMs + CLOCK_SKEW_MAX_MS) throw new S3Error('AccessDenied', 'Request is not valid yet.');
@@ -117,7 +117,7 @@ function check(request: RawRequest, parts: SignedParts, signature: string, given
 }
 
 function parseAuthorization(authorization: string, { region, service }: AuthContext) {
-  const place = 'AuthorizationHeaderMalformed';
+  const malformedCode = 'AuthorizationHeaderMalformed';
   let credential: string | undefined;
   let signed: string | undefined;
   let signature: string | undefined;
@@ -131,38 +131,38 @@ function parseAuthorization(authorization: string, { region, service }: AuthCont
     else if (name === 'Signature' && signature === undefined) signature = value;
     else
       throw new S3Error(
-        place,
+        malformedCode,
         'The authorization header must contain Credential, SignedHeaders and Signature exactly once each.',
       );
   }
-  if (credential === undefined) throw new S3Error(place, 'The authorization header is missing Credential.');
-  if (signed === undefined) throw new S3Error(place, 'The authorization header is missing SignedHeaders.');
+  if (credential === undefined) throw new S3Error(malformedCode, 'The authorization header is missing Credential.');
+  if (signed === undefined) throw new S3Error(malformedCode, 'The authorization header is missing SignedHeaders.');
   if (signature === undefined || signature === '')
-    throw new S3Error(place, 'The authorization header is missing Signature.');
+    throw new S3Error(malformedCode, 'The authorization header is missing Signature.');
   return {
-    credential: parseCredentialScope(decodeHeaderText(credential), region, place, service),
-    signedHeaders: parseSignedHeaders(signed, place),
+    credential: parseCredentialScope(decodeHeaderText(credential), region, malformedCode, service),
+    signedHeaders: parseSignedHeaders(signed, malformedCode),
     signature,
   };
 }
 
-function parseSignedHeaders(text: string, place: AuthPlace): string[] {
+function parseSignedHeaders(text: string, malformedCode: MalformedAuthCode): string[] {
   const names = text.split(';');
   if (names.some((name) => name === '' || name !== name.toLowerCase())) {
-    throw new S3Error(place, 'SignedHeaders must list header names in lower case, separated by semicolons.');
+    throw new S3Error(malformedCode, 'SignedHeaders must list header names in lower case, separated by semicolons.');
   }
   // Each repetition would add the header's value to the text that is hashed.
-  if (new Set(names).size < names.length) throw new S3Error(place, 'SignedHeaders must list each header once.');
+  if (new Set(names).size < names.length) throw new S3Error(malformedCode, 'SignedHeaders must list each header once.');
   return names;
 }
 
 function parseExpires(text: string): number {
   const seconds = /^-?\d{1,19}$/.test(text) ? Number(text) : Number.NaN;
-  const place = 'AuthorizationQueryParametersError';
-  if (Number.isNaN(seconds)) throw new S3Error(place, 'X-Amz-Expires should be a number.');
-  if (seconds < 0) throw new S3Error(place, 'X-Amz-Expires must be non-negative.');
+  const malformedCode = 'AuthorizationQueryParametersError';
+  if (Number.isNaN(seconds)) throw new S3Error(malformedCode, 'X-Amz-Expires should be a number.');
+  if (seconds < 0) throw new S3Error(malformedCode, 'X-Amz-Expires must be non-negative.');
   if (seconds > EXPIRES_MAX_SECONDS)
-    throw new S3Error(place, `X-Amz-Expires must be at most ${EXPIRES_MAX_SECONDS} seconds (a week).`);
+    throw new S3Error(malformedCode, `X-Amz-Expires must be at most ${EXPIRES_MAX_SECONDS} seconds (a week).`);
   return seconds;
 }
 

@@ -1,5 +1,5 @@
 /** Admin calls for users, groups and policies. Creating never replaces, and an edit sends only what the user changed. */
-import { adminPath, ask, tell } from '../base/admin.js';
+import { adminPath, adminGet, adminRequest } from '../base/admin.js';
 import { conflict, expectUnchanged } from '../base/documents.js';
 import { call } from '../base/http.js';
 
@@ -23,22 +23,22 @@ type Names = readonly string[];
 export const listed = (text: string | undefined): Names => (text ?? '').split(',').filter((name) => name !== '');
 
 export async function listUsers(signal?: AbortSignal): Promise<readonly User[]> {
-  const users = await ask<Readonly<Record<string, Omit<User, 'name'>>>>('list-users', {}, signal);
+  const users = await adminGet<Readonly<Record<string, Omit<User, 'name'>>>>('list-users', {}, signal);
   return Object.entries(users).map(([name, user]) => ({ name, ...user }));
 }
 
 export const listUserNames = async (signal: AbortSignal): Promise<Names> =>
   (await listUsers(signal)).map(({ name }) => name);
 
-export const listGroupNames = (signal?: AbortSignal): Promise<Names> => ask<Names>('groups', {}, signal);
+export const listGroupNames = (signal?: AbortSignal): Promise<Names> => adminGet<Names>('groups', {}, signal);
 
-const readGroup = (group: string, signal?: AbortSignal): Promise<Group> => ask<Group>('group', { group }, signal);
+const readGroup = (group: string, signal?: AbortSignal): Promise<Group> => adminGet<Group>('group', { group }, signal);
 
 export const listGroups = async (signal?: AbortSignal): Promise<readonly Group[]> =>
   Promise.all((await listGroupNames(signal)).map((group) => readGroup(group, signal)));
 
 export const listPolicies = (signal?: AbortSignal): Promise<Readonly<Record<string, unknown>>> =>
-  ask('list-canned-policies', {}, signal);
+  adminGet('list-canned-policies', {}, signal);
 
 export const listPolicyNames = async (signal: AbortSignal): Promise<Names> => Object.keys(await listPolicies(signal));
 
@@ -59,12 +59,12 @@ async function changePolicies(
   holder: { readonly user: string } | { readonly group: string },
   { added, removed }: ReturnType<typeof difference>,
 ): Promise<void> {
-  if (added.length > 0) await tell('POST', 'idp/builtin/policy/attach', {}, { ...holder, policies: added });
-  if (removed.length > 0) await tell('POST', 'idp/builtin/policy/detach', {}, { ...holder, policies: removed });
+  if (added.length > 0) await adminRequest('POST', 'idp/builtin/policy/attach', {}, { ...holder, policies: added });
+  if (removed.length > 0) await adminRequest('POST', 'idp/builtin/policy/detach', {}, { ...holder, policies: removed });
 }
 
 const updateGroup = (group: string, members: Names, isRemove: boolean): Promise<string> =>
-  tell('PUT', 'update-group-members', {}, { group, members, isRemove });
+  adminRequest('PUT', 'update-group-members', {}, { group, members, isRemove });
 
 export async function createUser(name: string, secretKey: string): Promise<User> {
   await create('add-user', { accessKey: name }, { secretKey, status: 'enabled' });
@@ -89,7 +89,7 @@ export async function saveUser(
   // Adding a member would create a deleted group again.
   const existing = groups.added.length === 0 ? [] : await listGroupNames();
   if (groups.added.some((group) => !existing.includes(group))) throw conflict();
-  if (secretKey !== '') await tell('PUT', 'add-user', { accessKey: name }, { secretKey, status });
+  if (secretKey !== '') await adminRequest('PUT', 'add-user', { accessKey: name }, { secretKey, status });
   await changePolicies({ user: name }, difference(listed(seen.policyName), policies, listed(current.policyName)));
   for (const group of groups.added) await updateGroup(group, [name], false);
   for (const group of groups.removed) await updateGroup(group, [name], true);
@@ -123,6 +123,6 @@ export const createPolicy = (name: string, document: unknown): Promise<void> =>
 /** Replaces a policy, or deletes it if `document` is undefined, unless it changed after it was loaded. */
 export async function replacePolicy(name: string, seen: unknown, document: object | undefined): Promise<void> {
   expectUnchanged(seen, (await listPolicies())[name]);
-  if (document === undefined) await tell('DELETE', 'remove-canned-policy', { name });
-  else await tell('PUT', 'add-canned-policy', { name }, document);
+  if (document === undefined) await adminRequest('DELETE', 'remove-canned-policy', { name });
+  else await adminRequest('PUT', 'add-canned-policy', { name }, document);
 }

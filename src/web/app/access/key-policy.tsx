@@ -1,13 +1,13 @@
 /** The policy of an access key, which narrows the permissions of its user. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask, tell } from '../base/admin.js';
+import { adminGet, adminRequest } from '../base/admin.js';
 import { expectUnchanged } from '../base/documents.js';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
-import { Pending, tellUser } from '../ui/notes.js';
+import { Pending, showToast } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
 
 /** The text of a policy, or null if the key inherits all permissions of its user. */
@@ -48,7 +48,11 @@ export function KeyPolicyField({ value, onChange }: KeyPolicyFieldProps): JSX.El
 }
 
 async function readPolicy(accessKey: string, signal?: AbortSignal): Promise<KeyPolicy> {
-  const info = await ask<{ impliedPolicy: boolean; policy: string }>('info-service-account', { accessKey }, signal);
+  const info = await adminGet<{ impliedPolicy: boolean; policy: string }>(
+    'info-service-account',
+    { accessKey },
+    signal,
+  );
   return info.impliedPolicy ? null : format(JSON.parse(info.policy));
 }
 
@@ -66,8 +70,13 @@ export function EditKeyPolicy({ accessKey, onClose }: EditKeyPolicyProps): JSX.E
   const save = async (next: KeyPolicy): Promise<void> => {
     expectUnchanged(seen, await readPolicy(accessKey));
     // An empty document removes the policy.
-    await tell('POST', 'update-service-account', { accessKey }, { newPolicy: JSON.parse(next ?? '{}') as unknown });
-    tellUser(t('Saved.'));
+    await adminRequest(
+      'POST',
+      'update-service-account',
+      { accessKey },
+      { newPolicy: JSON.parse(next ?? '{}') as unknown },
+    );
+    showToast(t('Saved.'));
     onClose();
   };
   const submit = (): void => {

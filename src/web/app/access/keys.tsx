@@ -1,7 +1,7 @@
 /** Access keys (service accounts). Every user can create and delete their own. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask, tell } from '../base/admin.js';
+import { adminGet, adminRequest } from '../base/admin.js';
 import { time } from '../base/format.js';
 import { useAction, useLoad } from '../base/load.js';
 import { may, session } from '../base/session.js';
@@ -29,7 +29,7 @@ export function Keys(): JSX.Element {
   const users = useLoad((signal) => (may('admin:ListUsers') ? listUserNames(signal) : Promise.resolve([])), 'users');
   const { value, error, reload } = useLoad(async (signal) => {
     const query = user === self ? {} : { user };
-    const { accounts } = await ask<{ accounts: readonly Key[] | null }>('list-service-accounts', query, signal);
+    const { accounts } = await adminGet<{ accounts: readonly Key[] | null }>('list-service-accounts', query, signal);
     return accounts ?? [];
   }, user);
   const [isMaking, setMaking] = useState(false);
@@ -39,7 +39,7 @@ export function Keys(): JSX.Element {
       title: t('Delete access key {name}?', { name: accessKey }),
       action: t('Delete'),
       consequences: [t('Applications that use this access key lose access immediately. This cannot be undone.')],
-      run: () => tell('DELETE', 'delete-service-account', { accessKey }).then(reload),
+      run: () => adminRequest('DELETE', 'delete-service-account', { accessKey }).then(reload),
     });
   return (
     <>
@@ -150,7 +150,7 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
   const make = (): void =>
     run(async () => {
       const expiration = days === '' ? undefined : new Date(Date.now() + Number(days) * 86_400_000).toISOString();
-      const answer = await tell(
+      const answer = await adminRequest(
         'PUT',
         'add-service-account',
         {},

@@ -1,7 +1,7 @@
 /** Users of the built-in identity provider. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { tell } from '../base/admin.js';
+import { adminRequest } from '../base/admin.js';
 import { useAction, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
@@ -9,7 +9,7 @@ import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Icon } from '../ui/icon.js';
-import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import {
   createUser,
@@ -28,7 +28,7 @@ export function Users(): JSX.Element {
   const [edited, setEdited] = useState<User | 'new'>();
   const action = useAction();
   const setStatus = async ({ name }: User, status: User['status']): Promise<void> => {
-    await tell('PUT', 'set-user-status', { accessKey: name, status });
+    await adminRequest('PUT', 'set-user-status', { accessKey: name, status });
     await reload();
   };
   const disable = (user: User): void =>
@@ -47,7 +47,7 @@ export function Users(): JSX.Element {
       consequences: [
         t('The user, their service accounts and their sessions are permanently deleted. Their objects are kept.'),
       ],
-      run: () => tell('DELETE', 'remove-user', { accessKey: name }).then(reload),
+      run: () => adminRequest('DELETE', 'remove-user', { accessKey: name }).then(reload),
     });
   const problem = error ?? action.error;
   return (
@@ -144,7 +144,7 @@ function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
         setSecretKey('');
         await saveUser(created, created, { secretKey: '', policies, groups });
       } else await saveUser(user, await readUser(name), { secretKey, policies, groups });
-      tellUser(t('Saved.'));
+      showToast(t('Saved.'));
       onClose();
     });
   return (

@@ -8,10 +8,10 @@ export function adminPath(name: string, query: Query = {}): string {
   return `admin/${name}${given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`}`;
 }
 
-export const ask = <T>(name: string, query?: Query, signal?: AbortSignal): Promise<T> =>
+export const adminGet = <T>(name: string, query?: Query, signal?: AbortSignal): Promise<T> =>
   json<T>(adminPath(name, query), { signal });
 
-export async function tell(
+export async function adminRequest(
   method: 'PUT' | 'POST' | 'DELETE',
   name: string,
   query?: Query,
@@ -46,7 +46,7 @@ export const quotaOf = ({ details }: Bucket): number => details.quota?.size || d
 /** The buckets that the user may see. */
 export async function listBuckets(signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> {
   const query = withPolicies ? { 'mts-policies': 'true' } : {};
-  const { Buckets } = await ask<{ Buckets: readonly Bucket[] | null }>('accountinfo', query, signal);
+  const { Buckets } = await adminGet<{ Buckets: readonly Bucket[] | null }>('accountinfo', query, signal);
   return Buckets ?? [];
 }
 

@@ -1,6 +1,6 @@
 /** Requests to the server. Reads are retried when an unreachable server returns; writes are not. */
 import { Cell } from './cell.js';
-import { ROOT } from './place.js';
+import { ROOT } from './route.js';
 import { t } from './text.js';
 
 export const API = `${ROOT}api/`;

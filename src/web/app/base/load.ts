@@ -15,10 +15,10 @@ export interface Loaded<T> {
  *
  * @param what identifies the data to load
  */
-export function useLoad<T>(ask: (signal: AbortSignal) => Promise<T>, what: string, everyMs?: number): Loaded<T> {
+export function useLoad<T>(adminGet: (signal: AbortSignal) => Promise<T>, what: string, everyMs?: number): Loaded<T> {
   const [state, setState] = useState<{ what: string; value?: T; error?: Error }>({ what });
-  const latest = useRef(ask);
-  latest.current = ask;
+  const latest = useRef(adminGet);
+  latest.current = adminGet;
   const running = useRef<AbortController>();
   const reload = useCallback(async (): Promise<void> => {
     running.current?.abort();

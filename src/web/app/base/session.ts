@@ -1,7 +1,7 @@
 /** The current session, login and logout. */
 import { Cell } from './cell.js';
 import { CallError, call, json, onSessionEnd } from './http.js';
-import { go, place, ROOT } from './place.js';
+import { go, route, ROOT } from './route.js';
 import { t } from './text.js';
 
 export interface Session {
@@ -23,7 +23,7 @@ onSessionEnd.set(() => session.set(null));
 export const loginProblem = new Cell<Error | undefined>(undefined);
 
 export async function findSession(): Promise<void> {
-  const { path, query } = place.value;
+  const { path, query } = route.value;
   const isReturn = path.length === 0 && query.has('state');
   if (isReturn) go(ROOT, { isSame: true });
   try {

@@ -1,7 +1,7 @@
 /** A bucket's event notification rules. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { ask } from '../base/admin.js';
+import { adminGet } from '../base/admin.js';
 import { useDocument } from '../base/documents.js';
 import { useAction, useLoad } from '../base/load.js';
 import { escapeXml, pathOf } from '../base/s3.js';
@@ -17,7 +17,7 @@ interface Info {
 
 /** The ARNs of the configured notification targets. */
 async function targets(signal: AbortSignal): Promise<readonly string[]> {
-  const { region = '', services } = await ask<Info>('info', {}, signal);
+  const { region = '', services } = await adminGet<Info>('info', {}, signal);
   return (services?.notifications ?? []).flatMap((kinds) =>
     Object.entries(kinds).flatMap(([kind, named]) =>
       named.flatMap((target) => Object.keys(target).map((name) => `arn:minio:sqs:${region}:${name}:${kind}`)),

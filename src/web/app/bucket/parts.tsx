@@ -1,7 +1,7 @@
 /** Bucket settings that are a single choice each: versioning, quota, default encryption and default retention. */
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { listBuckets, quotaOf, tell, type Bucket } from '../base/admin.js';
+import { listBuckets, quotaOf, adminRequest, type Bucket } from '../base/admin.js';
 import { expectUnchanged, replaceDocument, useDocument } from '../base/documents.js';
 import { size } from '../base/format.js';
 import { useAction, type Loaded } from '../base/load.js';
@@ -116,7 +116,7 @@ export function Quota({ bucket, onChange }: PartProps<Bucket>): JSX.Element {
   const apply = async (): Promise<void> => {
     const current = (await listBuckets()).find((one) => one.name === name);
     expectUnchanged(known, current && quotaOf(current));
-    await tell('PUT', 'set-bucket-quota', { bucket: name }, { quota: bytes, size: bytes, quotatype: 'hard' });
+    await adminRequest('PUT', 'set-bucket-quota', { bucket: name }, { quota: bytes, size: bytes, quotatype: 'hard' });
     onChange();
   };
   const save = (event: Event): void => {

@@ -4,13 +4,13 @@ import { useState } from 'preact/hooks';
 import { listBuckets, type Bucket } from '../base/admin.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
-import { addressOf, go } from '../base/place.js';
+import { addressOf, go } from '../base/route.js';
 import { pathOf } from '../base/s3.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
-import { Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Problem, showToast, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { Tags } from '../ui/tags.js';
 import { Encryption, Quota, Retention, Versioning } from './parts.js';
@@ -28,7 +28,7 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
     return found;
   }, bucket);
   const changed = (): void => {
-    tellUser(t('Saved.'));
+    showToast(t('Saved.'));
     void reload();
   };
   const crumbs = [
@@ -104,7 +104,7 @@ function RemoveBucket({ bucket: { name: bucket, objects, details } }: { readonly
         method: 'DELETE',
         headers: details.locking ? {} : { 'x-minio-force-delete': 'true' },
       });
-      tellUser(t('Deleted bucket {name}.', { name: bucket }));
+      showToast(t('Deleted bucket {name}.', { name: bucket }));
       go(addressOf([]));
     });
   return (

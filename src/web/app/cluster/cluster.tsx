@@ -1,7 +1,7 @@
 /** The views for operators: the map, healing, jobs, traffic and settings. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
-import { usePlace } from '../base/place.js';
+import { useRoute } from '../base/route.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { TabbedPage } from '../ui/page.js';
@@ -16,7 +16,7 @@ import '../style/cluster.css';
 const EVERY_MS = 4000;
 
 export function Cluster(): JSX.Element {
-  const [, part] = usePlace().path;
+  const [, part] = useRoute().path;
   const now = useLoad(clusterNow, 'cluster', part === undefined || part === 'healing' ? EVERY_MS : undefined);
   return (
     <TabbedPage

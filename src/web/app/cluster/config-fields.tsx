@@ -1,6 +1,6 @@
 /** The fields of a subsystem or target, generated from the server's help. */
 import type { JSX } from 'preact';
-import { ask } from '../base/admin.js';
+import { adminGet } from '../base/admin.js';
 import { t } from '../base/text.js';
 import { TextField } from '../ui/field.js';
 import type { Config } from './config-lines.js';
@@ -15,7 +15,7 @@ export interface Help {
 }
 
 export const helpFor = async (subsystem: string, signal: AbortSignal): Promise<readonly Help[]> =>
-  (await ask<{ keysHelp: readonly Help[] }>('help-config-kv', { subSys: subsystem }, signal)).keysHelp;
+  (await adminGet<{ keysHelp: readonly Help[] }>('help-config-kv', { subSys: subsystem }, signal)).keysHelp;
 
 export const Overrides = ({ config: { variables } }: { readonly config: Config }): JSX.Element | null =>
   variables.length === 0 ? null : (

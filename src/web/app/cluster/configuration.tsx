@@ -5,7 +5,7 @@ import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
-import { Pending, Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Pending, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { helpFor, Overrides, Values, type Help } from './config-fields.js';
 import {
@@ -61,7 +61,7 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Edi
   const lines = [...(config?.targets.values() ?? [])].map((line) => `${line}\n`).join('');
   const text = edited ?? lines;
   const done = (outcome: string): void => {
-    tellUser(outcome);
+    showToast(outcome);
     onClose();
   };
   const submit = async (seen: Config): Promise<void> => {

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { toError } from '../../../base/error-text.js';
 import type { DriveView } from '../../../operations/cluster/cluster-views.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../client/admin/types.js';
-import { ask, listBuckets, tell } from '../base/admin.js';
+import { adminGet, listBuckets, adminRequest } from '../base/admin.js';
 import { expectUnchanged } from '../base/documents.js';
 import { duration, rate, size, time } from '../base/format.js';
 import { useAction, useLoad, type Loaded } from '../base/load.js';
@@ -12,7 +12,7 @@ import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
-import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import type { ClusterSnapshot } from './state.js';
 
@@ -99,7 +99,7 @@ function HealNow(): JSX.Element {
     event.preventDefault();
     action.run(async () => {
       const body = { recursive: true, dryRun: false, remove: false, scanMode: isDeep ? 2 : 1 };
-      const started = JSON.parse(await tell('POST', `heal/${bucket}`, {}, body)) as HealStart;
+      const started = JSON.parse(await adminRequest('POST', `heal/${bucket}`, {}, body)) as HealStart;
       setRun({ path: `heal/${bucket}`, token: started.clientToken });
     });
   };
@@ -144,7 +144,7 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
     let isGone = false;
     const poll = async (): Promise<void> => {
       while (!isGone) {
-        const status = JSON.parse(await tell('POST', path, { clientToken: token })) as HealStatus;
+        const status = JSON.parse(await adminRequest('POST', path, { clientToken: token })) as HealStatus;
         const items = status.Items ?? [];
         setSeen((before) => ({
           looked: before.looked + items.length,
@@ -189,7 +189,8 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
   );
 }
 
-const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> => ask('mts/quarantine', {}, signal);
+const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> =>
+  adminGet('mts/quarantine', {}, signal);
 
 const idsOf = (items: readonly QuarantinedItem[]): readonly string[] => items.map(({ id }) => id).sort();
 
@@ -198,8 +199,8 @@ function Quarantine(): JSX.Element {
   const action = useAction();
   const restore = ({ id }: QuarantinedItem): void =>
     action.run(async () => {
-      await tell('POST', 'mts/quarantine/restore', { id });
-      tellUser(t('Restored.'));
+      await adminRequest('POST', 'mts/quarantine/restore', { id });
+      showToast(t('Restored.'));
       await reload();
     });
   const empty = (seen: readonly QuarantinedItem[]): void =>
@@ -209,7 +210,7 @@ function Quarantine(): JSX.Element {
       consequences: [t('This permanently deletes {count|entry|entries} and cannot be undone.', { count: seen.length })],
       run: async () => {
         expectUnchanged(idsOf(seen), idsOf(await listQuarantine()));
-        await tell('POST', 'mts/quarantine/empty', { olderThanMs: '0' });
+        await adminRequest('POST', 'mts/quarantine/empty', { olderThanMs: '0' });
         await reload();
       },
     });

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { JobDetails, JobSummary } from '../../../client/admin/job-types.js';
-import { ask, tell } from '../base/admin.js';
+import { adminGet, adminRequest } from '../base/admin.js';
 import { count, duration, rate, size, time } from '../base/format.js';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
@@ -27,7 +27,7 @@ const stateText = (state: State): string =>
 
 export function Jobs(): JSX.Element {
   const { value, error, reload } = useLoad(
-    (signal) => ask<{ readonly jobs: readonly JobSummary[] }>('mts/jobs', {}, signal),
+    (signal) => adminGet<{ readonly jobs: readonly JobSummary[] }>('mts/jobs', {}, signal),
     'jobs',
     EVERY_MS,
   );
@@ -49,7 +49,7 @@ function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () =>
   const [isOpen, setOpen] = useState(false);
   const action = useAction();
   const change = async (verb: 'cancel' | 'resume'): Promise<void> => {
-    await tell('POST', `mts/jobs/${verb}`, { id });
+    await adminRequest('POST', `mts/jobs/${verb}`, { id });
     await reload();
   };
   const cancel = (): void =>
@@ -106,7 +106,7 @@ function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () =>
 }
 
 function Details({ id }: { readonly id: string }): JSX.Element {
-  const { value, error } = useLoad((signal) => ask<JobDetails>('mts/jobs/status', { id }, signal), id, EVERY_MS);
+  const { value, error } = useLoad((signal) => adminGet<JobDetails>('mts/jobs/status', { id }, signal), id, EVERY_MS);
   if (value === undefined) return error === undefined ? <Waiting /> : <Problem error={error} />;
   return (
     <>

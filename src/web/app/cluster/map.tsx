@@ -9,7 +9,7 @@ import { Meter } from '../ui/meter.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { ReplicationLags } from './replication.js';
-import { healthWords, verdictOf, wordsOf, type ClusterSnapshot } from './state.js';
+import { healthLabel, toleranceSentence, driveLabels, type ClusterSnapshot } from './state.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
   const { value, error, reload } = now;
@@ -20,7 +20,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
     <>
       {error !== undefined && <Problem error={error} />}
       {problem !== undefined && <Problem error={problem} />}
-      <Verdict state={state} />
+      <HealthSummary state={state} />
       <Troubles state={state} />
       {state.sets.map((set) => (
         <SetMap key={`${set.pool}-${set.set}`} set={set} />
@@ -37,15 +37,15 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
   );
 }
 
-function Verdict({ state }: { readonly state: ClusterState }): JSX.Element {
+function HealthSummary({ state }: { readonly state: ClusterState }): JSX.Element {
   const { health, drivesOnline, drivesOffline, objects, usedByObjectsBytes, rawTotalBytes, rawUsedBytes } = state;
-  const { name, tone } = healthWords(health);
+  const { name, tone } = healthLabel(health);
   const share = rawTotalBytes === 0 ? 0 : rawUsedBytes / rawTotalBytes;
   return (
     <section class={`verdict ${tone}`}>
       <div>
         <p class="verdict-word">{name}</p>
-        <p>{verdictOf(state)}</p>
+        <p>{toleranceSentence(state)}</p>
       </div>
       <dl>
         <div>
@@ -130,7 +130,7 @@ function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | nu
 
 function Trouble({ drive }: { readonly drive: DriveView }): JSX.Element {
   const { state, endpoint, remark, healing, missedChanges } = drive;
-  const { name, tone, advice } = wordsOf(state);
+  const { name, tone, advice } = driveLabels(state);
   return (
     <li class={tone}>
       <Icon name={state === 'healing' ? 'heal' : 'warning'} />
@@ -151,7 +151,7 @@ function Trouble({ drive }: { readonly drive: DriveView }): JSX.Element {
 }
 
 function SetMap({ set }: { readonly set: SetView }): JSX.Element {
-  const { name, tone } = healthWords(set.health);
+  const { name, tone } = healthLabel(set.health);
   return (
     <section class="set">
       <header>
@@ -181,7 +181,7 @@ function SetMap({ set }: { readonly set: SetView }): JSX.Element {
 
 /** A drive with its fill level. The letter repeats the state that the colour shows. */
 function Tile({ drive }: { readonly drive: DriveView }): JSX.Element {
-  const { letter, tone, name } = wordsOf(drive.state);
+  const { letter, tone, name } = driveLabels(drive.state);
   const part = drive.healing?.percent ?? ((drive.usedBytes ?? 0) * 100) / Math.max(1, drive.totalBytes ?? 1);
   return (
     <li class={tone} title={`${drive.endpoint}: ${name}`}>
@@ -203,7 +203,7 @@ function DriveTable({ drives }: { readonly drives: readonly DriveView[] }): JSX.
       ]}
     >
       {drives.map((drive) => {
-        const { tone, name } = wordsOf(drive.state);
+        const { tone, name } = driveLabels(drive.state);
         const healed = drive.healing?.percent;
         return (
           <tr key={`${drive.slot}-${drive.endpoint}`}>

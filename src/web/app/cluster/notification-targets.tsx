@@ -6,7 +6,7 @@ import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { Field, TextField } from '../ui/field.js';
-import { Pending, tellUser } from '../ui/notes.js';
+import { Pending, showToast } from '../ui/notes.js';
 import { helpFor, Overrides, Values, type Help } from './config-fields.js';
 import { readConfig, saveTargets, saveValues, valuesIn, type Config } from './config-lines.js';
 
@@ -35,7 +35,7 @@ export function NotificationTargets({
   // The server always lists the target without a name, even if it was never set up.
   const target = selected ?? targets.find((one) => one !== key || isEnabled(one)) ?? NEW;
   const done = (outcome: string): void => {
-    tellUser(outcome);
+    showToast(outcome);
     onClose();
   };
   const save = async (seen: Config): Promise<void> => {

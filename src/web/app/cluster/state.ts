@@ -2,7 +2,7 @@
 import { clusterState } from '../../../operations/cluster/cluster-state.js';
 import type { ClusterState, DriveState, SetHealth } from '../../../operations/cluster/cluster-views.js';
 import type { BackgroundHeal, ServerInfo, StorageInfo } from '../../../client/admin/types.js';
-import { ask, tell } from '../base/admin.js';
+import { adminGet, adminRequest } from '../base/admin.js';
 import { CallError } from '../base/http.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
@@ -16,10 +16,10 @@ export interface ClusterSnapshot {
 
 export async function clusterNow(signal: AbortSignal): Promise<ClusterSnapshot> {
   const [info, storage, heal] = await Promise.all([
-    ask<ServerInfo>('info', {}, signal),
-    ask<StorageInfo>('storageinfo', {}, signal).catch(asValue),
+    adminGet<ServerInfo>('info', {}, signal),
+    adminGet<StorageInfo>('storageinfo', {}, signal).catch(asValue),
     may('admin:Heal')
-      ? tell('POST', 'background-heal/status').then((text) => JSON.parse(text) as BackgroundHeal, asValue)
+      ? adminRequest('POST', 'background-heal/status').then((text) => JSON.parse(text) as BackgroundHeal, asValue)
       : undefined,
   ]);
   const state = clusterState({
@@ -39,7 +39,7 @@ function asValue(error: unknown): CallError {
 
 export type Tone = 'good' | 'warn' | 'bad';
 
-interface DriveWords {
+interface DriveLabels {
   readonly letter: string;
   readonly tone: Tone;
   readonly name: string;
@@ -47,8 +47,13 @@ interface DriveWords {
   readonly advice: string;
 }
 
-export function wordsOf(state: DriveState): DriveWords {
-  const words = (letter: string, tone: Tone, name: string, advice = ''): DriveWords => ({ letter, tone, name, advice });
+export function driveLabels(state: DriveState): DriveLabels {
+  const words = (letter: string, tone: Tone, name: string, advice = ''): DriveLabels => ({
+    letter,
+    tone,
+    name,
+    advice,
+  });
   switch (state) {
     case 'online':
       return words('O', 'good', t('online'));
@@ -146,7 +151,7 @@ export function wordsOf(state: DriveState): DriveWords {
   }
 }
 
-export function healthWords(health: SetHealth): { readonly name: string; readonly tone: Tone } {
+export function healthLabel(health: SetHealth): { readonly name: string; readonly tone: Tone } {
   switch (health) {
     case 'healthy':
       return { name: t('healthy'), tone: 'good' };
@@ -160,7 +165,7 @@ export function healthWords(health: SetHealth): { readonly name: string; readonl
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function verdictOf({ sets, health }: ClusterState): string {
+export function toleranceSentence({ sets, health }: ClusterState): string {
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
   if (sets.length === 0) return '';
@@ -182,10 +187,10 @@ export function noticeOf(
 ): { readonly tone: Tone; readonly title: string; readonly text: string } | undefined {
   const { health, sets, nodes, drivesOffline, unreadable = [] } = state;
   if (health === 'healthy') return undefined;
-  const { name, tone } = healthWords(health);
+  const { name, tone } = healthLabel(health);
   const sentences = [
     drivesOffline > 0 && t('{count|drive is|drives are} offline.', { count: drivesOffline }),
-    sets.some((set) => set.health !== 'healthy') && verdictOf(state),
+    sets.some((set) => set.health !== 'healthy') && toleranceSentence(state),
     unreadable.length > 0 && t('{count|object|objects} cannot be read.', { count: unreadable.length }),
     nodes.some(({ isClockSkewed }) => isClockSkewed === true) && t('The clocks of the servers differ.'),
   ];

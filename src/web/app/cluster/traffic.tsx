@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { trafficRates, type TrafficRates, type TrafficSample } from '../../../operations/cluster/prometheus.js';
-import { ask } from '../base/admin.js';
+import { adminGet } from '../base/admin.js';
 import { count, latency, rate, size } from '../base/format.js';
 import { useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
@@ -50,7 +50,7 @@ function sampleOf({ atMs, operations, firstByteBounds }: Traffic): TrafficSample
 }
 
 export function TrafficView(): JSX.Element {
-  const { value, error } = useLoad((signal) => ask<Traffic>('mts/traffic', {}, signal), 'traffic', EVERY_MS);
+  const { value, error } = useLoad((signal) => adminGet<Traffic>('mts/traffic', {}, signal), 'traffic', EVERY_MS);
   const last = useRef<TrafficSample>();
   const [history, setHistory] = useState<readonly TrafficRates[]>([]);
   useEffect(() => {

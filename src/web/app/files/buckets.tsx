@@ -5,7 +5,7 @@ import { anonymousGrants, type BucketPolicy } from '../../../operations/buckets/
 import { listBuckets, quotaOf, type Bucket } from '../base/admin.js';
 import { count, size, time } from '../base/format.js';
 import { useLoad } from '../base/load.js';
-import { addressOf, Link } from '../base/place.js';
+import { addressOf, Link } from '../base/route.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';

@@ -1,7 +1,7 @@
 /** The warning on the first page while the cluster is not healthy. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
-import { addressOf, Link } from '../base/place.js';
+import { addressOf, Link } from '../base/route.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';
 import { Problem } from '../ui/notes.js';

@@ -4,10 +4,10 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { listBuckets, type Bucket } from '../base/admin.js';
 import { useCell } from '../base/cell.js';
 import { useAction, useLoad } from '../base/load.js';
-import { addressOf, go, goWith, Link, usePlace } from '../base/place.js';
+import { addressOf, go, goWith, Link, useRoute } from '../base/route.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';
-import { Empty, Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { download } from './archive.js';
 import { filesChosen, filesIn, type NewFile } from './dropped.js';
@@ -19,7 +19,7 @@ import { Remove } from './remove.js';
 import { stored, upload } from './uploads.js';
 
 export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
-  const { query } = usePlace();
+  const { query } = useRoute();
   const prefix = query.get('prefix') ?? '';
   const question = {
     bucket,
@@ -29,7 +29,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
     withDeleted: query.get('deleted') === 'yes',
   };
   const {
-    value: facts,
+    value: bucketInfo,
     error,
     reload,
   } = useLoad(async (signal) => (await listBuckets(signal)).find(({ name }) => name === bucket), bucket);
@@ -39,8 +39,8 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
   const selection = useSelection(JSON.stringify([question, round]), listing);
   const [doomed, setDoomed] = useState<readonly Entry[]>([]);
   const refresh = (): void => setRound((before) => before + 1);
-  const isVersioned = facts?.details.versioning === true || facts?.details.versioningSuspended === true;
-  const mayWrite = facts?.access.write !== false;
+  const isVersioned = bucketInfo?.details.versioning === true || bucketInfo?.details.versioningSuspended === true;
+  const mayWrite = bucketInfo?.access.write !== false;
   const opened = query.get('object');
   const open = (entry: Entry): void => {
     if (entry.isFolder)
@@ -61,7 +61,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
       title={parts.at(-1) ?? bucket}
       crumbs={crumbs}
       isFilled
-      actions={<FolderActions bucket={bucket} prefix={prefix} mayWrite={mayWrite} onMade={refresh} />}
+      actions={<FolderActions bucket={bucket} prefix={prefix} mayWrite={mayWrite} onCreated={refresh} />}
     >
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       <div class={`browser${opened === null ? '' : ' with-panel'}`}>
@@ -80,7 +80,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
           )}
           <Contents
             listing={listing}
-            facts={facts}
+            bucketInfo={bucketInfo}
             prefix={prefix}
             identity={JSON.stringify(question)}
             selection={selection}
@@ -95,7 +95,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
             versionId={query.get('version') ?? undefined}
             round={seen}
             isVersioned={isVersioned}
-            hasObjectLock={facts?.details.locking === true}
+            hasObjectLock={bucketInfo?.details.locking === true}
             mayWrite={mayWrite}
             onShow={(version) => goWith({ version }, { isSame: true })}
             onRemove={(known) =>
@@ -169,8 +169,8 @@ function FolderActions({
   bucket,
   prefix,
   mayWrite,
-  onMade,
-}: ActionProps & { readonly onMade: () => void }): JSX.Element {
+  onCreated,
+}: ActionProps & { readonly onCreated: () => void }): JSX.Element {
   const [isNaming, setNaming] = useState(false);
   const take = (input: HTMLInputElement): void => {
     upload(bucket, filesChosen(input, prefix));
@@ -195,7 +195,7 @@ function FolderActions({
       >
         <Icon name="gear" />
       </Link>
-      {isNaming && <NewFolder bucket={bucket} prefix={prefix} onClose={() => setNaming(false)} onMade={onMade} />}
+      {isNaming && <NewFolder bucket={bucket} prefix={prefix} onClose={() => setNaming(false)} onCreated={onCreated} />}
     </>
   );
 }
@@ -242,7 +242,7 @@ interface DropZoneProps {
 function DropZone({ bucket, prefix, isOn, children }: DropZoneProps): JSX.Element {
   const [isOver, setOver] = useState(false);
   const take = (files: readonly NewFile[]): void => upload(bucket, files);
-  const fail = (): void => tellUser(t('Some of the files cannot be read. Nothing was uploaded.'));
+  const fail = (): void => showToast(t('Some of the files cannot be read. Nothing was uploaded.'));
   return (
     <div
       class={`drop${isOver ? ' over' : ''}`}
@@ -268,7 +268,7 @@ function DropZone({ bucket, prefix, isOn, children }: DropZoneProps): JSX.Elemen
 }
 
 function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly isVersioned: boolean }): JSX.Element {
-  const { query } = usePlace();
+  const { query } = useRoute();
   const [text, setText] = useState(query.get('find') ?? '');
   const find = (wanted: string, deep: boolean): void => {
     setText(wanted);
@@ -293,7 +293,7 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
           onInput={(event) => find(event.currentTarget.value, false)}
         />
       </span>
-      {listing.question.isDeep && (
+      {listing.query.isDeep && (
         <span class="hint" role="status">
           {listing.isComplete
             ? t('{count|match|matches} in this folder and its subfolders', { count: listing.entries.length })
@@ -346,7 +346,7 @@ function Selected({ bucket, prefix, entries, mayWrite, onRemove, onClear }: Sele
 
 interface ContentsProps {
   readonly listing: Listing;
-  readonly facts: Bucket | undefined;
+  readonly bucketInfo: Bucket | undefined;
   readonly prefix: string;
   readonly identity: string;
   readonly selection: Selection;
@@ -354,7 +354,7 @@ interface ContentsProps {
   readonly onRemove: (entries: readonly Entry[]) => void;
 }
 
-function Contents({ listing, facts, prefix, identity, selection, onOpen, onRemove }: ContentsProps): JSX.Element {
+function Contents({ listing, bucketInfo, prefix, identity, selection, onOpen, onRemove }: ContentsProps): JSX.Element {
   const [order, setOrder] = useState<{ readonly by: Order; readonly isReversed: boolean }>();
   useEffect(() => setOrder(undefined), [identity]);
   const { entries, isComplete, error } = listing;
@@ -365,7 +365,7 @@ function Contents({ listing, facts, prefix, identity, selection, onOpen, onRemov
     if (isSearch) return <Empty title={t('No matching objects.')} />;
     return (
       <Empty title={prefix === '' ? t('The bucket is empty.') : t('The folder is empty.')}>
-        {facts?.access.write !== false && <p>{t('Drag files or folders here to upload them.')}</p>}
+        {bucketInfo?.access.write !== false && <p>{t('Drag files or folders here to upload them.')}</p>}
       </Empty>
     );
   }

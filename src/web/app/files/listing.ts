@@ -16,7 +16,7 @@ export interface Entry {
   readonly isDeleted: boolean;
 }
 
-export interface Question {
+export interface ListingQuery {
   readonly bucket: string;
   readonly prefix: string;
   /** The text that names contain (`isDeep`) or start with. */
@@ -49,7 +49,7 @@ export class Listing {
   #next: Next = { 'max-keys': FIRST_PAGE };
   #isLoading = false;
 
-  constructor(readonly question: Question) {
+  constructor(readonly query: ListingQuery) {
     this.opened = this.more();
   }
 
@@ -64,7 +64,7 @@ export class Listing {
     this.error = undefined;
     const { signal } = this.#closed;
     try {
-      const enough = this.entries.length + (this.question.isDeep ? FOUND_MAX : 1);
+      const enough = this.entries.length + (this.query.isDeep ? FOUND_MAX : 1);
       do await this.#page(signal);
       while (!this.isComplete && !signal.aborted && this.entries.length < enough);
     } catch (error) {
@@ -88,7 +88,7 @@ export class Listing {
   }
 
   async #page(signal: AbortSignal): Promise<void> {
-    const { bucket, prefix, wanted, isDeep, withDeleted } = this.question;
+    const { bucket, prefix, wanted, isDeep, withDeleted } = this.query;
     const query = {
       prefix: isDeep ? prefix : prefix + wanted,
       ...(!isDeep && { delimiter: '/' }),
@@ -138,7 +138,7 @@ export class Listing {
 const PATIENCE_MS = 200;
 
 /** @param round changing it reloads the listing */
-export function useListing(question: Question, round: number): Listing {
+export function useListing(question: ListingQuery, round: number): Listing {
   const [listing, setListing] = useState(() => new Listing(question));
   const isFirst = useRef(true);
   useEffect(() => {

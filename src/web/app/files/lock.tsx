@@ -8,7 +8,7 @@ import { t } from '../base/text.js';
 import { Switch } from '../bucket/parts.js';
 import { textIn } from '../bucket/rules.js';
 import { confirmAction } from '../ui/confirm.js';
-import { Pending, tellUser } from '../ui/notes.js';
+import { Pending, showToast } from '../ui/notes.js';
 
 interface LockProps {
   readonly bucket: string;
@@ -98,7 +98,7 @@ function Retention({ path }: { readonly path: string }): JSX.Element {
     await put(path, `<Retention>${period}</Retention>`, { headers });
     await loaded.reload();
     setDraft({});
-    tellUser(t('Saved.'));
+    showToast(t('Saved.'));
   };
   const submit = (event: Event): void => {
     event.preventDefault();

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { errorMessage } from '../../../base/error-text.js';
 import { useAction } from '../base/load.js';
-import { addressOf, go } from '../base/place.js';
+import { addressOf, go } from '../base/route.js';
 import { pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { Dialog } from '../ui/dialog.js';

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { CallError } from '../base/http.js';
 import { useAction } from '../base/load.js';
-import { addressOf, go } from '../base/place.js';
+import { addressOf, go } from '../base/route.js';
 import { pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { Dialog } from '../ui/dialog.js';
@@ -12,11 +12,11 @@ import { TextField } from '../ui/field.js';
 interface NewFolderProps {
   readonly bucket: string;
   readonly prefix: string;
-  readonly onMade: () => void;
+  readonly onCreated: () => void;
   readonly onClose: () => void;
 }
 
-export function NewFolder({ bucket, prefix, onMade, onClose }: NewFolderProps): JSX.Element {
+export function NewFolder({ bucket, prefix, onCreated, onClose }: NewFolderProps): JSX.Element {
   const [name, setName] = useState('');
   const { isBusy, error, run } = useAction();
   const trimmed = name.trim().replace(/^\/+|\/+$/g, '');
@@ -27,7 +27,7 @@ export function NewFolder({ bucket, prefix, onMade, onClose }: NewFolderProps): 
         const exists = failure instanceof CallError && failure.status === 412;
         throw exists ? new Error(t('The folder {name} already exists.', { name: trimmed })) : failure;
       });
-      onMade();
+      onCreated();
       onClose();
       go(addressOf(['files', bucket], { prefix: key }));
     });

@@ -7,7 +7,7 @@ import { keysBelow, REMOVALS_MAX, removeObjects, versionsIn, type Removal } from
 import { t } from '../base/text.js';
 import { deletionConsequence, readVersioning } from '../base/versioning.js';
 import { Dialog } from '../ui/dialog.js';
-import { Pending, tellUser } from '../ui/notes.js';
+import { Pending, showToast } from '../ui/notes.js';
 import type { Entry } from './listing.js';
 
 interface RemoveProps {
@@ -56,7 +56,7 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
           const [first] = failures;
           if (first !== undefined) throw new Error(`${first.key}: ${first.message} (${deleted(count)})`);
         }
-        tellUser(deleted(count));
+        showToast(deleted(count));
         if (!closed.aborted) onDone();
       } finally {
         onChange();

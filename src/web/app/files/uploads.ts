@@ -196,7 +196,7 @@ async function sendParts(
   const { uploadId, etags } = await begin(one, type, partSize, signal);
   const count = Math.ceil(file.size / partSize);
   const sent = new Map([...etags.keys()].map((number) => [number, partSizeOf(file.size, partSize, number)]));
-  const tell = (): void => report([...sent.values()].reduce((sum, bytes) => sum + bytes, 0));
+  const reportProgress = (): void => report([...sent.values()].reduce((sum, bytes) => sum + bytes, 0));
   const left = Array.from({ length: count }, (_, index) => index + 1).filter((number) => !etags.has(number));
   const work = async (): Promise<void> => {
     for (let number = left.shift(); number !== undefined; number = left.shift()) {
@@ -205,13 +205,13 @@ async function sendParts(
       const path = pathOf(bucket, key, { partNumber: String(part), uploadId });
       const onProgress = (loaded: number): void => {
         sent.set(part, loaded);
-        tell();
+        reportProgress();
       };
       const answer = await withRetries(signal, () => sendBody(path, bytes, {}, onProgress, signal));
       etags.set(part, answer.getResponseHeader('etag') ?? '');
     }
   };
-  tell();
+  reportProgress();
   await Promise.all([work(), work(), work()]);
   const parts = Array.from(
     { length: count },

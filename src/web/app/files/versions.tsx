@@ -9,7 +9,7 @@ import { t } from '../base/text.js';
 import { exclusionsOf, readVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Icon } from '../ui/icon.js';
-import { Problem, tellUser, Waiting } from '../ui/notes.js';
+import { Problem, showToast, Waiting } from '../ui/notes.js';
 
 interface VersionsProps {
   readonly bucket: string;
@@ -39,7 +39,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
   const copy = async ({ id }: Version): Promise<void> => {
     const source = `/${bucket}/${objectKey.split('/').map(encodeURIComponent).join('/')}?versionId=${encodeURIComponent(id)}`;
     await call(pathOf(bucket, objectKey), { method: 'PUT', headers: { 'x-amz-copy-source': source } });
-    tellUser(t('Restored.'));
+    showToast(t('Restored.'));
     onShow(undefined);
     await changed();
   };

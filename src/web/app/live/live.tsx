@@ -5,7 +5,7 @@ import { toError } from '../../../base/error-text.js';
 import type { LogLine, TraceLine } from '../../../client/admin/types.js';
 import { stream } from '../base/admin.js';
 import { clock, latency, size } from '../base/format.js';
-import { readable } from '../base/place.js';
+import { readable } from '../base/route.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';

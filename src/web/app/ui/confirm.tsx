@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Cell, useCell } from '../base/cell.js';
 import { useAction } from '../base/load.js';
-import { place } from '../base/place.js';
+import { route } from '../base/route.js';
 import { Dialog } from './dialog.js';
 
 interface Confirmation {
@@ -27,7 +27,7 @@ export function Confirmations(): JSX.Element | null {
   const confirmation = useCell(pending);
   // A confirmation outlives neither its view nor the session.
   useEffect(() => {
-    const stop = place.follow(close);
+    const stop = route.follow(close);
     return () => {
       stop();
       close();

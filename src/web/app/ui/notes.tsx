@@ -49,15 +49,15 @@ const news = new Cell<{ readonly text: string } | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 /** Shows a notification that disappears after a while. */
-export function tellUser(text: string): void {
+export function showToast(text: string): void {
   clearTimeout(timer);
   news.set({ text });
   timer = setTimeout(() => news.set(undefined), 5000);
 }
 
-lateError.follow(() => tellUser(lateError.value?.message ?? ''));
+lateError.follow(() => showToast(lateError.value?.message ?? ''));
 
-export function News(): JSX.Element {
+export function Toasts(): JSX.Element {
   const said = useCell(news);
   return (
     <div class="news" role="status">

@@ -1,7 +1,7 @@
 /** The frame of a view: its title, actions and content. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { addressOf, Link, usePlace } from '../base/place.js';
+import { addressOf, Link, useRoute } from '../base/route.js';
 import { t } from '../base/text.js';
 import { Empty } from './notes.js';
 
@@ -64,7 +64,7 @@ export function TabbedPage({
   readonly root: string;
   readonly tabs: readonly Tab[];
 }): JSX.Element {
-  const [, wanted] = usePlace().path;
+  const [, wanted] = useRoute().path;
   const allowed = tabs.filter(({ isAllowed }) => isAllowed !== false);
   // A forbidden view has no tab; if it is opened by URL, the view itself reports the denial.
   const shown = wanted === undefined ? allowed[0] : tabs.find(({ part }) => part === wanted);

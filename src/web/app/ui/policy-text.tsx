@@ -21,9 +21,9 @@ export function problemOf(text: string): string | undefined {
   try {
     policy = JSON.parse(text);
   } catch (error) {
-    const place = /position (\d+)/.exec(String(error))?.[1];
-    if (place === undefined) return t('Invalid JSON.');
-    return t('Invalid JSON on line {line}.', { line: text.slice(0, Number(place)).split('\n').length });
+    const position = /position (\d+)/.exec(String(error))?.[1];
+    if (position === undefined) return t('Invalid JSON.');
+    return t('Invalid JSON on line {line}.', { line: text.slice(0, Number(position)).split('\n').length });
   }
   const statements = (policy as { Statement?: unknown } | null)?.Statement;
   if (!Array.isArray(statements) || statements.length === 0) return t('"Statement" must be a non-empty array.');

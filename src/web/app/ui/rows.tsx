@@ -34,19 +34,19 @@ export function Rows(props: RowsProps): JSX.Element {
     props;
   const view = useRef<HTMLDivElement>(null);
   const id = useId();
-  const [place, setPlace] = useState({ top: 0, height: 800 });
+  const [position, setPosition] = useState({ top: 0, height: 800 });
   const [current, setCurrent] = useState(0);
   const whole = count * rowHeight;
   const shown = Math.min(whole, HEIGHT_MAX);
-  const scale = shown <= place.height ? 1 : (whole - place.height) / (shown - place.height);
-  const offset = place.top * scale;
+  const scale = shown <= position.height ? 1 : (whole - position.height) / (shown - position.height);
+  const offset = position.top * scale;
   const first = Math.max(0, Math.floor(offset / rowHeight) - SPARE_ROWS);
-  const last = Math.min(count, Math.ceil((offset + place.height) / rowHeight) + SPARE_ROWS);
+  const last = Math.min(count, Math.ceil((offset + position.height) / rowHeight) + SPARE_ROWS);
 
   useLayoutEffect(() => {
     const element = view.current;
     if (element === null) return undefined;
-    const look = (): void => setPlace({ top: element.scrollTop, height: element.clientHeight });
+    const look = (): void => setPosition({ top: element.scrollTop, height: element.clientHeight });
     const observer = new ResizeObserver(look);
     observer.observe(element);
     element.addEventListener('scroll', look, { passive: true });
@@ -73,7 +73,7 @@ export function Rows(props: RowsProps): JSX.Element {
     else if (bottom > offset + element.clientHeight - rowHeight)
       element.scrollTop = (bottom - element.clientHeight + rowHeight) / scale;
   };
-  const page = Math.max(1, Math.floor(place.height / rowHeight) - 2);
+  const page = Math.max(1, Math.floor(position.height / rowHeight) - 2);
   const steps: Readonly<Record<string, number>> = {
     ArrowDown: 1,
     ArrowUp: -1,
@@ -118,7 +118,10 @@ export function Rows(props: RowsProps): JSX.Element {
             role="row"
             aria-rowindex={index + 2}
             aria-selected={isChosen(index)}
-            style={{ transform: `translateY(${index * rowHeight - offset + place.top}px)`, height: `${rowHeight}px` }}
+            style={{
+              transform: `translateY(${index * rowHeight - offset + position.top}px)`,
+              height: `${rowHeight}px`,
+            }}
             onClick={(event) => {
               setCurrent(index);
               if (event.shiftKey) onChoose(index, { isRange: true });

@@ -5,7 +5,7 @@ import { afterEach, expect, it, vi } from 'vitest';
 
 import { readInPlace } from '../../../../src/net/peer/wire/read-in-place.js';
 import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
-import { answeringNode, connectionTo, stateOf } from '../peers.js';
+import { listeningNode, connectionTo, stateOf } from '../peers.js';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -43,7 +43,7 @@ it('destroying the original socket closes the connection', async () => {
 
 it('both sides of an internode connection read in place', async () => {
   const push = vi.spyOn(RecordReader.prototype, 'push');
-  const node = await answeringNode('node');
+  const node = await listeningNode('node');
   node.server.handle('size', ({ data }) => data.length);
   const peer = connectionTo(node);
   try {

@@ -7,20 +7,20 @@ import { LocalLocker, type Deployment } from '../../src/cluster/index.js';
 import type { Drive, LocalDrive } from '../../src/drive/index.js';
 import type { StoreContext } from '../../src/store/context.js';
 import { LockTime } from '../../src/store/lock-time.js';
-import { DriveLanes } from '../../src/store/write/drive-lanes.js';
+import { DriveQueues } from '../../src/store/write/drive-queues.js';
 import { openObject } from '../../src/store/read/get.js';
 import { Latency } from '../../src/store/read/latency.js';
 import { putObject } from '../../src/store/write/put.js';
-import type { Body, ByteRange, JudgeBody, ObjectInfo } from '../../src/store/types.js';
+import type { Body, ByteRange, FinalizeBody, ObjectInfo } from '../../src/store/types.js';
 import { driveAt } from '../doubles/kept-threads.js';
-import { NaughtyDrive } from '../doubles/naughty-drive.js';
+import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf } from './deployment.js';
 
 export const BUCKET = 'bucket';
 export const hex = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString('hex');
 export const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex');
 
-export const judgeByMd5: JudgeBody = (digests) => ({ etag: hex(digests.get('md5')) });
+export const finalizeWithMd5: FinalizeBody = (digests) => ({ etag: hex(digests.get('md5')) });
 
 /** Bytes that differ everywhere, so that a misplaced block shows. */
 export function content(size: number, seed = 1): Buffer {
@@ -54,7 +54,7 @@ export function contextOver(deployment: Deployment, log: Partial<Log> = {}): Sto
     lockTime: new LockTime(clock),
     random: systemRandom,
     log: { info: () => {}, warn: () => {}, error: () => {}, ...log },
-    lanes: new DriveLanes(),
+    driveQueues: new DriveQueues(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     leavingPools: () => Promise.resolve(new Map()),
@@ -63,11 +63,11 @@ export function contextOver(deployment: Deployment, log: Partial<Log> = {}): Sto
 }
 
 /** One set of fresh drives with a bucket. */
-export class Life implements AsyncDisposable {
+export class TestSet implements AsyncDisposable {
   readonly #fresh: FreshDeployment;
   readonly paths: readonly string[];
   drives: readonly LocalDrive[];
-  naughty: NaughtyDrive[] = [];
+  faulty: FaultyDrive[] = [];
   readonly warnings: string[] = [];
   context: StoreContext;
 
@@ -78,26 +78,26 @@ export class Life implements AsyncDisposable {
     this.context = this.#contextOver(this.#fresh.deployment);
   }
 
-  static async begin(driveCount: number): Promise<Life> {
-    const life = new Life(driveCount);
-    await Promise.all(life.drives.map((drive) => drive.makeVolume(BUCKET)));
-    return life;
+  static async begin(driveCount: number): Promise<TestSet> {
+    const testSet = new TestSet(driveCount);
+    await Promise.all(testSet.drives.map((drive) => drive.makeVolume(BUCKET)));
+    return testSet;
   }
 
   /** As after a restart: nothing is remembered but what is on the drives. */
   async restart(): Promise<void> {
     await this.idle();
     await Promise.all(this.drives.map((drive) => drive.close()));
-    this.naughty = [];
+    this.faulty = [];
     this.drives = this.paths.map(driveAt);
     const { id } = this.#fresh.deployment;
     this.context = this.#contextOver({ id, pools: [poolOf([this.drives.map((drive) => this.#wrap(drive))], id)] });
   }
 
-  #wrap(drive: Drive): NaughtyDrive {
-    const naughty = new NaughtyDrive(drive);
-    this.naughty.push(naughty);
-    return naughty;
+  #wrap(drive: Drive): FaultyDrive {
+    const faulty = new FaultyDrive(drive);
+    this.faulty.push(faulty);
+    return faulty;
   }
 
   #contextOver(deployment: Deployment): StoreContext {
@@ -108,7 +108,7 @@ export class Life implements AsyncDisposable {
     return putObject(this.context, BUCKET, key, body(bytes), {
       versioning: 'unversioned',
       metaUser: new Map(),
-      judge: judgeByMd5,
+      finalize: finalizeWithMd5,
       ...options,
     });
   }
@@ -120,11 +120,11 @@ export class Life implements AsyncDisposable {
   /** Waits until no drive is busy with a change any more. */
   async idle(): Promise<void> {
     for (const pool of this.context.deployment.pools)
-      for (const set of pool.sets) await this.context.lanes.idle(set.drives);
+      for (const set of pool.sets) await this.context.driveQueues.idle(set.drives);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const drive of this.naughty) drive.behave();
+    for (const drive of this.faulty) drive.behave();
     await this.idle();
     await Promise.all(this.drives.map((drive) => drive.close()));
     await this.#fresh[Symbol.asyncDispose]();
@@ -144,8 +144,8 @@ export async function readAll(
 }
 
 /** Entries of the drives' work areas: nothing may be left there. */
-export function litter(life: Life): string[] {
-  return life.paths.flatMap((path) =>
+export function leftovers(testSet: TestSet): string[] {
+  return testSet.paths.flatMap((path) =>
     readdirSync(join(path, '.minio.sys/tmp'))
       .filter((name) => name !== '.trash')
       .map((name) => join(path, name)),

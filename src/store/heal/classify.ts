@@ -16,8 +16,8 @@ export function isFine(state: string): boolean {
   return state === 'ok' || state === 'offline' || state === 'unknown';
 }
 
-/** The verdict on a version, without changing anything. */
-export function judge(version: SurveyedVersion, look: Survey, size: number): VersionResult {
+/** Classifies a version, without changing anything. */
+export function classifyVersion(version: SurveyedVersion, look: Survey, size: number): VersionResult {
   const { state } = version;
   if (state.kind === 'undecided') return { outcome: 'failed', reason: state.why };
   if (state.kind === 'stray')

@@ -5,7 +5,7 @@ import { Cell, useCell } from './cell.js';
 /** The console's public path, which a reverse proxy can change. Scripts are served from `assets/` below it. */
 export const ROOT = new URL(import.meta.url).pathname.replace(/assets\/[^/]*$/, '');
 
-export interface Place {
+export interface Route {
   /** Relative to the console's root, decoded: `['files', 'photos']`. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
@@ -22,15 +22,15 @@ export function readable(part: string): string {
   }
 }
 
-const read = (): Place => ({
+const read = (): Route => ({
   path: location.pathname.slice(ROOT.length).split('/').filter(Boolean).map(readable),
   query: new URLSearchParams(location.search),
 });
 
-export const place = new Cell(read());
-addEventListener('popstate', () => place.set(read()));
+export const route = new Cell(read());
+addEventListener('popstate', () => route.set(read()));
 
-export const usePlace = (): Place => useCell(place);
+export const useRoute = (): Route => useCell(route);
 
 /** Parameters without a value are left out. */
 export function addressOf(path: readonly string[], query: Query = {}): string {
@@ -43,12 +43,12 @@ export function addressOf(path: readonly string[], query: Query = {}): string {
 export function go(address: string, { isSame = false } = {}): void {
   if (address === location.pathname + location.search) return;
   history[isSame ? 'replaceState' : 'pushState'](null, '', address);
-  place.set(read());
+  route.set(read());
 }
 
 /** The same view with some parameters changed. */
 export function goWith(query: Query, options?: { readonly isSame: boolean }): void {
-  const { path, query: now } = place.value;
+  const { path, query: now } = route.value;
   go(addressOf(path, { ...Object.fromEntries(now), ...query }), options);
 }
 

@@ -19,9 +19,9 @@ export interface FormatObservation {
 /** format.json of a thousand drives takes 40 KB. */
 export const FORMAT_SIZE_MAX = 16 * 1024 * 1024;
 
-/** `/data{1...4}` -> four places. Throws a UsageError for a malformed range. */
-export function expandPlaces(places: readonly string[]): string[] {
-  return places.flatMap((place) => (place.includes('...') ? expandRanges(place).labels : [place]));
+/** `/data{1...4}` -> four locations. Throws a UsageError for a malformed range. */
+export function expandLocations(locations: readonly string[]): string[] {
+  return locations.flatMap((location) => (location.includes('...') ? expandRanges(location).labels : [location]));
 }
 
 /** Inspects a local directory. Never rejects. */
@@ -71,26 +71,27 @@ export function tableKey({ generation, isSingle, sets, algorithm }: FormatJson):
 }
 
 /** Normalizes to host and directory, so that a drive has one key over SSH, through a server and in a layout. */
-export function placeKey(place: string): string {
-  const url = /^[a-z]+:\/\/(?:[^/@]*@)?(\[[^\]]*\]|[^/:]*)(?::\d+)?(\/.*)$/.exec(place);
+export function locationKey(location: string): string {
+  const url = /^[a-z]+:\/\/(?:[^/@]*@)?(\[[^\]]*\]|[^/:]*)(?::\d+)?(\/.*)$/.exec(location);
   const ssh =
-    url === null && !place.startsWith('/') && !place.startsWith('.')
-      ? /^(?:[^/@]*@)?(\[[^\]]*\]|[^/:]+):(\/.*)$/.exec(place)
+    url === null && !location.startsWith('/') && !location.startsWith('.')
+      ? /^(?:[^/@]*@)?(\[[^\]]*\]|[^/:]+):(\/.*)$/.exec(location)
       : null;
-  const [, host = '', path = place] = url ?? ssh ?? [];
+  const [, host = '', path = location] = url ?? ssh ?? [];
   return `${host.toLowerCase()}:${path.replace(/(.)\/+$/, '$1')}`;
 }
 
-/** Deduplicates drives that several servers report, preferring a sighting that could read the format. */
-export function eachOnce(sightings: readonly FormatObservation[]): FormatObservation[] {
-  const byPlace = new Map<string, FormatObservation>();
-  for (const sighting of sightings) {
-    const key = placeKey(sighting.path);
-    const known = byPlace.get(key);
-    const isSame = known?.format?.driveId === sighting.format?.driveId;
+/** Deduplicates drives that several servers report, preferring an observation that could read the format. */
+export function eachOnce(observations: readonly FormatObservation[]): FormatObservation[] {
+  const byLocation = new Map<string, FormatObservation>();
+  for (const observation of observations) {
+    const key = locationKey(observation.path);
+    const known = byLocation.get(key);
+    const isSame = known?.format?.driveId === observation.format?.driveId;
     // Conflicting results for one location are both kept.
-    if (known === undefined || known.format === undefined) byPlace.set(key, sighting);
-    else if (sighting.format !== undefined && !isSame) byPlace.set(`${key} ${sighting.format.driveId}`, sighting);
+    if (known === undefined || known.format === undefined) byLocation.set(key, observation);
+    else if (observation.format !== undefined && !isSame)
+      byLocation.set(`${key} ${observation.format.driveId}`, observation);
   }
-  return [...byPlace.values()];
+  return [...byLocation.values()];
 }

@@ -2,13 +2,13 @@
 import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 
-export interface Hands {
+export interface InputMethod {
   /** A button, a link, a box, or a row of a list. */
   readonly press: (control: Locator) => Promise<void>;
   readonly write: (field: Locator, text: string) => Promise<void>;
 }
 
-export const mouse: Hands = {
+export const mouse: InputMethod = {
   press: (control) => control.click(),
   write: (field, text) => field.fill(text),
 };
@@ -44,7 +44,7 @@ async function reachRow(row: Locator): Promise<void> {
   }
 }
 
-export const keys: Hands = {
+export const keys: InputMethod = {
   press: async (control) => {
     await control.waitFor();
     const isRow = (await control.getAttribute('role')) === 'row';

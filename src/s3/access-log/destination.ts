@@ -2,7 +2,7 @@
 import type { BucketLogging } from '../../bucket/index.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
 
-export interface LogPlace {
+export interface LogDestination {
   readonly logging: BucketLogging;
   readonly bucket: string;
   /** The key prefix. Lines with the same destination share objects. */
@@ -18,7 +18,7 @@ interface LoggedRequest {
   readonly startedMs: number;
 }
 
-export function placeOf(logging: BucketLogging, { source, region, startedMs }: LoggedRequest): LogPlace {
+export function destinationOf(logging: BucketLogging, { source, region, startedMs }: LoggedRequest): LogDestination {
   const { targetBucket: bucket, targetPrefix, partitionedBy } = logging;
   if (partitionedBy === undefined) return { logging, bucket, folder: targetPrefix, day: undefined };
   const folder = `${targetPrefix}${OWNER_ID}/${region || 'us-east-1'}/${source}/`;
@@ -28,7 +28,7 @@ export function placeOf(logging: BucketLogging, { source, region, startedMs }: L
 }
 
 /** @param unique distinguishes objects that several processes write in the same second */
-export function logKey({ logging, folder, day }: LogPlace, nowMs: number, unique: string): string {
+export function logKey({ logging, folder, day }: LogDestination, nowMs: number, unique: string): string {
   if (day !== undefined) return `${folder}${day}-00-00-00-${unique}`;
   const time = new Date(nowMs).toISOString().slice(0, 19).replace(/[T:]/g, '-');
   return `${folder}${logging.partitionedBy === undefined ? '' : foldersOf(time.slice(0, 10))}${time}-${unique}`;

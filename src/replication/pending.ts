@@ -1,23 +1,23 @@
 /** What a target lacks, read from the records of versions. */
-import { owedSinceMs, statusOf, type BucketSettings } from '../bucket/index.js';
+import { pendingSinceMs, statusOf, type BucketSettings } from '../bucket/index.js';
 import { decodeVersion, isHidden, isPurged, type Version, type XlVersionEntry } from '../format/index.js';
 import type { Store } from '../store/index.js';
 
 const PAGE = 1000;
 
-export interface OwedVersion {
+export interface PendingVersion {
   readonly version: Version;
   readonly sinceMs: number;
 }
 
 /** Oldest first. Records that the target has are recognized without decoding them. */
-export function owedVersions(
+export function pendingVersions(
   settings: BucketSettings,
   { key, versions }: { readonly key: string; readonly versions: readonly XlVersionEntry[] },
   arn: string,
-): OwedVersion[] {
+): PendingVersion[] {
   const [completed, pending, failed] = [`${arn}=COMPLETED;`, `${arn}=PENDING;`, `${arn}=FAILED;`];
-  const owed: OwedVersion[] = [];
+  const pendingWork: PendingVersion[] = [];
   for (const entry of versions) {
     const { buffer, byteOffset, byteLength } = entry.record;
     if (entry.header.isFreeVersion) continue;
@@ -26,10 +26,10 @@ export function owedVersions(
     if (record.includes(completed) && !record.includes(pending) && !record.includes(failed) && !isHidden(entry))
       continue;
     const version = decodeVersion(entry);
-    const sinceMs = owedSinceMs(settings, key, version, arn);
-    if (sinceMs !== undefined) owed.push({ version, sinceMs });
+    const sinceMs = pendingSinceMs(settings, key, version, arn);
+    if (sinceMs !== undefined) pendingWork.push({ version, sinceMs });
   }
-  return owed.reverse();
+  return pendingWork.reverse();
 }
 
 /** The versions that the target has, oldest first. */
@@ -46,7 +46,7 @@ export function sizeOf(version: Version): number {
   return version.kind === 'object' && !isPurged(version.metaSys) ? version.size : 0;
 }
 
-export function totalOf(versions: readonly OwedVersion[]): { count: number; bytes: number; sinceMs: number } {
+export function totalOf(versions: readonly PendingVersion[]): { count: number; bytes: number; sinceMs: number } {
   return {
     count: versions.length,
     bytes: versions.reduce((sum, { version }) => sum + sizeOf(version), 0),

@@ -15,7 +15,7 @@ export interface Handlers {
 
 export interface InboundEvents {
   /** Checks the caller's cluster information; returns the reason to reject it, or this node's information. */
-  facts(facts: unknown): { readonly why: string } | { readonly own: unknown };
+  clusterInfo(clusterInfo: unknown): { readonly why: string } | { readonly own: unknown };
   /** The caller rejected this node. */
   refused(why: string): void;
   /** A handler failed unexpectedly. */
@@ -81,7 +81,7 @@ export class InboundConnection {
   }
 
   #message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void {
-    if (kind === KIND.facts) return this.#agree(decodeValue(head));
+    if (kind === KIND.clusterInfo) return this.#agree(decodeValue(head));
     if (kind === KIND.refuse) return this.events.refused(String(decodeValue(head)));
     if (!this.#isAgreed) throw new ProtocolError('a call arrived before the node information');
     if (kind === KIND.call) return this.#call(id, head, data);
@@ -104,15 +104,15 @@ export class InboundConnection {
     }
   }
 
-  #agree(facts: unknown): void {
-    const verdict = this.events.facts(facts);
-    if ('why' in verdict) {
-      this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(verdict.why) });
-      this.#channel.finish(verdict.why);
+  #agree(clusterInfo: unknown): void {
+    const result = this.events.clusterInfo(clusterInfo);
+    if ('why' in result) {
+      this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(result.why) });
+      this.#channel.finish(result.why);
       return;
     }
     this.#isAgreed = true;
-    this.#channel.send({ kind: KIND.facts, id: 0, head: encodeValue(verdict.own) });
+    this.#channel.send({ kind: KIND.clusterInfo, id: 0, head: encodeValue(result.own) });
   }
 
   #call(id: number, head: Uint8Array, data: Uint8Array): void {

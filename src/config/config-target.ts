@@ -4,13 +4,13 @@ import { MAIN_TARGET } from './stored.js';
 import { subsystemNamed, SUBSYSTEMS } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
 
-export interface Place {
+export interface ConfigTarget {
   readonly subsystem: Subsystem;
   readonly target: string;
 }
 
 /** `api` or `notify_webhook:primary`. Throws a UsageError. */
-export function placeNamed(text: string): Place {
+export function parseConfigTarget(text: string): ConfigTarget {
   const [name = '', named = ''] = text.split(/:(.*)/s);
   const target = named || MAIN_TARGET;
   const subsystem = subsystemNamed(name);
@@ -27,7 +27,7 @@ export function placeNamed(text: string): Place {
   return { subsystem, target };
 }
 
-export const nameOf = ({ subsystem, target }: Place): string =>
+export const nameOf = ({ subsystem, target }: ConfigTarget): string =>
   target === MAIN_TARGET ? subsystem.name : `${subsystem.name}:${target}`;
 
 /** Formats an invalid value for an error message. Hides secrets, and URLs that may contain a password. */

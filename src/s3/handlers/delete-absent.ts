@@ -34,7 +34,7 @@ export async function deleteEverywhere(
         'Try again later, or delete it on the site that has it.',
     );
   if (versionId !== undefined || keyVersioning(settings, key) !== 'enabled')
-    return store.delete(bucket, key, { ...options, isUnarrived: true });
+    return store.delete(bucket, key, { ...options, replicatesIfAbsent: true });
   const nowMs = clock.now();
   // The clock of the other site may be ahead, and its times are rounded down to seconds.
   const aheadMs = unarrived.map(({ modifiedMs = 0 }) => (modifiedMs > nowMs ? modifiedMs + 1000 : 0));

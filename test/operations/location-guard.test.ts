@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Session } from '../../src/operations/session/session.js';
-import { refuseForeignSyntax, type PlaceUse } from '../../src/operations/session/place-guard.js';
+import { refuseForeignSyntax, type LocationUse } from '../../src/operations/session/location-guard.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'mts-test-places-'));
 const session = new Session({ configDir: folder });
@@ -20,10 +20,10 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-const CHANGES: readonly PlaceUse[] = ['source', 'target', 'remove', 'clear'];
-const REMOVALS: readonly PlaceUse[] = ['remove', 'clear'];
+const CHANGES: readonly LocationUse[] = ['source', 'target', 'remove', 'clear'];
+const REMOVALS: readonly LocationUse[] = ['remove', 'clear'];
 
-test.each<[slip: string, uses: readonly PlaceUse[], said: RegExp]>([
+test.each<[slip: string, uses: readonly LocationUse[], said: RegExp]>([
   ['', ['look', ...CHANGES], /argument is empty/],
   ['S//site', CHANGES, /empty path element/],
   ['S//', CHANGES, /empty path element/],
@@ -38,10 +38,10 @@ test.each<[slip: string, uses: readonly PlaceUse[], said: RegExp]>([
   ['site//', ['clear'], /empty path element/],
   ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a local directory/],
 ])('`%s` is rejected as a mistake for %j', (slip, uses, said) => {
-  for (const use of uses) expect(() => session.place(slip, use), use).toThrow(said);
+  for (const use of uses) expect(() => session.location(slip, use), use).toThrow(said);
 });
 
-test.each<[text: string, uses: readonly PlaceUse[]]>([
+test.each<[text: string, uses: readonly LocationUse[]]>([
   ['S/bkt', CHANGES],
   ['S/bkt/', CHANGES],
   ['S/bkt/a/b/', CHANGES],
@@ -54,16 +54,16 @@ test.each<[text: string, uses: readonly PlaceUse[]]>([
   [`${folder}//site/one`, ['source', 'target', 'remove']],
   ['/.', ['source', 'target']],
 ])('`%s` is accepted for %j', (text, uses) => {
-  for (const use of uses) expect(session.place(text, use).text).toBe(text);
+  for (const use of uses) expect(session.location(text, use).text).toBe(text);
 });
 
 test('clearing an entire server needs --dangerous, and never accepts an empty path element', () => {
-  expect(session.place('S/', 'clear', true)).toMatchObject({ alias: 'S', bucket: '' });
-  expect(() => session.place('S//', 'clear', true)).toThrow(/empty path element/);
+  expect(session.location('S/', 'clear', true)).toMatchObject({ alias: 'S', bucket: '' });
+  expect(() => session.location('S//', 'clear', true)).toThrow(/empty path element/);
 });
 
 test('read-only commands accept an extra slash before the bucket, as mc does', () => {
-  expect(session.place('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
+  expect(session.location('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
 });
 
 test('the remote paths of other tools do not become local names', () => {

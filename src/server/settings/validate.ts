@@ -16,7 +16,7 @@ const KEY_NAMES = new Set(['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCE
 const LISTS_OF_WORDS = new Set(['MINIO_ARGS', 'MINIO_ENDPOINTS', 'MINIO_OPTS', 'MINIO_VOLUMES']);
 const QUOTES_REMEDY = 'remove the quotes if they are unintended; `docker --env-file` does not strip them';
 
-interface Judgement {
+interface EnvironmentReport {
   /** One warning for each feature that will not work. */
   readonly missed: readonly string[];
   /** Names that have no effect. */
@@ -44,7 +44,10 @@ export function givenVariables(environment: Environment): Given[] {
 }
 
 /** @param changes false if the drives are read-only. Throws a UsageError that lists all rejected variables. */
-export function validateEnvironment(environment: Environment, { changes }: { readonly changes: boolean }): Judgement {
+export function validateEnvironment(
+  environment: Environment,
+  { changes }: { readonly changes: boolean },
+): EnvironmentReport {
   const given = givenVariables(environment);
   for (const { name, isRemote } of given) if (isRemote) refuseRemoteValue(name);
   const wanted = given.filter((one) => !one.isFulfilled);
@@ -76,7 +79,7 @@ export function validateEnvironment(environment: Environment, { changes }: { rea
   };
 }
 
-export function logJudgement({ missed, idle }: Judgement, log: Log): void {
+export function logEnvironmentReport({ missed, idle }: EnvironmentReport, log: Log): void {
   for (const sentence of missed) log.warn(sentence);
   if (idle.length > 0) log.info(`ignoring MinIO settings that have no effect in mts: ${idle.join(', ')}`);
 }

@@ -6,13 +6,13 @@ import { join, normalize, resolve } from 'node:path';
 import { isErrno, UsageError } from '../../base/index.js';
 import { isS3Error, type S3 } from '../../client/index.js';
 
-export interface LocalPlace {
+export interface LocalLocation {
   readonly kind: 'local';
   /** As it was typed. */
   readonly text: string;
 }
 
-export interface RemotePlace {
+export interface RemoteLocation {
   readonly kind: 'remote';
   readonly text: string;
   readonly alias: string;
@@ -23,21 +23,21 @@ export interface RemotePlace {
   readonly key: string;
 }
 
-export type Place = LocalPlace | RemotePlace;
+export type Location = LocalLocation | RemoteLocation;
 
-/** How a place is shown in results: `alias/bucket/key`; a local path without `./`. */
-export function placeName(place: Place): string {
-  if (place.kind === 'local') return normalize(place.text);
-  return [place.alias, place.bucket, place.key].filter((part) => part !== '').join('/');
+/** How a location is shown in results: `alias/bucket/key`; a local path without `./`. */
+export function locationName(location: Location): string {
+  if (location.kind === 'local') return normalize(location.text);
+  return [location.alias, location.bucket, location.key].filter((part) => part !== '').join('/');
 }
 
 /** Local sources are shown as absolute paths. */
-export function sourceName(place: Place): string {
-  return place.kind === 'local' ? resolve(place.text) : placeName(place);
+export function sourceName(location: Location): string {
+  return location.kind === 'local' ? resolve(location.text) : locationName(location);
 }
 
-/** The place called `name` inside a folder. `name` may contain slashes. */
-export function placeInside(folder: Place, name: string): Place {
+/** The location called `name` inside a folder. `name` may contain slashes. */
+export function childLocation(folder: Location, name: string): Location {
   if (folder.kind === 'local') return { kind: 'local', text: join(folder.text, name) };
   if (folder.bucket === '') {
     const at = name.indexOf('/');
@@ -48,45 +48,51 @@ export function placeInside(folder: Place, name: string): Place {
   return remoteAt(folder, folder.bucket, prefix + name);
 }
 
-export function remoteAt(place: RemotePlace, bucket: string, key: string): RemotePlace {
-  return { ...place, bucket, key, text: `${place.alias}/${bucket}/${key}` };
+export function remoteAt(location: RemoteLocation, bucket: string, key: string): RemoteLocation {
+  return { ...location, bucket, key, text: `${location.alias}/${bucket}/${key}` };
 }
 
 /** The name that --include and --exclude match: relative to the prefix that `argument` names, or else to its parent. */
-export function relativeName(argument: RemotePlace, bucket: string, key: string): string {
+export function relativeName(argument: RemoteLocation, bucket: string, key: string): string {
   if (argument.bucket === '') return `${bucket}/${key}`;
   const isInside = argument.key !== '' && !argument.key.endsWith('/') && key.startsWith(`${argument.key}/`);
   return key.slice(isInside ? argument.key.length + 1 : argument.key.lastIndexOf('/') + 1);
 }
 
 /** True if a file, link or object has this name. */
-export async function exists(place: Place, signal: AbortSignal): Promise<boolean> {
+export async function exists(location: Location, signal: AbortSignal): Promise<boolean> {
   try {
-    await (place.kind === 'local' ? lstat(place.text) : place.s3.head(place.bucket, place.key, { signal }));
+    await (location.kind === 'local'
+      ? lstat(location.text)
+      : location.s3.head(location.bucket, location.key, { signal }));
     return true;
   } catch (error) {
     if (isS3Error(error) ? error.status === 404 : isErrno(error, 'ENOENT')) return false;
     // HEAD without the key of an SSE-C object fails with 400.
-    if (place.kind === 'remote' && isS3Error(error) && error.status === 400) return isObject(place, signal);
+    if (location.kind === 'remote' && isS3Error(error) && error.status === 400) return isObject(location, signal);
     throw error;
   }
 }
 
 /** The name after the last slash. */
-export function baseName(place: Place): string {
+export function baseName(location: Location): string {
   const path =
-    place.kind === 'local' ? resolve(place.text) : place.key === '' ? place.bucket : place.key.replace(/\/+$/, '');
+    location.kind === 'local'
+      ? resolve(location.text)
+      : location.key === ''
+        ? location.bucket
+        : location.key.replace(/\/+$/, '');
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
 /**
- * True if items copied to `place` keep their names: it has a trailing slash, or is a bucket, an alias, an existing
+ * True if items copied to `location` keep their names: it has a trailing slash, or is a bucket, an alias, an existing
  * directory or a non-empty prefix.
  */
-export async function isFolder(place: Place, signal: AbortSignal): Promise<boolean> {
-  if (place.text.endsWith('/')) return true;
-  if (place.kind === 'local') return (await stat(place.text).catch(() => undefined))?.isDirectory() ?? false;
-  return place.key === '' || (await hasPrefix(place, `${place.key}/`, signal));
+export async function isFolder(location: Location, signal: AbortSignal): Promise<boolean> {
+  if (location.text.endsWith('/')) return true;
+  if (location.kind === 'local') return (await stat(location.text).catch(() => undefined))?.isDirectory() ?? false;
+  return location.key === '' || (await hasPrefix(location, `${location.key}/`, signal));
 }
 
 /**
@@ -95,46 +101,46 @@ export async function isFolder(place: Place, signal: AbortSignal): Promise<boole
  * number.
  */
 export async function namedKeys(
-  place: RemotePlace,
+  location: RemoteLocation,
   signal: AbortSignal,
   withVersions = false,
 ): Promise<(key: string) => boolean> {
-  const { s3, bucket, key: name } = place;
+  const { s3, bucket, key: name } = location;
   const hasVersions = async (prefix: string, isIt: (key: string) => boolean): Promise<boolean> =>
     (await s3.listVersions(bucket, { prefix, maxKeys: 1, signal })).entries.some(({ key }) => isIt(key));
   if (name === '' || name.endsWith('/')) return () => true;
   const isNamed = withVersions
     ? (await hasVersions(name, (key) => key === name)) || (await hasVersions(`${name}/`, () => true))
-    : (await isObject(place, signal)) || (await hasPrefix(place, `${name}/`, signal));
+    : (await isObject(location, signal)) || (await hasPrefix(location, `${name}/`, signal));
   if (isNamed) return (key) => key === name || key.startsWith(`${name}/`);
   return (key) => !/\p{N}{2}/u.test(key.slice(name.length - 1, name.length + 1));
 }
 
 /** Throws UsageError for `/a` if no key starts with a slash, because MinIO would treat it as `a`. */
-export async function refuseOtherKey(place: RemotePlace, signal: AbortSignal): Promise<void> {
-  if (place.key.startsWith('/') && !(await hasPrefix(place, '/', signal)))
+export async function refuseOtherKey(location: RemoteLocation, signal: AbortSignal): Promise<void> {
+  if (location.key.startsWith('/') && !(await hasPrefix(location, '/', signal)))
     throw new UsageError('Object does not exist.');
 }
 
 /** True when there is an object of exactly this key. */
-export async function isObject({ s3, bucket, key }: RemotePlace, signal: AbortSignal): Promise<boolean> {
+export async function isObject({ s3, bucket, key }: RemoteLocation, signal: AbortSignal): Promise<boolean> {
   const page = await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal });
   return page.entries[0]?.key === key;
 }
 
 /** The error for a name that does not exist but is a prefix of other keys. */
-export const prefixOnlyError = (place: RemotePlace, example: string): UsageError =>
+export const prefixOnlyError = (location: RemoteLocation, example: string): UsageError =>
   new UsageError(
-    `\`${placeName(place)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
+    `\`${locationName(location)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
       'match.',
-    `To list them for --exec or \`rm --stdin\`, run \`mts find ${place.alias}/${place.bucket} --path ` +
-      `'${placeName(place)}*'\`.`,
+    `To list them for --exec or \`rm --stdin\`, run \`mts find ${location.alias}/${location.bucket} --path ` +
+      `'${locationName(location)}*'\`.`,
   );
 
 /** True when at least one key starts with `prefix`. A missing bucket has none. */
-export async function hasPrefix(place: RemotePlace, prefix: string, signal: AbortSignal): Promise<boolean> {
+export async function hasPrefix(location: RemoteLocation, prefix: string, signal: AbortSignal): Promise<boolean> {
   try {
-    const page = await place.s3.listObjects(place.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
+    const page = await location.s3.listObjects(location.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
     return page.entries.length > 0 || page.prefixes.length > 0;
   } catch (error) {
     if (isS3Error(error, 'NoSuchBucket', 'AccessDenied')) return false;

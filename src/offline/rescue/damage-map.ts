@@ -4,7 +4,7 @@
  */
 import type { SalvageState } from '../../store/index.js';
 
-export interface PictureColumn {
+export interface DamageMapColumn {
   readonly firstName: string;
   lastName: string;
   objects: number;
@@ -18,14 +18,14 @@ export interface PictureColumn {
 
 const COLUMNS_MAX = 512;
 
-export class Picture {
-  #columns: PictureColumn[] = [];
+export class DamageMap {
+  #columns: DamageMapColumn[] = [];
   #objectsPerColumn = 1;
 
   /** @param rowCount drives of all sets */
   constructor(private readonly rowCount: number) {}
 
-  get columns(): readonly PictureColumn[] {
+  get columns(): readonly DamageMapColumn[] {
     return this.#columns;
   }
 
@@ -41,7 +41,7 @@ export class Picture {
     }
   }
 
-  #column(name: string): PictureColumn {
+  #column(name: string): DamageMapColumn {
     const last = this.#columns.at(-1);
     if (last !== undefined && last.objects < this.#objectsPerColumn) {
       last.lastName = name;
@@ -58,7 +58,7 @@ export class Picture {
   }
 }
 
-function joined(one: PictureColumn, other: PictureColumn | undefined): PictureColumn {
+function joined(one: DamageMapColumn, other: DamageMapColumn | undefined): DamageMapColumn {
   if (other === undefined) return one;
   const sum = (a: readonly number[], b: readonly number[]): number[] => a.map((value, i) => value + (b[i] ?? 0));
   return {

@@ -5,17 +5,17 @@ import type { EventRecord } from '../../src/events/index.js';
 import { change, openTargets, type EventService } from './event-target.js';
 
 /** What such a target keeps, by `bucket/key`. */
-export type KeptObjects = ReadonlyMap<string, readonly EventRecord[]>;
+export type NamespaceRows = ReadonlyMap<string, readonly EventRecord[]>;
 
 /** Resolves when the target has them all. */
-export async function tellAll(
+export async function publishAll(
   kind: string,
   settings: EventService['settings'],
   records: readonly EventRecord[],
 ): Promise<void> {
   const targets = await openTargets(kind, settings);
   try {
-    await Promise.all(records.map((record) => targets.tell(targets.names, record)));
+    await Promise.all(records.map((record) => targets.publish(targets.names, record)));
     await expect
       .poll(() => targets.states().get(targets.names[0] ?? ''), { timeout: 20_000 })
       .toMatchObject({ fault: undefined, waiting: 0 });
@@ -43,14 +43,14 @@ const ODD_NAMES = [
 /**
  * @param settings with format `namespace`, and a table, key or index that is not there yet
  */
-export function describeKeptObjects(
+export function describeNamespaceFormat(
   kind: string,
   settings: () => EventService['settings'],
-  kept: () => Promise<KeptObjects>,
+  kept: () => Promise<NamespaceRows>,
 ): void {
   describe(`the namespace format of ${kind}`, () => {
     it('stores the latest event of each object, and no deleted objects', async () => {
-      await tellAll(kind, settings(), [
+      await publishAll(kind, settings(), [
         change('replaced', 1),
         change('replaced', 2),
         { ...change('replaced', 3), eventName: 's3:ObjectRemoved:NoOP' },
@@ -74,7 +74,7 @@ export function describeKeptObjects(
     });
 
     it('stores arbitrary object names unchanged', async () => {
-      await tellAll(
+      await publishAll(
         kind,
         settings(),
         ODD_NAMES.map((name, index) => change(name, index)),
@@ -82,7 +82,7 @@ export function describeKeptObjects(
       const all = await kept();
       for (const [index, name] of ODD_NAMES.entries())
         expect(all.get(`photos/${name}`)?.[0]?.s3.object.sequencer, name).toBe(index.toString(16).toUpperCase());
-      await tellAll(
+      await publishAll(
         kind,
         settings(),
         ODD_NAMES.map((name) => ({ ...change(name, 99), eventName: 's3:ObjectRemoved:Delete' as const })),

@@ -1,7 +1,7 @@
 import type { Clock } from '../../src/base/index.js';
 
-/** A clock that goes on when it is told to, and can be set wrong. */
-export class HandClock implements Clock {
+/** A clock that advances only on request, and can be set wrong. */
+export class ManualClock implements Clock {
   #passedMs = 0;
   #offMs = 0;
   #lastModTimeNs = 0n;

@@ -6,7 +6,7 @@ import type { EventRecord } from '../../../src/events/index.js';
 import { reservePort } from '../../ports.js';
 import type { EventService } from './event-service.js';
 
-export class WebAddress implements EventService {
+export class WebhookReceiver implements EventService {
   readonly messages: { readonly EventName: string; readonly Key: string; readonly Records: EventRecord[] }[] = [];
   /** Events that contain this text get HTTP 400. */
   rejects: string | undefined;
@@ -17,8 +17,8 @@ export class WebAddress implements EventService {
     this.#port = port;
   }
 
-  static async start(): Promise<WebAddress> {
-    const address = new WebAddress(await reservePort());
+  static async start(): Promise<WebhookReceiver> {
+    const address = new WebhookReceiver(await reservePort());
     await address.listen();
     return address;
   }
@@ -50,7 +50,7 @@ export class WebAddress implements EventService {
     await closed;
   }
 
-  heard(): Promise<readonly EventRecord[]> {
+  received(): Promise<readonly EventRecord[]> {
     return Promise.resolve(this.messages.flatMap(({ Records }) => Records));
   }
 

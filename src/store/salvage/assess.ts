@@ -4,11 +4,11 @@ import type { MetaResponse } from '../heal/object-state.js';
 import { checkShard, hasData, type CheckedShard } from '../heal/shard-check.js';
 import type { HealScan } from '../heal/types.js';
 import { decideVersion, heldVersions, type AgreedVersion, type DriveVersions } from '../quorum.js';
-import { describeShards, distinctShards, isInPlace, type DriveShard } from '../read/drive-shard.js';
+import { describeShards, distinctShards, isOnExpectedDrive, type DriveShard } from '../read/drive-shard.js';
 import { isDecodable } from '../read/held-stripes.js';
 import { identifyShards } from '../read/identify-shards.js';
 import type { HeldKey } from './keys.js';
-import type { SalvageSet, SalvageState, SalvageVerdict, SalvagedVersion } from './types.js';
+import type { SalvageSet, SalvageState, SalvageCondition, SalvagedVersion } from './types.js';
 
 /** An object of a set as its drives have it. */
 interface SalvageSubject {
@@ -18,22 +18,22 @@ interface SalvageSubject {
 }
 
 /** Every version that any drive holds, newest first. `deep` checks every bitrot hash; `normal` those in xl.meta, and sizes of part files. */
-export async function judgeVersions(subject: SalvageSubject, scan: HealScan): Promise<SalvagedVersion[]> {
+export async function assessVersions(subject: SalvageSubject, scan: HealScan): Promise<SalvagedVersion[]> {
   const { set, held } = subject;
   const says = [
     ...held.answers.map((answer, i) => versionsOf(answer, set, i)),
     ...new Array<DriveVersions>(Math.max(0, set.size - set.sources.length)).fill('unknown'),
   ];
-  const judged: Judged[] = [];
+  const assessed: Assessment[] = [];
   for (const version of heldVersions(
     held.answers.map((answer) => (answer.kind === 'meta' ? answer.meta.versions : 'unknown')),
   ))
-    judged.push(await judge(subject, version, scan));
+    assessed.push(await assess(subject, version, scan));
   const saved = new Set<string>();
-  let latest: Judged | undefined;
-  return judged.map((one) => {
+  let latest: Assessment | undefined;
+  return assessed.map((one) => {
     const { versionId } = one.held.entry.header;
-    const verdict = verdictOf(one, says, saved.has(versionId));
+    const verdict = conditionOf(one, says, saved.has(versionId));
     if (verdict === 'whole' || verdict === 'degraded') saved.add(versionId);
     const isLatest = latest === undefined && (verdict === 'whole' || verdict === 'degraded');
     if (isLatest) latest = one;
@@ -51,7 +51,7 @@ export async function judgeVersions(subject: SalvageSubject, scan: HealScan): Pr
   });
 }
 
-interface Judged {
+interface Assessment {
   readonly held: AgreedVersion;
   readonly states: readonly SalvageState[];
   readonly good: number;
@@ -60,11 +60,11 @@ interface Judged {
   readonly shards: readonly DriveShard[];
 }
 
-function verdictOf(
-  { held, good, needed, total, states }: Judged,
+function conditionOf(
+  { held, good, needed, total, states }: Assessment,
   says: readonly DriveVersions[],
   isSuperseded: boolean,
-): SalvageVerdict {
+): SalvageCondition {
   if (isSuperseded || isPurged(held.version.metaSys)) return 'leftover';
   const decision = (): ReturnType<typeof decideVersion> => decideVersion(says, held.entry.header.versionId);
   if (good < needed || held.version.kind === 'delete-marker') {
@@ -79,10 +79,10 @@ function versionsOf(answer: MetaResponse, set: SalvageSet, index: number): Drive
   return answer.kind === 'absent' && set.sources[index]?.isComplete === true ? 'absent' : 'unknown';
 }
 
-async function judge(subject: SalvageSubject, held: AgreedVersion, scan: HealScan): Promise<Judged> {
+async function assess(subject: SalvageSubject, held: AgreedVersion, scan: HealScan): Promise<Assessment> {
   const { set, held: key } = subject;
   const { version } = held;
-  const byRecords: Judged = {
+  const byRecords: Assessment = {
     held,
     states: set.sources.map((_, i) => (held.slots.includes(i) ? 'ok' : lackOf(key.answers[i], held.entry))),
     good: held.slots.length,
@@ -94,17 +94,17 @@ async function judge(subject: SalvageSubject, held: AgreedVersion, scan: HealSca
     shards: [],
   };
   if (version.kind !== 'object' || tierAloneOf(version) !== undefined) return byRecords;
-  const judged = await judgeShards(subject, byRecords, version, scan);
+  const assessed = await assessShards(subject, byRecords, version, scan);
   // Even if the copy restored from a tier is lost, the record still locates the data.
-  return judged.good < judged.needed && tierOf(version) !== undefined ? byRecords : judged;
+  return assessed.good < assessed.needed && tierOf(version) !== undefined ? byRecords : assessed;
 }
 
-async function judgeShards(
+async function assessShards(
   { set, volume, held: { path, answers } }: SalvageSubject,
-  byRecords: Judged,
+  byRecords: Assessment,
   version: ObjectVersion,
   scan: HealScan,
-): Promise<Judged> {
+): Promise<Assessment> {
   const { entry, slots } = byRecords.held;
   const holders = set.sources.map(({ drive, homeSlot }, i) => {
     const answer = answers[i];
@@ -122,7 +122,7 @@ async function judgeShards(
   const states = byRecords.states.map((state, i): SalvageState => {
     const shard = checked.find(({ source }) => source === i);
     if (shard === undefined) return state;
-    return shard.state === 'ok' && !isInPlace(shard, version) ? 'misplaced' : shard.state;
+    return shard.state === 'ok' && !isOnExpectedDrive(shard, version) ? 'misplaced' : shard.state;
   });
   if (version.size === 0) return { ...byRecords, states };
   const needed = version.erasure.dataShards;

@@ -1,7 +1,7 @@
 /** Prevents output from being written to the source drives. */
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { expandPlaces } from './format/sighting.js';
+import { expandLocations } from './format/observation.js';
 
 /**
  * Returns a function that finds the drive that is or contains a directory, following symlinks. The directory need not
@@ -9,7 +9,7 @@ import { expandPlaces } from './format/sighting.js';
  */
 export function driveFinder(drives: readonly string[]): (folder: string) => Promise<string | undefined> {
   const roots = Promise.all(
-    expandPlaces(drives).map(async (drive) => ({ drive, root: await realPathOf(resolve(drive)) })),
+    expandLocations(drives).map(async (drive) => ({ drive, root: await realPathOf(resolve(drive)) })),
   );
   return async (folder) => {
     const path = await realPathOf(resolve(folder));

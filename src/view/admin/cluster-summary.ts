@@ -9,7 +9,7 @@ export function drivesSentence({ drivesOnline, drivesOffline }: ClusterState): s
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function verdict({ sets, health, waitingFor }: ClusterState): string {
+export function toleranceSentence({ sets, health, waitingFor }: ClusterState): string {
   if (waitingFor !== undefined) {
     const more = waitingFor.length > 2 ? ` and ${waitingFor.length - 2} more` : '';
     return `Not started: waiting for ${waitingFor.slice(0, 2).join(', ') || 'usable drives'}${more}.`;

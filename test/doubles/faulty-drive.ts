@@ -23,7 +23,7 @@ import type {
 } from '../../src/drive/index.js';
 
 /** Calls that can go wrong. The three `part...` are a ShardWriter's, `readData` is a DataReader's. */
-export type NaughtyCall =
+export type FaultyCall =
   | 'info'
   | 'makeVolume'
   | 'statVolume'
@@ -52,7 +52,7 @@ export type NaughtyCall =
   | 'readData';
 
 /** What a call does instead of, or beside, what it should. */
-type Mischief =
+type Fault =
   /** Rejects; nothing reaches the drive below. */
   | { readonly fail: DriveErrorCode }
   /** The drive below does it, and then the answer is lost. */
@@ -66,28 +66,28 @@ type Mischief =
   | { readonly cut: number };
 
 interface Rule {
-  readonly call: NaughtyCall | 'every';
-  readonly mischief: Mischief;
+  readonly call: FaultyCall | 'every';
+  readonly fault: Fault;
   /** Counted from the moment the rule was given; undefined: each. */
   readonly nth: number | undefined;
   seen: number;
 }
 
-export class NaughtyDrive implements Drive {
+export class FaultyDrive implements Drive {
   #rules: Rule[] = [];
   #released: Promise<void>;
   #release: () => void = () => undefined;
   #state: DriveState | undefined;
   /** How often each call was made. */
-  readonly counts = new Map<NaughtyCall, number>();
+  readonly counts = new Map<FaultyCall, number>();
 
   constructor(readonly inner: Drive) {
     this.#released = new Promise((resolve) => (this.#release = resolve));
   }
 
   /** From now on a kind of call (or `every`) misbehaves: its nth time only, or each time. */
-  misbehave(call: NaughtyCall | 'every', mischief: Mischief, nth?: number): this {
-    this.#rules.push({ call, mischief, nth, seen: 0 });
+  misbehave(call: FaultyCall | 'every', fault: Fault, nth?: number): this {
+    this.#rules.push({ call, fault, nth, seen: 0 });
     return this;
   }
 
@@ -216,7 +216,7 @@ export class NaughtyDrive implements Drive {
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {
     const writer = this.inner.createPart(transaction, dataDir, partNumber);
     let failure: unknown;
-    const watched = async (call: NaughtyCall, act: () => Promise<void>): Promise<void> => {
+    const watched = async (call: FaultyCall, act: () => Promise<void>): Promise<void> => {
       if (failure !== undefined) throw failure as Error;
       try {
         await this.#do(call, act);
@@ -259,27 +259,27 @@ export class NaughtyDrive implements Drive {
       yield await this.#do('walk', () => Promise.resolve(batch));
   }
 
-  async #do<T>(call: NaughtyCall, act: () => Promise<T>): Promise<T> {
+  async #do<T>(call: FaultyCall, act: () => Promise<T>): Promise<T> {
     this.counts.set(call, (this.counts.get(call) ?? 0) + 1);
     const mischiefs = this.#rules
       .filter(
         (rule) => (rule.call === call || rule.call === 'every') && (++rule.seen === rule.nth || rule.nth === undefined),
       )
-      .map((rule) => rule.mischief);
-    for (const mischief of mischiefs) {
-      if ('fail' in mischief) throw this.#error(mischief.fail);
-      if ('delayMs' in mischief) await new Promise((resolve) => setTimeout(resolve, mischief.delayMs));
-      if ('hang' in mischief) await this.#released;
+      .map((rule) => rule.fault);
+    for (const fault of mischiefs) {
+      if ('fail' in fault) throw this.#error(fault.fail);
+      if ('delayMs' in fault) await new Promise((resolve) => setTimeout(resolve, fault.delayMs));
+      if ('hang' in fault) await this.#released;
     }
     let result: unknown = await act();
-    for (const mischief of mischiefs) {
-      if ('loseAnswer' in mischief) throw this.#error(mischief.loseAnswer);
+    for (const fault of mischiefs) {
+      if ('loseAnswer' in fault) throw this.#error(fault.loseAnswer);
       if (!(result instanceof Uint8Array)) continue;
-      if ('flipByte' in mischief && result.length > 0) {
-        const at = mischief.flipByte % result.length;
+      if ('flipByte' in fault && result.length > 0) {
+        const at = fault.flipByte % result.length;
         result[at] = (result[at] ?? 0) ^ 1;
       }
-      if ('cut' in mischief) result = result.subarray(0, Math.max(0, result.length - mischief.cut));
+      if ('cut' in fault) result = result.subarray(0, Math.max(0, result.length - fault.cut));
     }
     return result as T;
   }

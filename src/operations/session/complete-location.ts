@@ -9,7 +9,7 @@ import type { Session } from './session.js';
 const OFFERED_MAX = 200;
 
 /** @param scope `aliases`: aliases only, without a slash; `files`: local files only */
-export async function completePlace(
+export async function completeLocation(
   session: Session,
   begun: string,
   scope: 'aliases' | 'files' | 'all',
@@ -27,7 +27,7 @@ async function remote(session: Session, begun: string, signal: AbortSignal): Pro
   // For a partial bucket name, list the server's buckets.
   const isBucket = begun.split('/').length === 2;
   const found: string[] = [];
-  for await (const { name } of list(session.place(isBucket ? above : begun, 'look'), { signal })) {
+  for await (const { name } of list(session.location(isBucket ? above : begun, 'look'), { signal })) {
     if ((above + name).startsWith(begun)) found.push(above + name);
     if (found.length === OFFERED_MAX) break;
   }

@@ -14,38 +14,38 @@ const PENDING_MAX = 512;
 const SETTLED_WAIT_MS = 5000;
 
 /** One drive's unfinished changes, by object; the last of each object. */
-interface Lane {
+interface DriveQueue {
   readonly last: InFlightMap<string, Promise<void>>;
   pending: number;
   /** Changes that were acknowledged without this drive and are still in progress on it. */
   overdue: number;
 }
 
-export class DriveLanes {
-  readonly #lanes = new WeakMap<Drive, Lane>();
+export class DriveQueues {
+  readonly #driveQueues = new WeakMap<Drive, DriveQueue>();
 
   /** True while the drive is working on something that the others finished long ago: do not wait for it. */
   isOverdue(drive: Drive): boolean {
-    return this.#lane(drive).overdue > 0;
+    return this.#driveQueue(drive).overdue > 0;
   }
 
   /** Runs a change of an object on a drive, after earlier changes of that object there. The work must end by itself. */
   run(drive: Drive, object: string, work: () => Promise<void>): void {
-    const lane = this.#lane(drive);
-    lane.pending++;
-    const before = lane.last.get(object);
+    const driveQueue = this.#driveQueue(drive);
+    driveQueue.pending++;
+    const before = driveQueue.last.get(object);
     const done = (before === undefined ? work() : before.then(work))
       .catch(() => undefined)
       .then(() => {
-        lane.pending--;
-        if (lane.last.get(object) === done) lane.last.delete(object);
+        driveQueue.pending--;
+        if (driveQueue.last.get(object) === done) driveQueue.last.delete(object);
       });
-    lane.last.set(object, done);
+    driveQueue.last.set(object, done);
   }
 
   /** The last pending change of an object on a drive. It always ends by itself. */
   underWay(drive: Drive, object: string): Promise<void> | undefined {
-    return this.#lane(drive).last.get(object);
+    return this.#driveQueue(drive).last.get(object);
   }
 
   /** Returns drive-not-found or drive-timeout if the drive should be skipped. */
@@ -54,7 +54,7 @@ export class DriveLanes {
       const state = drive?.state ?? 'missing';
       return new StorageError('drive-not-found', `The drive is ${state}`, { drive: drive?.endpoint });
     }
-    const { pending, overdue } = this.#lane(drive);
+    const { pending, overdue } = this.#driveQueue(drive);
     if (overdue === 0 || pending < PENDING_MAX) return undefined;
     return new StorageError('drive-timeout', `The drive is ${PENDING_MAX} changes behind`, { drive: drive.endpoint });
   }
@@ -80,7 +80,7 @@ export class DriveLanes {
 
   /** Resolves when the volume's current changes have ended, or after five seconds, because a drive may hang. */
   async settled(drives: readonly (Drive | undefined)[], volume: string): Promise<void> {
-    const underWay = drives.flatMap((drive) => (drive === undefined ? [] : [...this.#lane(drive).last]));
+    const underWay = drives.flatMap((drive) => (drive === undefined ? [] : [...this.#driveQueue(drive).last]));
     await withLimit(
       Promise.all(underWay.flatMap(([object, change]) => (object.startsWith(`${volume}/`) ? [change] : []))),
       SETTLED_WAIT_MS,
@@ -90,26 +90,27 @@ export class DriveLanes {
   /** Resolves when no change is in progress on these drives. */
   async idle(drives: readonly (Drive | undefined)[]): Promise<void> {
     for (const drive of drives) {
-      while (drive !== undefined && this.#lane(drive).last.size > 0) await Promise.all(this.#lane(drive).last.values());
+      while (drive !== undefined && this.#driveQueue(drive).last.size > 0)
+        await Promise.all(this.#driveQueue(drive).last.values());
     }
   }
 
   /** Counts the drive as overdue until `done` settles. */
   #markOverdue(drive: Drive, done: Promise<unknown>): void {
-    const lane = this.#lane(drive);
-    lane.overdue++;
+    const driveQueue = this.#driveQueue(drive);
+    driveQueue.overdue++;
     const finish = (): void => {
-      lane.overdue--;
+      driveQueue.overdue--;
     };
     done.then(finish, finish);
   }
 
-  #lane(drive: Drive): Lane {
-    let lane = this.#lanes.get(drive);
-    if (lane === undefined) {
-      lane = { last: new InFlightMap(), pending: 0, overdue: 0 };
-      this.#lanes.set(drive, lane);
+  #driveQueue(drive: Drive): DriveQueue {
+    let driveQueue = this.#driveQueues.get(drive);
+    if (driveQueue === undefined) {
+      driveQueue = { last: new InFlightMap(), pending: 0, overdue: 0 };
+      this.#driveQueues.set(drive, driveQueue);
     }
-    return lane;
+    return driveQueue;
   }
 }

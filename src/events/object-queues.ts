@@ -1,13 +1,13 @@
 /**
- * Chooses the next event to send. The events of one object form a lane and are sent in order. A lane whose first event
+ * Chooses the next event to send. The events of one object form a queue and are sent in order. A queue whose first event
  * failed is parked until the next retry round, so that it holds up no other object.
  */
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 
-/** Further events of a lane are kept on disk only. */
+/** Further events of a queue are kept on disk only. */
 const CACHED_MAX = 16;
 
-export interface Lane<E extends QueueRecord> {
+export interface ObjectQueue<E extends QueueRecord> {
   readonly path: string;
   /** Never empty. The other fields describe the first event. */
   readonly events: [QueuedEvent<E>, ...QueuedEvent<E>[]];
@@ -16,13 +16,13 @@ export interface Lane<E extends QueueRecord> {
   failedAt: number | undefined;
 }
 
-export class Lanes<E extends QueueRecord> {
-  readonly #byPath = new Map<string, Lane<E>>();
-  /** Lanes whose first event has not been attempted. */
-  readonly #ready: Lane<E>[] = [];
-  readonly #parked: Lane<E>[] = [];
-  /** Lanes that a retry round has released. */
-  #due: Lane<E>[] = [];
+export class ObjectQueues<E extends QueueRecord> {
+  readonly #byPath = new Map<string, ObjectQueue<E>>();
+  /** Queues whose first event has not been attempted. */
+  readonly #ready: ObjectQueue<E>[] = [];
+  readonly #parked: ObjectQueue<E>[] = [];
+  /** Queues that a retry round has released. */
+  #due: ObjectQueue<E>[] = [];
   #wasRetry = false;
 
   constructor(
@@ -38,28 +38,28 @@ export class Lanes<E extends QueueRecord> {
     return this.#hasNew || (mayRetry && this.#due.length > 0);
   }
 
-  /** Alternates between retries and new events. Returns undefined if the next event has to wait in its lane. */
-  async next(mayRetry: boolean): Promise<Lane<E> | undefined> {
+  /** Alternates between retries and new events. Returns undefined if the next event has to wait in its queue. */
+  async next(mayRetry: boolean): Promise<ObjectQueue<E> | undefined> {
     this.#wasRetry = mayRetry && this.#due.length > 0 && !(this.#wasRetry && this.#hasNew);
     return this.#wasRetry ? this.#due.shift() : (this.#ready.shift() ?? this.#take());
   }
 
   /** Call when the first event has left the queue. */
-  advance(lane: Lane<E>): void {
-    if (lane.events.length === 1) return void this.#byPath.delete(lane.path);
-    lane.events.shift();
-    lane.rejections = 0;
-    lane.failedAt = undefined;
-    this.#ready.push(lane);
+  advance(objectQueue: ObjectQueue<E>): void {
+    if (objectQueue.events.length === 1) return void this.#byPath.delete(objectQueue.path);
+    objectQueue.events.shift();
+    objectQueue.rejections = 0;
+    objectQueue.failedAt = undefined;
+    this.#ready.push(objectQueue);
   }
 
-  park(lane: Lane<E>, attempts: number): void {
-    for (const queued of lane.events.slice(0, CACHED_MAX)) this.queue.evict(queued);
-    lane.failedAt = attempts;
-    this.#parked.push(lane);
+  park(objectQueue: ObjectQueue<E>, attempts: number): void {
+    for (const queued of objectQueue.events.slice(0, CACHED_MAX)) this.queue.evict(queued);
+    objectQueue.failedAt = attempts;
+    this.#parked.push(objectQueue);
   }
 
-  /** Releases the lanes that have been parked longest, until `limit` are due. */
+  /** Releases the queues that have been parked longest, until `limit` are due. */
   release(limit: number): void {
     this.#due = this.#due.concat(this.#parked.splice(0, Math.max(0, limit - this.#due.length)));
   }
@@ -68,7 +68,7 @@ export class Lanes<E extends QueueRecord> {
     return this.#ready.length > 0 || this.queue.hasNext;
   }
 
-  async #take(): Promise<Lane<E> | undefined> {
+  async #take(): Promise<ObjectQueue<E> | undefined> {
     const queued = this.queue.take();
     if (queued === undefined) return undefined;
     const event = await this.queue.read(queued);
@@ -81,8 +81,8 @@ export class Lanes<E extends QueueRecord> {
       if (busy.events.push(queued) > CACHED_MAX || busy.failedAt !== undefined) this.queue.evict(queued);
       return undefined;
     }
-    const lane: Lane<E> = { path: event.path, events: [queued], rejections: 0, failedAt: undefined };
-    this.#byPath.set(lane.path, lane);
-    return lane;
+    const objectQueue: ObjectQueue<E> = { path: event.path, events: [queued], rejections: 0, failedAt: undefined };
+    this.#byPath.set(objectQueue.path, objectQueue);
+    return objectQueue;
   }
 }

@@ -1,4 +1,4 @@
-/** Healing over a life's drives, with timers that run faster. */
+/** Healing over a test set's drives, with timers that run faster. */
 import { StorageError } from '../../../src/base/index.js';
 import { Activity } from '../../../src/store/activity.js';
 import { DamageNotices } from '../../../src/store/heal/damage-notices.js';
@@ -6,20 +6,20 @@ import { StoreHealing } from '../../../src/store/heal/healing.js';
 import type { Schedule } from '../../../src/base/index.js';
 import { isBucketName } from '../../../src/store/buckets/bucket-name.js';
 import type { HealItem } from '../../../src/store/heal/types.js';
-import type { Life } from '../life.js';
+import type { TestSet } from '../test-set.js';
 
 const FASTER = 50;
 
 /** Every pause takes a fiftieth of its time. */
-export const hurry: Schedule = (callback, delayMs) => {
+export const fastPause: Schedule = (callback, delayMs) => {
   const timer = setTimeout(callback, delayMs / FASTER);
   return () => clearTimeout(timer);
 };
 
-/** Healing whose notices the life's operations reach. */
-export function healingOf(life: Life): StoreHealing {
+/** Healing whose notices the test set's operations reach. */
+export function healingOf(testSet: TestSet): StoreHealing {
   const listBuckets = async (): Promise<{ name: string; createdMs: number }[]> => {
-    const volumes = await life.drives.find((_, slot) => life.naughty[slot]!.state === 'online')!.listVolumes();
+    const volumes = await testSet.drives.find((_, slot) => testSet.faulty[slot]!.state === 'online')!.listVolumes();
     return volumes.filter(({ name }) => isBucketName(name));
   };
   const objects = {
@@ -29,14 +29,14 @@ export function healingOf(life: Life): StoreHealing {
     remove: () => Promise.resolve(),
   };
   const notices = new DamageNotices();
-  life.context = { ...life.context, notices };
+  testSet.context = { ...testSet.context, notices };
   return new StoreHealing({
-    context: life.context,
+    context: testSet.context,
     notices,
     listBuckets,
-    schedule: hurry,
+    schedule: fastPause,
     objects,
-    activity: new Activity(life.context.clock),
+    activity: new Activity(testSet.context.clock),
   });
 }
 
@@ -49,8 +49,8 @@ export async function wanting(healing: StoreHealing): Promise<HealItem[]> {
 }
 
 /** Notes of missed changes on all drives, or of one drive only: on a busy machine others may have been late as well. */
-export async function notes(life: Life, slot?: number): Promise<number> {
-  const lists = await Promise.all(life.drives.map((drive) => drive.listMissed(1000)));
+export async function journalEntries(testSet: TestSet, slot?: number): Promise<number> {
+  const lists = await Promise.all(testSet.drives.map((drive) => drive.listMissed(1000)));
   return lists.flat().reduce((sum, missed) => sum + (slot === undefined || missed.slot === slot ? missed.count : 0), 0);
 }
 

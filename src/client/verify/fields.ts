@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { fromHeader } from '../header-text.js';
 import type { S3 } from '../s3.js';
 import type { ObjectHead } from '../s3-types.js';
-import type { Facts } from './types.js';
+import type { CompareFields } from './types.js';
 
 const DESCRIPTIVE = /^(content-(type|encoding|language|disposition)|cache-control|expires|x-amz-meta-.*)$/;
 
@@ -19,7 +19,13 @@ interface VersionProperties {
   readonly kmsKey?: string | undefined;
 }
 
-export function factsOf({ etag, metadata, tags, encryption = '', kmsKey = '' }: VersionProperties): Facts {
+export function compareFieldsOf({
+  etag,
+  metadata,
+  tags,
+  encryption = '',
+  kmsKey = '',
+}: VersionProperties): CompareFields {
   const values = new Map([...metadata].map(([name, value]) => [name.toLowerCase(), String(value)]));
   const mode = values.get('x-amz-object-lock-mode')?.toUpperCase();
   const untilSeconds = Math.floor(Date.parse(values.get('x-amz-object-lock-retain-until-date') ?? '') / 1000);
@@ -36,12 +42,18 @@ export function factsOf({ etag, metadata, tags, encryption = '', kmsKey = '' }: 
   };
 }
 
-/** The headers of a request for `factsOfHead`. Without the first, a server may answer for its replication target. */
+/** The headers of a request for `compareFieldsOfHead`. Without the first, a server may answer for its replication target. */
 export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
 
-export function factsOfHead({ etag, headers }: ObjectHead, tags: string): Facts {
+export function compareFieldsOfHead({ etag, headers }: ObjectHead, tags: string): CompareFields {
   const kmsKey = headers['x-amz-server-side-encryption-aws-kms-key-id']?.toString();
-  return factsOf({ etag, metadata: Object.entries(headers), tags, encryption: encryptionOfHead({ headers }), kmsKey });
+  return compareFieldsOf({
+    etag,
+    metadata: Object.entries(headers),
+    tags,
+    encryption: encryptionOfHead({ headers }),
+    kmsKey,
+  });
 }
 
 export function encryptionOfHead({ headers }: Pick<ObjectHead, 'headers'>): 'SSE-S3' | 'SSE-KMS' | undefined {
@@ -58,7 +70,7 @@ export async function tagsOfHead(s3: S3, bucket: string, head: ObjectHead, versi
 }
 
 /** The names of the facts in which a copy differs. A target may add a content type and encryption by default. */
-export function differingFacts(original: Facts, copy: Facts): string[] {
+export function differingFields(original: CompareFields, copy: CompareFields): string[] {
   const isDefault = (name: string): boolean =>
     ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
   return Object.keys({ ...original, ...copy }).filter(

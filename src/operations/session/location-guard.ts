@@ -5,26 +5,26 @@
 import { existsSync } from 'node:fs';
 import { parse, resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
-import type { LocalPlace, Place, RemotePlace } from '../transfer/place.js';
+import type { LocalLocation, Location, RemoteLocation } from '../transfer/location.js';
 
 /**
- * How a command uses a place: only reads it (`look`), copies from it (`source`), writes to it (`target`), removes one
+ * How a command uses a location: only reads it (`look`), copies from it (`source`), writes to it (`target`), removes one
  * item (`remove`), or removes all its contents (`clear`).
  */
-export type PlaceUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
+export type LocationUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
 
 /**
  * Throws a UsageError that explains the problem and the fix.
  * @param isDangerous allows clearing a whole server
  */
-export function refuseUnsafeTarget(place: Place, use: PlaceUse, isDangerous = false): void {
-  if (place.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
-  if (place.kind === 'local') refuseLocal(place, use);
-  else if (use !== 'look') refuseRemote(place, use, isDangerous);
+export function refuseUnsafeTarget(location: Location, use: LocationUse, isDangerous = false): void {
+  if (location.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
+  if (location.kind === 'local') refuseLocal(location, use);
+  else if (use !== 'look') refuseRemote(location, use, isDangerous);
 }
 
 /** Rejects the remote paths of other tools, and `-`, which would otherwise become local names. */
-export function refuseForeignSyntax(text: string, use: PlaceUse, isAlias: (name: string) => boolean): void {
+export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (name: string) => boolean): void {
   if (use === 'look') return;
   const forLocal = `For a local path, use \`./${text}\`.`;
   if (text === '-' && use === 'target')
@@ -45,7 +45,7 @@ export function refuseForeignSyntax(text: string, use: PlaceUse, isAlias: (name:
 
 const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
-function refuseRemote({ text, alias, bucket, key }: RemotePlace, use: PlaceUse, isDangerous: boolean): void {
+function refuseRemote({ text, alias, bucket, key }: RemoteLocation, use: LocationUse, isDangerous: boolean): void {
   // Servers other than MinIO allow empty path elements in a key. Such a key is looked up before it is used.
   const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
   if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {
@@ -59,7 +59,7 @@ function refuseRemote({ text, alias, bucket, key }: RemotePlace, use: PlaceUse, 
   }
 }
 
-function refuseLocal({ text }: LocalPlace, use: PlaceUse): void {
+function refuseLocal({ text }: LocalLocation, use: LocationUse): void {
   const first = /^([\w-]+)\//.exec(text)?.[1];
   if (first !== undefined && !existsSync(first)) {
     throw new UsageError(

@@ -6,7 +6,7 @@
 import { assert } from './errors.js';
 
 /** A range of a buffer that the thread retains. */
-export interface SharedPlace {
+export interface SharedRange {
   readonly memory: number;
   readonly offset: number;
   readonly length: number;
@@ -25,14 +25,14 @@ const KEPT_BYTES_MIN = 8 * 1024 * 1024;
 const KEPT_MAX = 2;
 
 /** The side that has the chunks. */
-export class PlaceSender {
+export class RangeSender {
   readonly #kept: SharedArrayBuffer[] = [];
   #next = 0;
 
   constructor(private readonly thread: { postMessage(message: RetainedMemory): void }) {}
 
   /** The representation of a chunk in the next message to the thread. */
-  placeOf(chunk: Uint8Array): Uint8Array | SharedPlace {
+  rangeOf(chunk: Uint8Array): Uint8Array | SharedRange {
     const { buffer, byteOffset: offset, length } = chunk;
     if (!(buffer instanceof SharedArrayBuffer) || buffer.byteLength < KEPT_BYTES_MIN) return chunk;
     let memory = this.#kept.indexOf(buffer);
@@ -46,14 +46,14 @@ export class PlaceSender {
 }
 
 /** The thread's side. */
-export class PlaceReceiver {
+export class RangeReceiver {
   readonly #kept: SharedArrayBuffer[] = [];
 
   keep({ memory, buffer }: RetainedMemory): void {
     this.#kept[memory] = buffer;
   }
 
-  bytesOf(chunk: Uint8Array | SharedPlace): Uint8Array {
+  bytesOf(chunk: Uint8Array | SharedRange): Uint8Array {
     if (chunk instanceof Uint8Array) return chunk;
     const buffer = this.#kept[chunk.memory];
     assert(buffer, 'a thread receives a shared buffer before any reference into it');
