@@ -5,10 +5,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { defaultEncryption } from '../../src/bucket/index.js';
 import { parseKmsKeys } from '../../src/content/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
-import { ACCESS_KEY, openApi, SECRET_KEY, type DoorFixture } from '../s3/api-fixture.js';
+import { ACCESS_KEY, openApi, SECRET_KEY, type ApiFixture } from '../s3/api-fixture.js';
 import { runMts, type Ended } from './mts.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi({
     realTime: true,

@@ -17,7 +17,7 @@ import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 import { Directory } from '../../src/iam/index.js';
-import { openApi, override, type DoorFixture } from './api-fixture.js';
+import { openApi, override, type ApiFixture } from './api-fixture.js';
 import { presign, rawRequest, request } from './requester.js';
 
 const statement = (Effect: string, Action: string | string[], Resource: string | string[]): object => ({
@@ -126,7 +126,7 @@ describe('a change that depends on the tags of an object', () => {
 });
 
 describe('a user with limited permissions', () => {
-  let api: DoorFixture;
+  let api: ApiFixture;
   let root: S3Client;
   let ada: S3Client;
   beforeAll(async () => {

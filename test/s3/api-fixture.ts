@@ -15,7 +15,7 @@ import { MemoryStore } from '../doubles/memory-store.js';
 
 export { ACCESS_KEY, NOW_MS, SECRET_KEY };
 
-export interface DoorFixture<S extends ObjectStore = MemoryStore> {
+export interface ApiFixture<S extends ObjectStore = MemoryStore> {
   readonly port: number;
   readonly store: S;
   readonly clock: Clock & { nowMs: number };
@@ -46,7 +46,7 @@ interface ApiOptions {
 /** @param wrap may put something around the store, e.g. to make it fail. */
 export function openApi(
   options: ApiOptions & { wrap?: (store: MemoryStore) => ObjectStore } = {},
-): Promise<DoorFixture> {
+): Promise<ApiFixture> {
   const store = new MemoryStore();
   return open(store, options.wrap?.(store) ?? store, options, () => Promise.resolve());
 }
@@ -60,7 +60,7 @@ export function onEachStore(tests: (backend: Backend) => void): void {
 }
 
 /** The S3 API over a store of either kind; with the real clock. */
-export async function openDoorOn(backend: Backend, options: ApiOptions = {}): Promise<DoorFixture<ObjectStore>> {
+export async function openApiOn(backend: Backend, options: ApiOptions = {}): Promise<ApiFixture<ObjectStore>> {
   const { store, close } =
     backend === 'drives' ? await openDriveStore() : { store: new MemoryStore(), close: () => Promise.resolve() };
   return open(store, store, { realTime: true, ...options }, close);
@@ -71,7 +71,7 @@ async function open<S extends ObjectStore>(
   served: ObjectStore,
   options: ApiOptions,
   closeStore: () => Promise<void>,
-): Promise<DoorFixture<S>> {
+): Promise<ApiFixture<S>> {
   const errors: string[] = [];
   const warnings: string[] = [];
   const log: Log = {

@@ -6,9 +6,9 @@ import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { encodeChunk, STREAM_BEGIN } from '../../src/content/write/s2/chunk.js';
-import { openApi, type DoorFixture } from './api-fixture.js';
+import { openApi, type ApiFixture } from './api-fixture.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi({ realTime: true });
 });

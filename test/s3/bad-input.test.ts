@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openApi, type DoorFixture } from './api-fixture.js';
+import { openApi, type ApiFixture } from './api-fixture.js';
 import { exchange, rawRequest, request, sign } from './requester.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi();
   await api.store.makeBucket('photos', {});

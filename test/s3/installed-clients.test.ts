@@ -1,14 +1,18 @@
 /** Requests of installed clients that MinIO accepts, and the checks that still apply to them. */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openApi, type DoorFixture } from './api-fixture.js';
-import { md5, presign, rawRequest, request, sign, type RawAnswer } from './requester.js';
+import { openApi, type ApiFixture } from './api-fixture.js';
+import { md5, presign, rawRequest, request, sign, type RawResponse } from './requester.js';
 
-let api: DoorFixture;
-const send = (method: string, target: string, body = '', headers: Record<string, string> = {}): Promise<RawAnswer> =>
+let api: ApiFixture;
+const send = (method: string, target: string, body = '', headers: Record<string, string> = {}): Promise<RawResponse> =>
   request(api.port, { method, target, body, headers });
-const follow = (method: string, target: string, headers: Record<string, string> = {}, body = ''): Promise<RawAnswer> =>
-  rawRequest(api.port, { method, target, headers: { host: '127.0.0.1', ...headers }, body });
+const follow = (
+  method: string,
+  target: string,
+  headers: Record<string, string> = {},
+  body = '',
+): Promise<RawResponse> => rawRequest(api.port, { method, target, headers: { host: '127.0.0.1', ...headers }, body });
 
 beforeAll(async () => {
   api = await openApi({ domains: ['example.test'] });
@@ -18,7 +22,7 @@ beforeAll(async () => {
 afterAll(() => api.close());
 
 /** A presigned PUT whose signed header is only in the query. */
-function putWithQueryHeader(path: string, name: string, value: string): Promise<RawAnswer> {
+function putWithQueryHeader(path: string, name: string, value: string): Promise<RawResponse> {
   const query = `${name}=${encodeURIComponent(value)}`;
   return follow('PUT', presign({ method: 'PUT', path, query, signedHeaders: { [name]: value } }));
 }
@@ -65,7 +69,7 @@ it('treats a URL with a signature of a CDN as anonymous', async () => {
 });
 
 it('accepts another region only for discovery', async () => {
-  const inRegion = (target: string, region = 'eu-west-1'): Promise<RawAnswer> =>
+  const inRegion = (target: string, region = 'eu-west-1'): Promise<RawResponse> =>
     request(api.port, { method: 'GET', target, region });
   expect((await inRegion('/photos?location')).body).toContain('>us-east-1<');
   expect(await inRegion('/photos/cat?location')).toMatchObject({

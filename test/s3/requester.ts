@@ -157,7 +157,7 @@ export function encodeChunks(seed: Signed, plan: ChunkPlan): Buffer {
   return Buffer.concat(out);
 }
 
-export interface RawAnswer {
+export interface RawResponse {
   readonly status: number;
   /** Lower-case names. */
   readonly headers: Record<string, string>;
@@ -169,7 +169,7 @@ export interface RawAnswer {
 }
 
 /** Signs and sends one request on a connection of its own. */
-export function request(port: number, spec: RequestSpec): Promise<RawAnswer> {
+export function request(port: number, spec: RequestSpec): Promise<RawResponse> {
   const { headers } = sign(spec);
   return rawRequest(port, { ...spec, headers: withLength(headers, spec.body) });
 }
@@ -188,7 +188,7 @@ export function rawRequest(
     headers: Readonly<Record<string, string>> | readonly string[];
     body?: string | Buffer;
   },
-): Promise<RawAnswer> {
+): Promise<RawResponse> {
   const lines = Array.isArray(spec.headers)
     ? (spec.headers as string[])
     : Object.entries(spec.headers).map(([name, value]) => `${name}: ${value}`);
@@ -200,7 +200,7 @@ export function rawRequest(
 }
 
 /** Sends bytes and collects the answer until the server closes, or the answer is complete. */
-export function exchange(port: number, bytes: Buffer): Promise<RawAnswer> {
+export function exchange(port: number, bytes: Buffer): Promise<RawResponse> {
   return new Promise((resolve, reject) => {
     const pieces: Buffer[] = [];
     const socket = connect(port, '127.0.0.1', () => socket.write(bytes));
@@ -219,7 +219,7 @@ export function exchange(port: number, bytes: Buffer): Promise<RawAnswer> {
   });
 }
 
-function parseAnswer(bytes: Buffer, isHead: boolean): RawAnswer | undefined {
+function parseAnswer(bytes: Buffer, isHead: boolean): RawResponse | undefined {
   let text = bytes.toString('latin1');
   const wasContinued = text.startsWith('HTTP/1.1 100');
   if (wasContinued) text = text.slice(text.indexOf('\r\n\r\n') + 4);

@@ -8,13 +8,13 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { openApi, type DoorFixture } from './api-fixture.js';
+import { openApi, type ApiFixture } from './api-fixture.js';
 
 const TABLE = ['id,name', ...Array.from({ length: 20_000 }, (_, index) => `${index},name ${index}`)].join('\n');
 const WIDE = 'é😀'.repeat(150_000);
 const CSV = { FileHeaderInfo: 'USE' } as const;
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi({ realTime: true });
   const s3 = api.client();

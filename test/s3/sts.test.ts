@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Directory, type Values } from '../../src/iam/index.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
-import { openApi, type DoorFixture } from './api-fixture.js';
+import { openApi, type ApiFixture } from './api-fixture.js';
 
 const PEOPLE = {
   ada: { policy: 'own-folder,deleted', preferred_username: 'ada-l' },
@@ -38,7 +38,7 @@ const POLICIES: Readonly<Record<string, object>> = {
 
 let provider: OpenIdProvider;
 let ldap: LdapServer;
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   [provider, ldap] = await Promise.all([OpenIdProvider.start(PEOPLE, ['app', 'staff']), LdapServer.start()]);
   const directory = new Directory();

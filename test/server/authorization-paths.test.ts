@@ -12,7 +12,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
 import { operations, type OperationName } from '../../src/s3/operations.js';
 import { sealPayload } from '../../src/wire/index.js';
-import { presign, rawRequest, request, type RawAnswer } from '../s3/requester.js';
+import { presign, rawRequest, request, type RawResponse } from '../s3/requester.js';
 import { Visitor } from '../web/visitor.js';
 import { AccessServer, policyOf, ROOT, type Keys } from './access-fixture.js';
 import { formOf, s3Request, type TableRequest } from './table-requests.js';
@@ -53,15 +53,15 @@ class Scene {
     this.versionId = (await this.asRoot('PUT', OBJECT, headers, 'content')).headers['x-amz-version-id'] ?? '';
   }
 
-  asRoot(method: string, target: string, headers = {}, body = ''): Promise<RawAnswer> {
+  asRoot(method: string, target: string, headers = {}, body = ''): Promise<RawResponse> {
     return this.signed({ method, target, headers, body }, ROOT);
   }
 
-  signed(sent: TableRequest, keys: Keys = this.user): Promise<RawAnswer> {
+  signed(sent: TableRequest, keys: Keys = this.user): Promise<RawResponse> {
     return request(this.server.port, { ...sent, ...keys, timeMs: Date.now() });
   }
 
-  presigned({ method, target, headers, body }: TableRequest): Promise<RawAnswer> {
+  presigned({ method, target, headers, body }: TableRequest): Promise<RawResponse> {
     const [path = '', query] = target.split('?');
     const options = { method, path, signedHeaders: headers, ...this.user, timeMs: Date.now() };
     return rawRequest(this.server.port, {
@@ -322,7 +322,7 @@ it('refuses the calls of a peer site that the owner of its service account is de
     svcAcctParent: scene.user.accessKey,
     peers: Object.fromEntries([await site('a', scene.server), await site('b', peer)]),
   };
-  const call = (path: string, body: string | Buffer, keys: Keys = siteKey): Promise<RawAnswer> =>
+  const call = (path: string, body: string | Buffer, keys: Keys = siteKey): Promise<RawResponse> =>
     scene.signed({ method: 'PUT', target: `/minio/admin/v3/site-replication/peer/${path}`, headers: {}, body }, keys);
   const sealed = await sealPayload(scene.user.secretKey, Buffer.from(JSON.stringify(join)));
   expect((await call('join', sealed, scene.user)).status).toBe(200);

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { StorageError, silentLog } from '../../src/base/index.js';
 import { defaultBuckets } from '../../src/server/settings/index.js';
 import { createDefaultBuckets } from '../../src/server/upkeep/default-buckets.js';
-import { openDoorOn, override, openApi } from '../s3/api-fixture.js';
+import { openApiOn, override, openApi } from '../s3/api-fixture.js';
 
 it('creates the missing buckets with their anonymous access, and leaves existing ones private', async () => {
-  const api = await openDoorOn('drives');
+  const api = await openApiOn('drives');
   await api.store.makeBucket('existing', {});
   const buckets = defaultBuckets({ MINIO_DEFAULT_BUCKETS: 'logs, assets:download;existing:public' });
   const stop = await createDefaultBuckets(buckets, api.store, silentLog);

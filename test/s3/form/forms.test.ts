@@ -3,9 +3,9 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clientSize, isCompressed } from '../../../src/content/index.js';
 import { readForm } from '../../../src/s3/form/reader.js';
-import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
+import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type ApiFixture } from '../api-fixture.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi({ compression: () => ({ extensions: ['.txt'], types: [], includesEncrypted: false }) });
   await api.store.makeBucket('photos', {});

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { writeZip } from '../../../src/zip/index.js';
 import type { ObjectStore } from '../../../src/store/index.js';
-import { request, type RawAnswer } from '../requester.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
+import { request, type RawResponse } from '../requester.js';
+import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 
 onEachStore((backend) => {
   it('lists and reads the files in a zip archive', async () => {
-    const api: DoorFixture<ObjectStore> = await openDoorOn(backend);
-    const ask = (method: string, target: string, headers = {}, body?: Buffer): Promise<RawAnswer> =>
+    const api: ApiFixture<ObjectStore> = await openApiOn(backend);
+    const ask = (method: string, target: string, headers = {}, body?: Buffer): Promise<RawResponse> =>
       request(api.port, {
         method,
         target: `/zips${target}`,

@@ -14,15 +14,15 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openApi, openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
+import { openApi, openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
 
 onEachStore((backend) => {
-  let api: DoorFixture<ObjectStore>;
+  let api: ApiFixture<ObjectStore>;
   let s3: S3Client;
   beforeAll(async () => {
-    api = await openDoorOn(backend);
+    api = await openApiOn(backend);
     s3 = api.client();
   });
   afterAll(() => api.close());

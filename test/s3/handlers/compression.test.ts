@@ -20,7 +20,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parseKmsKeys, transformations, type CompressionRules } from '../../../src/content/index.js';
 import type { ObjectStore } from '../../../src/store/index.js';
-import { onEachStore, openDoorOn, type DoorFixture } from '../api-fixture.js';
+import { onEachStore, openApiOn, type ApiFixture } from '../api-fixture.js';
 
 const MIB = 1024 * 1024;
 const Bucket = 'texts';
@@ -30,11 +30,11 @@ const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).diges
 
 onEachStore((backend) => {
   let rules: CompressionRules | undefined;
-  let api: DoorFixture<ObjectStore>;
+  let api: ApiFixture<ObjectStore>;
   let s3: S3Client;
   beforeAll(async () => {
     rules = { extensions: ['.txt'], types: ['text/*'], includesEncrypted: false };
-    api = await openDoorOn(backend, { kms, compression: () => rules });
+    api = await openApiOn(backend, { kms, compression: () => rules });
     s3 = api.client();
     await s3.send(new CreateBucketCommand({ Bucket }));
   });

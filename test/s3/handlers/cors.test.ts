@@ -1,31 +1,31 @@
 import { GetBucketCorsCommand, PutBucketCorsCommand, type CORSRule } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { ObjectStore } from '../../../src/store/index.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
-import { request, type RawAnswer } from '../requester.js';
+import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
+import { request, type RawResponse } from '../requester.js';
 
 const Bucket = 'site';
 
 onEachStore((backend) => {
-  let door: DoorFixture<ObjectStore>;
+  let api: ApiFixture<ObjectStore>;
   beforeAll(async () => {
-    door = await openDoorOn(backend);
-    await door.store.makeBucket(Bucket, {});
+    api = await openApiOn(backend);
+    await api.store.makeBucket(Bucket, {});
   });
-  afterAll(() => door.close());
+  afterAll(() => api.close());
 
-  const ask = (method: string, headers: Record<string, string>): Promise<RawAnswer> =>
-    request(door.port, { method, target: `/${Bucket}/absent`, headers, timeMs: Date.now() });
-  const preflight = (origin: string, method: string, wanted?: string): Promise<RawAnswer> =>
+  const ask = (method: string, headers: Record<string, string>): Promise<RawResponse> =>
+    request(api.port, { method, target: `/${Bucket}/absent`, headers, timeMs: Date.now() });
+  const preflight = (origin: string, method: string, wanted?: string): Promise<RawResponse> =>
     ask('OPTIONS', {
       origin,
       'access-control-request-method': method,
       ...(wanted !== undefined && { 'access-control-request-headers': wanted }),
     });
   const put = (...CORSRules: CORSRule[]): Promise<unknown> =>
-    door.client().send(new PutBucketCorsCommand({ Bucket, CORSConfiguration: { CORSRules } }));
+    api.client().send(new PutBucketCorsCommand({ Bucket, CORSConfiguration: { CORSRules } }));
 
-  it('lets pages use a bucket as its CORS rules say', async () => {
+  it('applies the CORS rules of a bucket', async () => {
     const rules: CORSRule[] = [
       {
         ID: 'editors',
@@ -39,7 +39,7 @@ onEachStore((backend) => {
     ];
     expect((await preflight('https://anyone', 'PUT')).status).toBe(204);
     await put(...rules);
-    expect((await door.client().send(new GetBucketCorsCommand({ Bucket }))).CORSRules).toEqual(rules);
+    expect((await api.client().send(new GetBucketCorsCommand({ Bucket }))).CORSRules).toEqual(rules);
 
     expect(await preflight('https://edit.example.com', 'PUT', 'X-Amz-Date')).toMatchObject({
       status: 200,
@@ -66,13 +66,13 @@ onEachStore((backend) => {
     expect(read.headers['access-control-allow-credentials']).toBeUndefined();
     expect((await ask('DELETE', { origin: 'https://anyone' })).headers['access-control-allow-origin']).toBeUndefined();
 
-    expect((await request(door.port, { method: 'DELETE', target: `/${Bucket}?cors`, timeMs: Date.now() })).status).toBe(
+    expect((await request(api.port, { method: 'DELETE', target: `/${Bucket}?cors`, timeMs: Date.now() })).status).toBe(
       204,
     );
     expect((await preflight('https://anyone', 'PUT')).status).toBe(204);
   });
 
-  it('refuses rules that nobody could go by', async () => {
+  it('refuses invalid CORS rules', async () => {
     const rule = { AllowedOrigins: ['https://example.com'], AllowedMethods: ['GET'] };
     for (const wrong of [
       { ...rule, AllowedMethods: ['PATCH'] },

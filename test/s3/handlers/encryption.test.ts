@@ -20,12 +20,12 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isTransformed, parseKmsKeys } from '../../../src/content/index.js';
-import { openApi, type DoorFixture } from '../api-fixture.js';
+import { openApi, type ApiFixture } from '../api-fixture.js';
 
 const kms = parseKmsKeys({ secret: `a-key:${Buffer.alloc(32, 7).toString('base64')}` });
 const HELLO = '"5d41402abc4b2a76b9719d911017c592"';
 const Bucket = 'photos';
-let api: DoorFixture;
+let api: ApiFixture;
 let s3: S3Client;
 beforeAll(async () => {
   api = await openApi({ kms, realTime: true });

@@ -11,13 +11,13 @@ import {
 import { expect, it } from 'vitest';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
+import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 
 const Bucket = 'expiring';
 
 onEachStore((backend) => {
   it('stores the lifecycle rules of a bucket, and reports when each object expires', async () => {
-    const api: DoorFixture<ObjectStore> = await openDoorOn(backend);
+    const api: ApiFixture<ObjectStore> = await openApiOn(backend);
     try {
       const s3 = api.client();
       const put = (...Rules: LifecycleRule[]): Promise<unknown> =>

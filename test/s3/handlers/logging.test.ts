@@ -14,10 +14,10 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { OWNER_ID } from '../../../src/s3/handlers/listing-entries.js';
-import { openApi, type DoorFixture } from '../api-fixture.js';
+import { openApi, type ApiFixture } from '../api-fixture.js';
 import { presign } from '../requester.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 let s3: S3Client;
 beforeAll(async () => {
   api = await openApi({ realTime: true });

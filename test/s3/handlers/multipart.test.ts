@@ -16,19 +16,19 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { crc } from '../../../src/hash/index.js';
-import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
+import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { request } from '../requester.js';
 
 onEachStore((backend) => {
-  let api: DoorFixture<ObjectStore>;
+  let api: ApiFixture<ObjectStore>;
   let s3: S3Client;
   const Bucket = 'photos';
   const PART = Buffer.alloc(5 * 1024 * 1024, 'abcdefghi');
   const TAIL = Buffer.from('the tail');
 
   beforeAll(async () => {
-    api = await openDoorOn(backend);
+    api = await openApiOn(backend);
     s3 = api.client();
     await api.store.makeBucket(Bucket, {});
   });

@@ -19,13 +19,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { Directory } from '../../../src/iam/index.js';
 import type { MemoryStore } from '../../doubles/memory-store.js';
-import { openApi, type DoorFixture } from '../api-fixture.js';
+import { openApi, type ApiFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
 const Bucket = 'locked';
 const NextYear = new Date(Date.UTC(new Date().getUTCFullYear() + 1, 5));
 
-let api: DoorFixture<MemoryStore>;
+let api: ApiFixture<MemoryStore>;
 let s3: S3Client;
 beforeAll(async () => {
   const directory = new Directory();

@@ -15,16 +15,16 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openDoorOn, onEachStore, type DoorFixture } from '../api-fixture.js';
+import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 import type { ObjectStore } from '../../../src/store/index.js';
 import { md5, request } from '../requester.js';
 
 onEachStore((backend) => {
-  let api: DoorFixture<ObjectStore>;
+  let api: ApiFixture<ObjectStore>;
   let s3: S3Client;
   const Bucket = 'photos';
   beforeAll(async () => {
-    api = await openDoorOn(backend);
+    api = await openApiOn(backend);
     s3 = api.client();
     await api.store.makeBucket(Bucket, {});
   });

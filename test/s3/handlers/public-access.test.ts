@@ -17,10 +17,10 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openApi, type DoorFixture } from '../api-fixture.js';
+import { openApi, type ApiFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 let s3: S3Client;
 beforeAll(async () => {
   api = await openApi({ realTime: true });

@@ -1,10 +1,10 @@
 /** A bucket with a quota. */
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
-import { openDoorOn } from '../api-fixture.js';
+import { openApiOn } from '../api-fixture.js';
 
 it('accepts writes up to the quota', async () => {
-  const api = await openDoorOn('drives');
+  const api = await openApiOn('drives');
   const s3 = api.client();
   const put = (size: number): Promise<string> =>
     s3.send(new PutObjectCommand({ Bucket: 'small', Key: `${size}`, Body: 'x'.repeat(size) })).then(

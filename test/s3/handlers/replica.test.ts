@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 import { crc } from '../../../src/hash/index.js';
 import { AccessServer, ROOT, type Keys } from '../../server/access-fixture.js';
-import { md5, presign, rawRequest, request, type RawAnswer } from '../requester.js';
+import { md5, presign, rawRequest, request, type RawResponse } from '../requester.js';
 
 type Headers = Record<string, string>;
 
@@ -49,7 +49,7 @@ class Target {
     return new Target(this.server, keys);
   }
 
-  send(method: string, path: string, headers: Headers = {}, body: string | Buffer = ''): Promise<RawAnswer> {
+  send(method: string, path: string, headers: Headers = {}, body: string | Buffer = ''): Promise<RawResponse> {
     return request(this.server.port, {
       method,
       target: `/bkt/${path}`,
@@ -64,17 +64,17 @@ class Target {
     expect((await this.send(method, path, { 'content-md5': md5(body) }, body)).status).toBe(200);
   }
 
-  put(id: string, body: string | Buffer, headers: Headers = {}): Promise<RawAnswer> {
+  put(id: string, body: string | Buffer, headers: Headers = {}): Promise<RawResponse> {
     const all = { ...REPLICA, ...at(1), 'x-minio-source-etag': etagOf(body), ...headers };
     return this.send('PUT', `key?versionId=${id}`, all, body);
   }
 
-  update(id: string, headers: Headers): Promise<RawAnswer> {
+  update(id: string, headers: Headers): Promise<RawResponse> {
     const copy = { 'x-amz-copy-source': `bkt/key?versionId=${id}`, 'x-amz-tagging-directive': 'REPLACE' };
     return this.send('PUT', `key?versionId=${id}`, { ...REPLICA, ...at(1), ...copy, ...headers });
   }
 
-  remove(id: string, headers: Headers = {}): Promise<RawAnswer> {
+  remove(id: string, headers: Headers = {}): Promise<RawResponse> {
     return this.send('DELETE', `key?versionId=${id}`, { ...REPLICA, ...headers });
   }
 
@@ -93,7 +93,7 @@ class Target {
   }
 
   /** Uploads one part and completes the upload. */
-  async finish(uploadId: string, part: string | Buffer, headers: Headers): Promise<RawAnswer> {
+  async finish(uploadId: string, part: string | Buffer, headers: Headers): Promise<RawResponse> {
     const { headers: answer } = await this.send('PUT', `key?partNumber=1&uploadId=${uploadId}`, FROM_SOURCE, part);
     return this.send(
       'POST',

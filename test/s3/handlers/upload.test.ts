@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { crc } from '../../../src/hash/index.js';
 import { StorageError } from '../../../src/base/index.js';
-import { openApi, override, type DoorFixture } from '../api-fixture.js';
+import { openApi, override, type ApiFixture } from '../api-fixture.js';
 import { encodeChunks, exchange, md5, rawRequest, request, sha256, sign, type ChunkPlan } from '../requester.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi();
   await api.store.makeBucket('photos', {});

@@ -1,11 +1,11 @@
 import { CreateBucketCommand, GetObjectCommand, HeadObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
-import { openDoorOn } from '../api-fixture.js';
+import { openApiOn } from '../api-fixture.js';
 
 const PREFIX = '.system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c';
 
 it('serves the system and capacity documents of Veeam in every bucket', async () => {
-  const api = await openDoorOn('drives');
+  const api = await openApiOn('drives');
   onTestFinished(() => api.close());
   const s3 = api.client();
   const read = async (name: string, more = {}): Promise<string> => {

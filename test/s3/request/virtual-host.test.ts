@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { bucketOfHost } from '../../../src/s3/request/virtual-host.js';
-import { openApi, type DoorFixture } from '../api-fixture.js';
+import { openApi, type ApiFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi({ domains: ['s3.example.com', 'localhost'] });
   await api.store.makeBucket('photos', {});

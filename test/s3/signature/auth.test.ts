@@ -1,9 +1,9 @@
 import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type DoorFixture } from '../api-fixture.js';
+import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type ApiFixture } from '../api-fixture.js';
 import { presign, rawRequest, request, sign, type RequestSpec } from '../requester.js';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   api = await openApi();
   await api.store.makeBucket('photos', {});

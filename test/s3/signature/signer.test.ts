@@ -2,11 +2,11 @@ import { createHmac } from 'node:crypto';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Directory } from '../../../src/iam/index.js';
-import { openApi, type DoorFixture } from '../api-fixture.js';
+import { openApi, type ApiFixture } from '../api-fixture.js';
 
 const SECRET = 'a-new-secret';
 
-let api: DoorFixture;
+let api: ApiFixture;
 beforeAll(async () => {
   const directory = new Directory();
   const Statement = [{ Effect: 'Allow', Action: ['s3:PutObject'], Resource: ['arn:aws:s3:::*'] }];
