@@ -1,9 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { Args } from '@oclif/core';
+import { plural } from '../src/base/index.js';
 import { loadAdmin, type HealResultItem } from '../src/client/index.js';
 import { loadCluster } from '../src/operations/index.js';
 import { loadRescue, type VerifySummary, type ShardMismatch } from '../src/offline/index.js';
-import { EXIT, Failure, formatSize, loadHealView, plural, renderTable, RescueCommand } from '../src/view/index.js';
+import { EXIT, Failure, formatSize, loadHealView, renderTable, RescueCommand } from '../src/view/index.js';
 
 export default class Verify extends RescueCommand<typeof Verify> {
   static override summary = 'Verify data integrity (bitrot and parity) and identify faulty drives.';

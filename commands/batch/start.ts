@@ -1,16 +1,8 @@
 import { Flags } from '@oclif/core';
-import { sanitize } from '../../src/base/index.js';
+import { plural, sanitize } from '../../src/base/index.js';
 import type { BatchCalls } from '../../src/client/index.js';
 import { loadBatchFiles } from '../../src/operations/index.js';
-import {
-  argument,
-  batchArguments,
-  BatchCommand,
-  EXIT_HELP,
-  failWith,
-  formatSize,
-  plural,
-} from '../../src/view/index.js';
+import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith, formatSize } from '../../src/view/index.js';
 
 export default class BatchStart extends BatchCommand<typeof BatchStart> {
   static override summary = 'Start a batch job from a YAML file.';

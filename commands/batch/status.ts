@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sanitize } from '../../src/base/index.js';
+import { plural, sanitize } from '../../src/base/index.js';
 import type { BatchStatus } from '../../src/client/index.js';
-import { batchArguments, BatchCommand, EXIT, failWith, formatSize, plural } from '../../src/view/index.js';
+import { batchArguments, BatchCommand, EXIT, failWith, formatSize } from '../../src/view/index.js';
 
 const POLL_MS = 1000;
 

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
+import { plural, UsageError } from '../../src/base/index.js';
 import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/index.js';
-import { EXIT, Failure, formatJsonTime, formatSize, plural, RescueCommand } from '../../src/view/index.js';
+import { EXIT, Failure, formatJsonTime, formatSize, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
   static override summary = 'Recover objects from offline drives to a directory or a server.';

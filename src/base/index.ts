@@ -19,6 +19,7 @@ export * from './log.js';
 export * from './most-frequent.js';
 export * from './parallel.js';
 export * from './pause.js';
+export * from './process.js';
 export * from './retry.js';
 export * from './revalidated.js';
 export * from './sanitize.js';

@@ -16,3 +16,12 @@ export const isRecord = (value: unknown): value is Record<string, unknown> =>
 
 /** `1 drive`, `2 drives`. */
 export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+
+/** Percent-decodes the text; returns it unchanged if it is not valid percent-encoding. */
+export function tryDecodeUri(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

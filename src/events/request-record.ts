@@ -1,7 +1,7 @@
 /** The audit record of a request, in MinIO's format. It contains no credentials. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { STATUS_CODES } from 'node:http';
-import { sanitize } from '../base/index.js';
+import { sanitize, tryDecodeUri } from '../base/index.js';
 
 export interface CompletedRequest {
   /** MinIO's name of the call: `PutObject`. */
@@ -57,7 +57,7 @@ export function auditRecord(request: CompletedRequest): object {
     remotehost: request.address,
     requestID: request.id,
     userAgent: headers['user-agent'] ?? '',
-    requestPath: decoded(path),
+    requestPath: tryDecodeUri(path),
     requestHost: headers.host ?? '',
     ...(parameters.length > 0 && { requestQuery: Object.fromEntries(parameters) as object }),
     requestHeader: shown({ ...headers, host: undefined }),
@@ -66,14 +66,6 @@ export function auditRecord(request: CompletedRequest): object {
     ...(requester?.user !== requester?.accessKey && { parentUser: requester?.user }),
     ...(error !== undefined && { error: recorded(error) }),
   };
-}
-
-function decoded(path: string): string {
-  try {
-    return decodeURIComponent(path);
-  } catch {
-    return path;
-  }
 }
 
 function time(name: string, ms: number): Record<string, string> {

@@ -51,7 +51,7 @@ export { listingLine, listingObject, locationUrl } from './objects/listing.js';
 export { printable } from './output/printable.js';
 export { renderTable, type TableOptions } from './output/table.js';
 export { describeTerminal, type Palette, type Terminal } from './output/terminal.js';
-export { formatCallTime, formatRemaining, formatRoughDuration, plural } from './output/short-time.js';
+export { formatCallTime, formatRemaining, formatRoughDuration } from './output/short-time.js';
 export { formatJsonTime, formatLongDuration, formatTime } from './output/time.js';
 export * from './buckets/object-lock.js';
 export * from './buckets/legal-hold.js';

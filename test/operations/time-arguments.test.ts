@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
-import { UsageError } from '../../src/base/index.js';
-import { parseAgeMs, parseCutoff, parseDurationMs, parseRewind } from '../../src/operations/input/time-arguments.js';
+import { parseDurationMs, UsageError } from '../../src/base/index.js';
+import { parseAgeMs, parseCutoff, parseRewind } from '../../src/operations/input/time-arguments.js';
 import { formatJsonTime, formatLongDuration, formatTime } from '../../src/view/output/time.js';
 import { formatRemaining, formatRoughDuration } from '../../src/view/output/short-time.js';
 

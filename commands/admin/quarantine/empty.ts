@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
-import { parseDurationMs, UsageError } from '../../../src/base/index.js';
-import { AdminCommand, EXIT_HELP, Failure, plural } from '../../../src/view/index.js';
+import { parseDurationMs, plural, UsageError } from '../../../src/base/index.js';
+import { AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {
   static override summary = 'Permanently delete the object versions in the quarantine.';

@@ -11,7 +11,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { isErrno, isStorageError, UsageError, type Log } from '../../base/index.js';
+import { isProcessRunning, isStorageError, UsageError, type Log } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { KNOCK_PATH, type Drive } from '../drive.js';
 
@@ -146,16 +146,7 @@ async function readNote(drive: Drive): Promise<Note | undefined> {
 /** True if the note's server has certainly exited: it would still hold the socket, or the machine has rebooted. */
 function isGone(note: Note, self: Note): boolean {
   if (self.network !== '' && note.boot === self.boot) return note.network === self.network;
-  return note.host === self.host && (self.network !== '' || !isRunning(note.process));
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return isErrno(error, 'EPERM');
-  }
+  return note.host === self.host && (self.network !== '' || !isProcessRunning(note.process));
 }
 
 /** Creates the knock file and returns whether a server removed it. False on a drive that no server can write to. */

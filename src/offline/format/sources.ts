@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { UsageError } from '../../base/index.js';
+import { errorMessage, UsageError } from '../../base/index.js';
 import type { Alias } from '../../client/index.js';
 import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -250,5 +250,5 @@ async function isListening(host: string, port: number): Promise<boolean> {
 
 function sentenceOf(error: unknown): string {
   if (error instanceof UsageError) return [error.message, error.hint].filter(Boolean).join('; ');
-  return error instanceof Error ? error.message : String(error);
+  return errorMessage(error);
 }

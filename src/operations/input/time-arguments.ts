@@ -88,5 +88,3 @@ export function parseAgeMs(text: string, flag: string): number {
     throw new UsageError(`Unable to parse ${flag}=\`${text}\`.`, 'Use a duration such as 7d10h31s.');
   return duration;
 }
-
-export { parseDurationMs };

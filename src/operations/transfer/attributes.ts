@@ -1,5 +1,5 @@
 /** Parses `--attr` and `--tags` into object metadata and tags. */
-import { UsageError } from '../../base/index.js';
+import { tryDecodeUri, UsageError } from '../../base/index.js';
 import { encodeTags, STANDARD_HEADERS } from './metadata.js';
 
 const HOW_TO_QUOTE = 'Quote values that contain ";": --attr "Content-Type=\'text/plain;charset=utf-8\'".';
@@ -72,7 +72,7 @@ const TAG_TEXT = /^[\p{L}\p{Z}\p{N}+=._:/@-]*$/u;
 const TAGS_MAX = 10;
 
 /**
- * Parses `k=v&k2=v2` into the value of the tagging header. Escapes such as `%20` are decoded, as in mc.
+ * Parses `k=v&k2=v2` into the value of the tagging header. Escapes such as `%20` are tryDecodeUri, as in mc.
  * @throws UsageError if a tag is invalid in S3
  */
 export function parseTags(texts: readonly string[] | undefined): string | undefined {
@@ -83,7 +83,7 @@ export function parseTags(texts: readonly string[] | undefined): string | undefi
       const at = pair.indexOf('=');
       if (at <= 0)
         throw new UsageError(`The tag \`${pair}\` has no value.`, 'Use the format --tags "key=value&key2=value2".');
-      const [key, value] = [pair.slice(0, at), pair.slice(at + 1)].map(decoded) as [string, string];
+      const [key, value] = [pair.slice(0, at), pair.slice(at + 1)].map(tryDecodeUri) as [string, string];
       if (!TAG_TEXT.test(key) || !TAG_TEXT.test(value))
         throw new UsageError(
           `The tag \`${pair}\` contains a character that S3 does not allow in tags.`,
@@ -101,12 +101,4 @@ export function parseTags(texts: readonly string[] | undefined): string | undefi
   if (tags.size > TAGS_MAX)
     throw new UsageError(`An object can have at most ${TAGS_MAX} tags, but ${tags.size} were specified.`);
   return encodeTags(Object.fromEntries(tags));
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync, appendFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { isErrno } from '../../base/index.js';
+import { isProcessRunning } from '../../base/index.js';
 
 /** What makes two transfers the same: the same bytes going to the same place. */
 export interface SessionKey {
@@ -76,7 +76,7 @@ export class SessionStore {
     const path = this.#path(key);
     const [head, ...parts] = readLines(path);
     if (!isHead(head)) return undefined;
-    if (head.pid !== process.pid && isAlive(head.pid)) return 'busy';
+    if (head.pid !== process.pid && isProcessRunning(head.pid)) return 'busy';
     const finished = new Map(parts.filter(isPart).map((part) => [part.number, part]));
     if (!succeeds(() => this.#write(path, { ...head, pid: process.pid }, finished.values()))) return undefined;
     return new Session(path, head.uploadId, finished);
@@ -139,13 +139,4 @@ function isPart(value: unknown): value is SessionPart {
     typeof part?.etag === 'string' &&
     typeof part.checksum === 'object'
   );
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return isErrno(error, 'EPERM');
-  }
 }

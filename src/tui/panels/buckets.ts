@@ -1,4 +1,5 @@
-import { formatRoughDuration, formatTightSize, plural } from '../../view/index.js';
+import { plural } from '../../base/index.js';
+import { formatRoughDuration, formatTightSize } from '../../view/index.js';
 import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { fit, line, span } from '../line.js';

@@ -1,5 +1,6 @@
 /** Pools, sets and drives: a line or a cell of the map for each drive. */
-import { formatCallTime, formatPercent, formatSize, plural } from '../../view/index.js';
+import { plural } from '../../base/index.js';
+import { formatCallTime, formatPercent, formatSize } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';

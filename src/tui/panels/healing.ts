@@ -1,5 +1,6 @@
 /** Drives being rebuilt, heals started from the dashboard, background healing, and the scanner. */
-import { formatRemaining, formatRoughDuration, formatTightSize, plural } from '../../view/index.js';
+import { plural } from '../../base/index.js';
+import { formatRemaining, formatRoughDuration, formatTightSize } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';

@@ -1,6 +1,7 @@
 /** Background jobs, running ones first. */
+import { plural } from '../../base/index.js';
 import type { JobSummary } from '../../client/index.js';
-import { formatRemaining, plural } from '../../view/index.js';
+import { formatRemaining } from '../../view/index.js';
 import type { PanelBox } from '../layout.js';
 import { fit, line, span, type Line } from '../line.js';
 import type { State } from '../state.js';

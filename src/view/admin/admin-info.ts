@@ -1,6 +1,7 @@
 /** `admin info`, as mc shows it. */
+import { plural } from '../../base/index.js';
 import type { EventTargetStatus, ServerInfo, WireServer } from '../../client/index.js';
-import { formatRoughDuration, plural } from '../output/short-time.js';
+import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';

@@ -1,9 +1,9 @@
 /** `cluster status` as text for a given terminal width, and as a JSON object. */
 import stringWidth from 'string-width';
-import { sanitize } from '../../base/index.js';
+import { plural, sanitize } from '../../base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
 import { drivesSentence, formatPercent, usageSentence, toleranceSentence } from './cluster-summary.js';
-import { formatCallTime, formatRemaining, formatRoughDuration, plural } from '../output/short-time.js';
+import { formatCallTime, formatRemaining, formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
 

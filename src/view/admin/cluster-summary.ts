@@ -1,6 +1,7 @@
 /** The summary lines at the top of every cluster view. */
+import { plural } from '../../base/index.js';
 import type { ClusterState } from '../../operations/index.js';
-import { formatRoughDuration, plural } from '../output/short-time.js';
+import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 
 /** `5 drives online, 1 drive offline`, as in mc. */

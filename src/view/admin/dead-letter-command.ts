@@ -1,11 +1,10 @@
 /** The base of the `event dead-letter` commands. */
 import { Flags, type Command } from '@oclif/core';
 
-import { sanitize, UsageError } from '../../base/index.js';
+import { plural, sanitize, UsageError } from '../../base/index.js';
 import type { DeadLetterEntry, DeadLetterPage, NodeFailure } from '../../client/index.js';
 import { argument } from '../cli/command.js';
 import { Failure, failWith } from '../cli/failure.js';
-import { plural } from '../output/short-time.js';
 import { formatTime } from '../output/time.js';
 import { AdminCommand, type AdminTarget } from './admin-command.js';
 

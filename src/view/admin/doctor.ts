@@ -1,7 +1,6 @@
 /** `doctor`: findings and the migration report as text. Lines are not wrapped, so that commands can be copied. */
-import { sanitize } from '../../base/index.js';
+import { plural, sanitize } from '../../base/index.js';
 import type { FeatureUse, Finding, Support } from '../../doctor/index.js';
-import { plural } from '../output/short-time.js';
 import type { Palette } from '../output/terminal.js';
 
 /** --json lists all. */

@@ -1,9 +1,9 @@
 /** Heal output: mc's colours for an item's state before and after, the progress lines, and the summary. */
-import { escapeControls } from '../../base/index.js';
+import { escapeControls, plural } from '../../base/index.js';
 import type { HealResultDrive, HealResultItem } from '../../client/index.js';
 import type { ClusterState, DriveView } from '../../operations/index.js';
 import { printable } from '../output/printable.js';
-import { formatRemaining, plural } from '../output/short-time.js';
+import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
 

@@ -1,7 +1,7 @@
 /** Background jobs and the scanner as text. */
-import { sanitize } from '../../base/index.js';
+import { plural, sanitize } from '../../base/index.js';
 import type { JobAmount, JobDetails, JobSummary, ScannerSample } from '../../client/index.js';
-import { formatRemaining, plural } from '../output/short-time.js';
+import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import { formatTime } from '../output/time.js';

@@ -1,7 +1,7 @@
 /** Pools, decommissions and rebalances as text. */
-import { sanitize } from '../../base/index.js';
+import { plural, sanitize } from '../../base/index.js';
 import { loadAdmin, type JobDetails, type MovePlan, type PoolInfo, type RebalanceInfo } from '../../client/index.js';
-import { formatRemaining, plural } from '../output/short-time.js';
+import { formatRemaining } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import { jobText } from './jobs.js';

@@ -1,6 +1,7 @@
 /** The output of `admin service`. */
+import { plural } from '../../base/index.js';
 import type { ServiceResult } from '../../client/index.js';
-import { formatRemaining, plural } from '../output/short-time.js';
+import { formatRemaining } from '../output/short-time.js';
 import type { Palette } from '../output/terminal.js';
 
 export interface RestartReport {

@@ -1,7 +1,7 @@
 /** Retentions as `retention` shows them. */
+import { plural } from '../../base/index.js';
 import type { DefaultRetention, NamedVersion, RemoteLocation, Retention } from '../../operations/index.js';
 import { centered, nameOf, versionNote } from './object-lock.js';
-import { plural } from '../output/short-time.js';
 import { formatJsonTime } from '../output/time.js';
 
 const MINUTE_MS = 60_000;

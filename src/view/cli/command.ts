@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { Args, Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
-import { lastValues, lenient, spellBooleans, UsageError } from '../../base/index.js';
+import { lastValues, lenient, spellBooleans, UsageError, withLimit } from '../../base/index.js';
 import type { Encryption } from '../../client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
 import { EXIT } from './exit-codes.js';
@@ -315,7 +315,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     process.once('SIGINT', () => process.exit(code));
     this.#interrupt.abort(new Error('interrupted'));
     const cleanups = Promise.allSettled([...this.#cleanups].map((cleanup) => cleanup()));
-    await Promise.race([cleanups, new Promise((resolve) => setTimeout(resolve, CLEANUP_TIMEOUT_MS))]);
+    await withLimit(cleanups, CLEANUP_TIMEOUT_MS);
     this.#output.flush();
     process.exit(code);
   }

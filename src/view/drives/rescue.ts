@@ -1,6 +1,6 @@
 /** How `rescue scan` shows what is left on drives. */
+import { plural } from '../../base/index.js';
 import type { Counts, DriveCounts, IdentifiedDrive, ScanProblem, ScanReport } from '../../offline/index.js';
-import { plural } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';

@@ -1,4 +1,5 @@
 /** Durations in few characters. */
+import { plural } from '../../base/index.js';
 
 /** `3 days`, `5 hours`, `40 seconds`: the largest unit alone, as mc shows an uptime. */
 export function formatRoughDuration(ms: number): string {
@@ -45,8 +46,4 @@ export function formatCallTime(ms: number): string {
   if (ms < 1) return `${Math.round(ms * 1000)}µs`;
   if (ms < 10) return `${ms.toFixed(1)}ms`;
   return ms < 1000 ? `${Math.round(ms)}ms` : `${(ms / 1000).toFixed(2)}s`;
-}
-
-export function plural(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

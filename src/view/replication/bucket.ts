@@ -1,8 +1,8 @@
 /** Rules, status, backlog and resyncs of bucket replication as text. */
-import { sanitize } from '../../base/index.js';
+import { plural, sanitize } from '../../base/index.js';
 import type { BacklogEntry, RemoteTarget, ReplicationMetrics, ResyncInfo } from '../../client/index.js';
 import type { ReplicationRule } from '../../operations/index.js';
-import { formatRoughDuration, plural } from '../output/short-time.js';
+import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 
 export const amountText = (count = 0, bytes = 0, noun = 'object'): string =>

@@ -1,7 +1,7 @@
 /** Site replication as text. */
-import { sanitize } from '../../base/index.js';
+import { plural, sanitize } from '../../base/index.js';
 import type { Site, SiteDifferences, SiteResyncProgress, SiteResyncResult, SitesStatus } from '../../client/index.js';
-import { formatRoughDuration, plural } from '../output/short-time.js';
+import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { renderTable } from '../output/table.js';
 import { amountText } from './bucket.js';

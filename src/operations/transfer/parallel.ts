@@ -1,2 +1,0 @@
-export { forEachParallel } from '../../base/index.js';
-export { readAhead } from './read-ahead.js';
