@@ -50,14 +50,15 @@ test.each([35, 65])('a dashboard of 160 x 50 shows drive paths of %i characters 
 });
 
 test("the dashboard omits only the errors that doctor's checks expect", async () => {
-  const traced = (funcname: string, statuscode: number, agent: string): string =>
+  const traced = (funcname: string, statuscode: number, agent: string, path = '/'): string =>
     JSON.stringify({
       funcname,
-      path: agent,
+      path,
       http: { request: { headers: { 'User-Agent': [agent] } }, response: { statuscode } },
     });
   const lines = [
-    traced('s3.ListBuckets', 403, DOCTOR_USER_AGENT),
+    traced('s3.Rejected', 403, DOCTOR_USER_AGENT),
+    traced('s3.Rejected', 403, DOCTOR_USER_AGENT, '/bkt'),
     traced('s3.GetBucketPolicy', 404, DOCTOR_USER_AGENT),
     traced('s3.ListBuckets', 403, 'other'),
     traced('s3.GetBucketPolicy', 503, DOCTOR_USER_AGENT),
@@ -71,7 +72,7 @@ test("the dashboard omits only the errors that doctor's checks expect", async ()
     feed.listen();
     await expect.poll(() => feed.value.errors[0]?.status, { timeout: 20_000 }).toBe(503);
     feed.close();
-    expect(feed.value.errors.map(({ path }) => path)).toEqual([DOCTOR_USER_AGENT, 'other']);
+    expect(feed.value.errors.map(({ status, path }) => `${status} ${path}`)).toEqual(['503 /', '403 /', '403 /bkt']);
   });
 });
 

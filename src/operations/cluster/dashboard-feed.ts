@@ -222,13 +222,11 @@ export class DashboardFeed {
 }
 
 /** The errors that `mts doctor` gets from a healthy server. Any client can send its user agent, so no others are hidden. */
-const EXPECTED_ERRORS = ['s3.ListBuckets 403', 's3.GetBucketPolicy 404'];
-
-function isDoctorProbe({ funcname, http }: TraceLine): boolean {
-  return (
-    http?.request.headers?.['User-Agent']?.[0] === DOCTOR_USER_AGENT &&
-    EXPECTED_ERRORS.includes(`${funcname} ${http.response.statuscode}`)
-  );
+function isDoctorProbe({ funcname, path, http }: TraceLine): boolean {
+  if (http?.request.headers?.['User-Agent']?.[0] !== DOCTOR_USER_AGENT) return false;
+  const status = http.response.statuscode;
+  // ListBuckets with the default credentials is known by its path, because mts traces it as `s3.Rejected`.
+  return (status === 403 && path === '/') || (status === 404 && funcname === 's3.GetBucketPolicy');
 }
 
 /** A traced S3 request as it is shown. */
