@@ -11,9 +11,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { one, two } from '../net/test-certificates.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { WAIT_MS } from '../e2e/server-process.js';
 
 const BIN = join(import.meta.dirname, '../../bin');
 const KEYS = { MINIO_ROOT_USER: 'test-operator', MINIO_ROOT_PASSWORD: 'test-operator-secret' };
+/** For the tests of signals and logs, which involve every process. */
+const WORKERS = { MTS_REQUEST_WORKERS: '2' };
 
 let root: string;
 const running: ChildProcess[] = [];
@@ -32,7 +36,7 @@ afterEach(async () => {
 /** The environment of this process without what would configure a server. */
 function environment(more: Record<string, string> = {}): Record<string, string | undefined> {
   const clean = Object.entries(process.env).filter(([name]) => !name.startsWith('MINIO_'));
-  return { ...Object.fromEntries(clean), HOME: root, ...more };
+  return { ...Object.fromEntries(clean), ...ONE_PROCESS_IN_CI, HOME: root, ...more };
 }
 
 class Process {
@@ -74,7 +78,7 @@ function run(args: string[], env: Record<string, string> = KEYS, bin = 'run.js')
     cwd: root,
     env: environment(env),
     encoding: 'utf8',
-    timeout: 30_000,
+    timeout: WAIT_MS,
   });
 }
 const ADDRESS = ['--address', '127.0.0.1:0'];
@@ -150,7 +154,7 @@ describe('mts server', () => {
   });
 
   it('with --json prints one JSON object per line', async () => {
-    const server = start(['server', '--json', ...ADDRESS, 'd{1...4}'], {});
+    const server = start(['server', '--json', ...ADDRESS, 'd{1...4}'], WORKERS);
     await server.waitForOutput(/server is up/);
     server.child.kill('SIGTERM');
     expect(await server.exited).toBe(0);
@@ -171,7 +175,7 @@ describe('mts server', () => {
   });
 
   it('finishes a request in flight before it exits', async () => {
-    const server = start(['server', ...ADDRESS, 'data']);
+    const server = start(['server', ...ADDRESS, 'data'], { ...KEYS, ...WORKERS });
     const [, url] = await server.waitForOutput(URL_LINE);
     const upload = request(`${url!}/bucket/key`, { method: 'PUT', headers: { 'Content-Length': 100_000 } });
     const answered = new Promise<IncomingMessage>((resolve, reject) =>
@@ -192,7 +196,7 @@ describe('mts server', () => {
   });
 
   it('exits immediately on the second signal', async () => {
-    const server = start(['server', ...ADDRESS, 'data']);
+    const server = start(['server', ...ADDRESS, 'data'], { ...KEYS, ...WORKERS });
     const [, url] = await server.waitForOutput(URL_LINE);
     const hanging = request(`${url!}/bucket/key`, { method: 'PUT', headers: { 'Content-Length': 100_000 } });
     const cut = new Promise<void>((resolve) => hanging.on('error', () => resolve()).on('close', () => resolve()));
@@ -226,7 +230,7 @@ describe('mts server', () => {
         ).on('error', reject);
       });
     write(one);
-    const server = start(['server', ...ADDRESS, '-S', certs, 'data']);
+    const server = start(['server', ...ADDRESS, '-S', certs, 'data'], { ...KEYS, ...WORKERS });
     const [, url, port] = await server.waitForOutput(URL_LINE);
     expect(url).toMatch(/^https:/);
     expect(await subject(port!)).toBe('localhost-one');
