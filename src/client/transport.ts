@@ -165,7 +165,7 @@ export class Transport {
       host: link.host,
       port: link.port,
       path: link.isForwarded ? target.origin.origin + target.path : target.path,
-      headers: link.isForwarded ? { ...headers, ...proxy?.headers } : headers,
+      headers: link.isForwarded ? { ...(isRead(method) && NO_CACHE), ...headers, ...proxy?.headers } : headers,
       agent: link.agent,
     };
     if (proxy !== undefined) options.connectSignal = signal;
@@ -182,6 +182,7 @@ export class Transport {
         reject(signal?.aborted === true ? asError(signal.reason) : connectionError(error, what));
       });
       outgoing.on('response', (incoming) => {
+        if (link.isForwarded && isProxyError(incoming)) return void outgoing.destroy(proxyError(incoming));
         // A server may respond before it has read the whole body; stop sending the rest.
         if (body !== undefined)
           incoming.on('end', () => {
@@ -278,6 +279,24 @@ export class Transport {
       },
     };
   }
+}
+
+/** A proxy must not answer from its cache, or `mv` could copy an old object and delete the current one. */
+const NO_CACHE = { 'cache-control': 'no-cache' } as const;
+const isRead = (method: string): boolean => method === 'GET' || method === 'HEAD';
+
+/** S3 servers report errors in XML or JSON, and proxies in HTML. */
+const isProxyError = ({ statusCode = 0, headers }: http.IncomingMessage): boolean =>
+  statusCode === 407 ||
+  ((statusCode === 403 || statusCode >= 500) &&
+    headers['x-amz-request-id'] === undefined &&
+    headers['content-type']?.startsWith('text/html') === true);
+
+function proxyError({ statusCode: status }: http.IncomingMessage): Error {
+  const advice =
+    status === 407 ? 'the user name and password in its URL' : 'that it allows and reaches the server, or set NO_PROXY';
+  // The status decides whether the request is retried.
+  return Object.assign(new Error(`the proxy responded with HTTP ${status}; check ${advice}`), { status });
 }
 
 /** Costs a fraction of the `signal` option of Node.js. */

@@ -117,3 +117,34 @@ test('a request is canceled while the proxy does not respond', async () => {
   const sent = new Transport().send({ method: 'GET', target, headers: {}, signal: stop.signal });
   await expect(sent).rejects.toThrow('stopped');
 });
+
+describe('the S3 client behind a forwarding proxy', () => {
+  async function sendThrough(listener: http.RequestListener, method: string): ReturnType<Transport['send']> {
+    vi.stubEnv('HTTP_PROXY', `http://127.0.0.1:${await listen(http.createServer(listener))}`);
+    const transport = new Transport();
+    onTestFinished(() => transport.close());
+    return transport.send({ method, target: { origin: new URL(`http://${HOST}`), path: '/a' }, headers: {} });
+  }
+
+  test.each([
+    ['GET', 'no-cache'],
+    ['HEAD', 'no-cache'],
+    // It would be stored with the object.
+    ['PUT', 'none'],
+  ])('sends %s with the cache directive %s', async (method, directive) => {
+    const { headers } = await sendThrough(
+      (request, response) => response.setHeader('x-seen', request.headers['cache-control'] ?? 'none').end(),
+      method,
+    );
+    expect(headers['x-seen']).toBe(directive);
+  });
+
+  test("does not take the proxy's error page for a response of the server", async () => {
+    const page = { 'content-type': 'text/html' };
+    await expect(sendThrough((_request, response) => response.writeHead(403, page).end(), 'GET')).rejects.toThrow(
+      /through the proxy 127.0.0.1:\d+: .*HTTP 403.*NO_PROXY/,
+    );
+    const denied = { 'content-type': 'application/xml' };
+    expect((await sendThrough((_request, response) => response.writeHead(403, denied).end(), 'GET')).status).toBe(403);
+  });
+});
