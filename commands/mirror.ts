@@ -60,7 +60,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     exclude: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      description: 'exclude names that match this pattern, e.g. "*.tmp"',
+      description: 'exclude names that match this pattern, e.g. "*.tmp" or "DIRECTORY/*"',
     }),
     include: Flags.string({
       multiple: true,

@@ -1,5 +1,5 @@
 // @module-tag long
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ended, Harness, sha256, until } from './cp-harness.js';
 
@@ -70,6 +70,27 @@ describe('interrupted transfers', () => {
     expect(requests(again.stderr, 'GET')).toBeLessThanOrEqual(2);
     expect(sha256(readFileSync(h.path('kill.down')))).toBe(sha256(bytes));
     expect([temporaryFiles(), h.sessionLines()]).toEqual([[], 0]);
+  });
+
+  it('an upload restarts if the user may not list its parts', async () => {
+    const Statement = [
+      { Effect: 'Allow', Action: ['s3:PutObject', 's3:GetObject'], Resource: 'arn:aws:s3:::bkt/*' },
+      { Effect: 'Allow', Action: ['s3:ListBucket'], Resource: 'arn:aws:s3:::bkt' },
+    ];
+    writeFileSync(h.path('policy.json'), JSON.stringify({ Version: '2012-10-17', Statement }));
+    const keys = ['--access-key', 'uploader', '--secret-key', 'uploader-secret', '--policy', 'policy.json'];
+    expect((await h.run('admin', 'accesskey', 'create', 'loc', ...keys)).code).toBe(0);
+    const env = { ...SMALL_PARTS, MC_HOST_user: h.server.url.replace('://', '://uploader:uploader-secret@') };
+    const words = ['cp', 'big', 'user/bkt/restricted'];
+    const child = h.spawn([...words, '--limit-upload', '10MiB'], env);
+    const end = ended(child);
+    await h.untilSessionLines(2);
+    child.kill('SIGINT');
+    await end;
+    expect(await ended(h.spawn(words, env))).toMatchObject({ code: 0 });
+    expect([sha256(await h.bytes('restricted')), h.sessionLines()]).toEqual([sha256(bytes), 0]);
+    for (const { key, uploadId } of (await h.s3.listUploads('bkt')).entries)
+      await h.s3.abortUpload('bkt', key, uploadId);
   });
 
   it('an upload restarts if the file has changed', { tags: ['long'] }, async () => {

@@ -68,7 +68,7 @@ async function refuseEmpty(source: Location, signal: AbortSignal): Promise<void>
   for await (const entry of listFolder(source, signal)) if (entry.name !== LOST_AND_FOUND) return;
   throw new Error(
     `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
-      'mounted. To empty the target, use `mts rm`.',
+      `${source.kind === 'local' ? 'mounted' : 'the intended one'}. To empty the target, use \`mts rm\`.`,
   );
 }
 

@@ -257,7 +257,7 @@ class MultipartSend {
     return { session: kept === 'busy' ? undefined : context.sessions.create(key, uploadId), uploadId };
   }
 
-  /** Reuses the parts that the server stored exactly as sent. Returns false if the upload no longer exists. */
+  /** Reuses the parts that the server stored exactly as sent. Returns false if the upload cannot be resumed. */
   async #adopt(session: Session): Promise<boolean> {
     const { target, context } = this;
     let present;
@@ -269,7 +269,10 @@ class MultipartSend {
       );
     } catch (error) {
       if (isS3Error(error, 'NoSuchUpload')) return false;
-      throw error;
+      if (!isS3Error(error, 'AccessDenied')) throw error;
+      // Uploading does not require s3:ListMultipartUploadParts.
+      await target.s3.dropUpload(target.bucket, target.key, session.uploadId);
+      return false;
     }
     const stored = new Map(present.map((part) => [part.partNumber, part]));
     for (const range of this.#parts) {

@@ -90,7 +90,8 @@ function fileReason(error: unknown): string | undefined {
 export const parserMessage = (error: Error): string =>
   error.message
     .replace(/\nSee more help with.*$/s, '')
-    .replace(/\s*\n\s*(.)/g, (_all, first: string) => `: ${first.toLowerCase()}`);
+    .replace(/^The following errors? occurred:\s*/, '')
+    .replace(/:?\s*\n\s*(.)/g, (_all, first: string) => `: ${first.toLowerCase()}`);
 
 const dotted = (text: string): string => (text === '' || /[.!?]$/.test(text) ? text : `${text}.`);
 

@@ -59,7 +59,7 @@ export const filterFlags = {
   exclude: Flags.string({
     multiple: true,
     multipleNonGreedy: true,
-    description: 'exclude names that match this pattern, e.g. "*.tmp"',
+    description: 'exclude names that match this pattern, e.g. "*.tmp" or "DIRECTORY/*"',
   }),
   include: Flags.string({
     multiple: true,
