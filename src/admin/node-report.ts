@@ -3,7 +3,7 @@
  */
 import type { DriveCondition } from '../cluster/index.js';
 import type { KmsCounts } from '../content/index.js';
-import type { DriveCalls } from '../drive/index.js';
+import type { DriveCalls, DriveInfo } from '../drive/index.js';
 import type { DeliveryState } from '../events/index.js';
 import { NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '../net/index.js';
 import type { TrafficReport } from '../s3/index.js';
@@ -21,14 +21,11 @@ import type { TierReadCounts } from '../tiers/index.js';
 import type { MachineInfo } from './proc.js';
 import type { ResourceReport } from './resource-meter.js';
 
-export interface DriveSpace {
-  readonly totalBytes: number;
-  readonly usedBytes: number;
-  readonly freeBytes: number;
+export interface DriveSpace extends Pick<
+  DriveInfo,
+  'totalBytes' | 'usedBytes' | 'freeBytes' | 'freeInodes' | 'deviceId' | 'isRootDevice'
+> {
   readonly usedInodes: number;
-  readonly freeInodes: number;
-  readonly deviceId: number;
-  readonly isRootDevice: boolean;
 }
 
 /** MinIO's drive states. */

@@ -162,6 +162,24 @@ export function isStorageError(error: unknown, ...codes: readonly StorageErrorCo
   return error instanceof StorageError && (codes.length === 0 || codes.includes(error.code));
 }
 
+/** Returns undefined if `read` throws a StorageError with one of the codes; with any code if none is given. */
+export function unlessStorageError<T>(read: () => T, ...codes: readonly StorageErrorCode[]): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (isStorageError(error, ...codes)) return undefined;
+    throw error;
+  }
+}
+
+/** Like `unlessStorageError`, for a promise. */
+export function orUndefined<T>(reading: Promise<T>, ...codes: readonly StorageErrorCode[]): Promise<T | undefined> {
+  return reading.catch((error: unknown) => {
+    if (isStorageError(error, ...codes)) return undefined;
+    throw error;
+  });
+}
+
 /** A command-line mistake, or a startup that cannot work. The message gives the problem, the hint the remedy. */
 export class UsageError extends Error {
   override readonly name = 'UsageError';

@@ -7,6 +7,7 @@ export * from './closest.js';
 export * from './content-type.js';
 export * from './copy-bytes.js';
 export * from './decode-text.js';
+export * from './digest.js';
 export * from './duration.js';
 export * from './ellipses.js';
 export * from './error-text.js';

@@ -2,9 +2,10 @@
  * CORSConfiguration: the cross-origin requests that a bucket allows. Rules and limits follow AWS; MinIO has no
  * per-bucket CORS.
  */
-import { matchesWildcard, shortened, StorageError, suggestion } from '../base/index.js';
+import { matchesWildcard, shortened, suggestion } from '../base/index.js';
 import {
   childText,
+  contradictory,
   element,
   malformed,
   parseDocument,
@@ -91,10 +92,6 @@ function parseRule(rule: XmlElement): CorsRule {
     exposedHeaders,
     maxAgeSeconds: maxAge === undefined ? undefined : Math.min(Number(maxAge), Number.MAX_SAFE_INTEGER),
   };
-}
-
-function contradictory(message: string): StorageError {
-  return new StorageError('document-contradictory', message);
 }
 
 export function corsDocument(rules: readonly CorsRule[]): string {

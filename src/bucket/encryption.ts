@@ -1,5 +1,5 @@
 /** ServerSideEncryptionConfiguration: default encryption for new objects whose request specifies none. */
-import { StorageError } from '../base/index.js';
+import { getOrInsert, StorageError } from '../base/index.js';
 import {
   child,
   childText,
@@ -64,10 +64,5 @@ export function defaultEncryption({ documents }: Pick<BucketSettings, 'documents
   const bytes = documents.get('EncryptionConfigXML');
   // MinIO accepts a rule without an algorithm, which encrypts nothing.
   if (bytes === undefined || !Buffer.from(bytes).includes('SSEAlgorithm')) return undefined;
-  let found = known.get(bytes);
-  if (found === undefined) {
-    found = parseEncryption(bytes, 'stored');
-    known.set(bytes, found);
-  }
-  return found;
+  return getOrInsert(known, bytes, () => parseEncryption(bytes, 'stored'));
 }

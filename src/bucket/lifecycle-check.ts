@@ -1,5 +1,6 @@
 /** The meaning of lifecycle rules, shared by their XML and JSON forms: which values count as unset, and what is valid. */
 import { shortened, StorageError } from '../base/index.js';
+import { contradictory } from '../xml/index.js';
 import type { Lifecycle, LifecycleFilter, LifecycleRule } from './lifecycle.js';
 
 const RULES_MAX = 1000;
@@ -137,8 +138,4 @@ export function checkRule(rule: LifecycleRule, isExisting?: IsExisting): void {
 /** The message does not mention XML, because rules also come from JSON and from flags. */
 export function invalid(message: string): StorageError {
   return new StorageError('document-malformed', message);
-}
-
-export function contradictory(message: string): StorageError {
-  return new StorageError('document-contradictory', message);
 }

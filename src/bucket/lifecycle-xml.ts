@@ -4,6 +4,7 @@ import {
   checkChildren,
   child,
   childText,
+  contradictory,
   parseDocument,
   type DocumentSource,
   type XmlChildren,
@@ -13,7 +14,6 @@ import {
 import {
   checkFilterParts,
   conditionCount,
-  contradictory,
   inRule,
   invalid,
   lifecycleDate,

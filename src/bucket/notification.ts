@@ -1,9 +1,10 @@
 /** NotificationConfiguration: which events of a bucket are sent to which targets. */
-import { matchesWildcard, StorageError } from '../base/index.js';
+import { matchesWildcard, unlessStorageError } from '../base/index.js';
 import {
   checkChildren,
   child,
   childText,
+  contradictory,
   element,
   malformed,
   parseRoot,
@@ -102,8 +103,6 @@ export function checkFilterValue(value: string): string {
   return value;
 }
 
-const contradictory = (message: string): StorageError => new StorageError('document-contradictory', message);
-
 /** Elements are in the order in which MinIO writes and reads them. */
 export function notificationDocument(rules: readonly NotificationRule[], region: string): string {
   const filterRule = (name: string, value: string): string =>
@@ -146,12 +145,7 @@ function readStored(bytes: Uint8Array): readonly NotificationRule[] {
 }
 
 function sensible<T>(read: () => readonly T[]): readonly T[] {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof StorageError) return [];
-    throw error;
-  }
+  return unlessStorageError(read) ?? [];
 }
 
 /** The targets of the matching rules, without duplicates. */

@@ -3,6 +3,7 @@ import { shortened, StorageError } from '../base/index.js';
 import {
   child,
   childText,
+  contradictory,
   element,
   malformed,
   parseDocument,
@@ -168,8 +169,6 @@ function filterElements({ prefix, tags }: ReplicationRule): string {
   const elements = tags.map(([key, value]) => wrap('Tag', element('Key', key) + element('Value', value))).join('');
   return prefix === '' && tags.length === 1 ? elements : wrap('And', element('Prefix', prefix || undefined) + elements);
 }
-
-const contradictory = (message: string): StorageError => new StorageError('document-contradictory', message);
 
 /** Keyed by the document, which stays the same bytes until the bucket's settings change. */
 const parsed = new WeakMap<Uint8Array, readonly ReplicationRule[]>();

@@ -2,7 +2,7 @@
  * VersioningConfiguration, with MinIO's extensions for excluding folders and prefixes. Excluded keys behave as if
  * versioning were suspended.
  */
-import { matchesWildcard, StorageError } from '../base/index.js';
+import { getOrInsert, matchesWildcard, StorageError } from '../base/index.js';
 import {
   childText,
   element,
@@ -114,10 +114,7 @@ const known = new WeakMap<Uint8Array, readonly string[]>();
 function excludedPrefixes(documents: VersioningSettings['documents']): readonly string[] {
   const bytes = documents.get('VersioningConfigXML');
   if (bytes === undefined) return [];
-  let found = known.get(bytes);
-  if (found === undefined) {
-    found = Buffer.from(bytes).includes('<Exclude') ? parseVersioning(bytes, 'stored').excludedPrefixes : [];
-    known.set(bytes, found);
-  }
-  return found;
+  return getOrInsert(known, bytes, () =>
+    Buffer.from(bytes).includes('<Exclude') ? parseVersioning(bytes, 'stored').excludedPrefixes : [],
+  );
 }

@@ -70,14 +70,9 @@ export interface Page<T> {
 }
 
 /** One version's metadata, from its response headers. */
-export interface ObjectHead {
-  readonly key: string;
-  readonly sizeBytes: number;
-  readonly etag: string;
-  readonly modifiedAt: Date;
+export interface ObjectHead extends ObjectEntry {
   readonly versionId: string | undefined;
   readonly isDeleteMarker: boolean;
-  readonly storageClass: string;
   readonly contentType: string;
   /** All headers, for rarely needed fields: checksums, encryption, lock, replication, `x-amz-meta-*`. */
   readonly headers: IncomingHttpHeaders;

@@ -49,15 +49,11 @@ export class ByteFeed {
   /** The next `count` bytes as a separate stream, which must be consumed before this one is read again. */
   async *take(count: number): AsyncGenerator<Uint8Array, void> {
     for (let left = count; left > 0;) {
-      if (this.#rest.length === 0) {
-        const step = await this.#buffers.next();
-        if (step.done === true) return;
-        this.#rest = step.value;
-      }
+      if (this.#rest.length === 0 && (await this.hasEnded())) return;
       const taken = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(taken.length);
       left -= taken.length;
-      if (taken.length > 0) yield taken;
+      yield taken;
     }
   }
 

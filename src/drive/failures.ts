@@ -46,6 +46,16 @@ export function isErrno(error: unknown, ...names: readonly string[]): boolean {
   return name !== undefined && names.includes(name);
 }
 
+/** Returns undefined if `call` fails with one of the error numbers. */
+export function unlessErrno<T>(call: () => T, ...names: readonly string[]): T | undefined {
+  try {
+    return call();
+  } catch (error) {
+    if (isErrno(error, ...names)) return undefined;
+    throw error;
+  }
+}
+
 /** True if space, inodes or the user's quota are exhausted. */
 export function isFull(error: unknown): boolean {
   return isErrno(error, 'ENOSPC', 'EDQUOT');

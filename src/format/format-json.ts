@@ -12,7 +12,7 @@
  * A single drive since 2022 is xl 3 with the format name "xl-single". A drive of xl 1 that was opened by a release of 2025 has
  * xl 3 with an empty id and an empty `this`.
  */
-import { SET_DRIVES_MAX } from '../base/index.js';
+import { isRecord, SET_DRIVES_MAX } from '../base/index.js';
 import { corrupt } from './corrupt.js';
 import { isUuid } from './uuid.js';
 
@@ -166,12 +166,8 @@ function parseObject(bytes: Uint8Array): JsonObject {
   } catch {
     throw corrupt(bytes.length === 0 ? 'format.json is empty' : 'format.json is not JSON');
   }
-  if (!isObject(value)) throw corrupt('format.json is not a JSON object');
+  if (!isRecord(value)) throw corrupt('format.json is not a JSON object');
   return value;
-}
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function isAlgorithm(text: string): text is FormatAlgorithm {
@@ -180,7 +176,7 @@ function isAlgorithm(text: string): text is FormatAlgorithm {
 
 function objectOf(parent: JsonObject, name: string): JsonObject {
   const value = parent[name];
-  if (!isObject(value)) throw corrupt(`format.json has no field "${name}"`);
+  if (!isRecord(value)) throw corrupt(`format.json has no field "${name}"`);
   return value;
 }
 

@@ -7,18 +7,11 @@ export { unframeShard } from './bitrot.js';
 export {
   decodeBucketMetadata,
   encodeBucketMetadata,
-  isBucketDocumentName,
   type BucketDocument,
   type BucketDocumentName,
   type BucketMetadata,
 } from './bucket-metadata.js';
-export {
-  CHECKSUM_RECORD_KEY,
-  decodeChecksumRecords,
-  encodeChecksumRecord,
-  type ChecksumAlgorithm,
-  type ChecksumRecord,
-} from './checksum-record.js';
+export * from './checksum-record.js';
 export {
   decodeFormatJson,
   encodeFormatJson,
@@ -30,26 +23,8 @@ export {
   type FormatJson,
 } from './format-json.js';
 export { decodeFsJson, type FsJson } from './fs-json.js';
-export {
-  decodeHealingTracker,
-  encodeHealingTracker,
-  newHealingTracker,
-  type HealingCounter,
-  type HealingTracker,
-} from './healing-tracker.js';
-export {
-  decodeObjectPath,
-  decodeUploadId,
-  encodeObjectPath,
-  encodeUploadId,
-  isUploadsFolderName,
-  MULTIPART_FOLDER,
-  oldUploadsFolder,
-  uploadName,
-  uploadUuid,
-  uploadsFolder,
-  uploadStartNs,
-} from './object-path.js';
+export * from './healing-tracker.js';
+export * from './object-path.js';
 export { decodePartMeta, encodePartMeta, type PartMeta } from './part-meta.js';
 export {
   decodePoolBin,
@@ -61,15 +36,8 @@ export {
   type DecommissionRecord,
   type PoolState,
 } from './pool-bin.js';
-export {
-  decodeRebalanceBin,
-  encodeRebalanceBin,
-  IDLE_POOL,
-  rebalancingPools,
-  type PoolRebalance,
-  type Rebalance,
-} from './rebalance-bin.js';
-export { decodeUploadsJson, type OldUpload } from './uploads-json.js';
+export * from './rebalance-bin.js';
+export { decodeUploadsJson } from './uploads-json.js';
 export {
   decodeUsageJson,
   encodeUsageJson,
@@ -84,7 +52,7 @@ export { listsSites, SITE_REPLICATION_PATH } from './site-replication.js';
 export { msToNs, NS_PER_SECOND, nsToMs, nsToRfc3339, ZERO_TIME_NS, rfc3339ToNs } from './time.js';
 export * from './model.js';
 export { encodeTierConfig, parseTierConfig, type Tier, type TierRemote } from './tier-config.js';
-export { decodeXlJson, type XlJson } from './xl-json.js';
+export { decodeXlJson } from './xl-json.js';
 export { briefOf, entryInBrief, isBrief, readBrief, type BriefObject } from './xl-meta/brief.js';
 export { decodeVersion } from './xl-meta/decode-record.js';
 export { encodeVersion, signatureOfVersion, withLegacyMetadata } from './xl-meta/encode-record.js';
@@ -101,18 +69,8 @@ export { encodeOldFolder } from './xl-meta/old-folder.js';
 export { findName, INLINE_DATA_KEY, isPurged } from './xl-meta/meta-sys.js';
 export { LEGACY_DATA_DIR } from './xl-meta/legacy-record.js';
 export { entryDataDir, entryIdentity, entryShardIndex, withShardIndex } from './xl-meta/record-members.js';
-export {
-  freeVersionOf,
-  tierLocation,
-  sharesTierData,
-  tierAloneOf,
-  tieredObject,
-  tierOf,
-  withoutContradiction,
-  withoutTier,
-  type TierLocation,
-} from './xl-meta/tiered.js';
+export * from './xl-meta/tiered.js';
 export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRestore } from './xl-meta/tier-changes.js';
 export * from './xl-meta/types.js';
 export { SpliceableMeta } from './xl-meta/splice.js';
-export { insertVersion, isHidden, latestVersion, removeVersion } from './xl-meta/versions.js';
+export { insertVersion, isHidden, removeVersion } from './xl-meta/versions.js';

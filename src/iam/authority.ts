@@ -1,5 +1,5 @@
 /** Authenticates requesters and authorizes their requests. */
-import { isStorageError, StorageError, type Clock } from '../base/index.js';
+import { StorageError, unlessStorageError, type Clock } from '../base/index.js';
 import type { Directory } from './accounts/directory.js';
 import { namesIn, pathOf, SITE_ACCESS_KEY, type Account } from './accounts/documents.js';
 import {
@@ -167,12 +167,7 @@ export class Authority {
   }
 
   #loadedDirectory(): Directory | undefined {
-    try {
-      return this.identities.directory();
-    } catch (error) {
-      if (isStorageError(error, 'not-initialized')) return undefined;
-      throw error;
-    }
+    return unlessStorageError(() => this.identities.directory(), 'not-initialized');
   }
 
   /** The decision of the requester's policies. A user without any policy is denied. */

@@ -1,5 +1,5 @@
 /** Compares a bucket with one of its targets, and queues the versions that sending again can repair. */
-import type { Clock } from '../base/index.js';
+import { digestOf, type Clock } from '../base/index.js';
 import {
   changeTimeNs,
   decidingRules,
@@ -92,7 +92,7 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
       const version = decodeVersion(entry);
       if (version.kind !== 'object') return 'marker';
       if (encryptionKind(version.metaSys) === 'SSE-C') return 'sealed';
-      const { digestOf, compareFieldsOf } = await loadVerify();
+      const { compareFieldsOf } = await loadVerify();
       const object = await openOutgoing(
         exportVersion(store, bucket, { ...version, key, isLatest: false }, signal),
         kms,

@@ -2,6 +2,7 @@
  * S3 API counters since startup: requests, errors, bytes and time to first byte, by operation and by bucket. Counting a
  * request takes a few additions; reports are computed on demand.
  */
+import { getOrInsert } from '../base/index.js';
 import type { OperationName } from './operations.js';
 
 /**
@@ -197,12 +198,7 @@ function add(counts: OperationCounts, { status, receivedBytes, sentBytes, firstB
 }
 
 function countsOf(operations: Map<OperationName, OperationCounts>, operation: OperationName): OperationCounts {
-  let counts = operations.get(operation);
-  if (counts === undefined) {
-    counts = noCounts();
-    operations.set(operation, counts);
-  }
-  return counts;
+  return getOrInsert(operations, operation, noCounts);
 }
 
 function named(operations: ReadonlyMap<OperationName, OperationCounts>): Record<string, OperationCounts> {

@@ -1,7 +1,7 @@
 /**
  * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
  */
-import { StorageError, isStorageError, type StorageErrorCode } from '../base/index.js';
+import { isStorageError, StorageError, unlessStorageError, type StorageErrorCode } from '../base/index.js';
 import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../cluster/index.js';
 import {
   NULL_VERSION_ID,
@@ -361,12 +361,7 @@ function contentOf(version: Version): string {
 }
 
 function decodeOrUndefined(entry: XlVersionEntry): Version | undefined {
-  try {
-    return decodeVersion(entry);
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  return unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
 }
 
 /** The error for a key that is proven absent. */

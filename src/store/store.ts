@@ -1,7 +1,6 @@
 /** The object store: every operation, each in a file of its own, over one context. */
-import { scheduleByTimers, type Clock, type Log, type Random, type Schedule } from '../base/index.js';
+import { scheduleByTimers, type Schedule } from '../base/index.js';
 import type { BucketSettings } from '../bucket/index.js';
-import type { Deployment, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME, type XlVersionEntry } from '../format/index.js';
 import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
@@ -43,12 +42,10 @@ import { DriveQueues } from './write/drive-queues.js';
 import { keyVersions } from './write/key-versions.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 
-export interface StoreOptions extends Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'> {
-  readonly deployment: Deployment;
-  readonly locker: Locker;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
+export interface StoreOptions
+  extends
+    Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'>,
+    Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'> {
   /** Notifies other servers on the same drives that a bucket changed. Resolves when all reachable ones know. */
   readonly announceBucket?: (bucket: string) => Promise<void>;
   /** The same for a drive that has been healed. */

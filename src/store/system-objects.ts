@@ -1,8 +1,9 @@
 /** The servers' internal data: small objects under `.minio.sys`, stored like client objects. */
+import { orUndefined } from '../base/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import type { StoreContext } from './context.js';
 import { openObject } from './read/get.js';
-import { orUndefined, type ReadSystemObject } from './buckets/old-bucket-files.js';
+import type { ReadSystemObject } from './buckets/old-bucket-files.js';
 import { deleteObject } from './write/delete.js';
 import { putObject } from './write/put.js';
 
@@ -28,9 +29,13 @@ export function systemObjects(context: StoreContext): SystemObjects {
     async read(path) {
       return (await readDated(path)).bytes;
     },
-    readDated: (path) => orUndefined(readDated(path)),
+    readDated: (path) => orUndefined(readDated(path), 'object-not-found', 'delete-marker'),
     async remove(path) {
-      await orUndefined(deleteObject(context, SYSTEM_VOLUME, path, { versioning: 'unversioned' }));
+      await orUndefined(
+        deleteObject(context, SYSTEM_VOLUME, path, { versioning: 'unversioned' }),
+        'object-not-found',
+        'delete-marker',
+      );
     },
     async write(path, bytes) {
       const body = { size: bytes.length, stream: oneChunk(bytes), digests: ['md5'] as const };

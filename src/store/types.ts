@@ -3,7 +3,7 @@
  */
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../bucket/index.js';
 import type { DigestName } from '../hash/index.js';
-import type { BriefObject, DeleteMarker, ObjectVersion, TierLocation } from '../format/index.js';
+import type { BriefObject, DeleteMarker, ObjectVersion, PartMeta, TierLocation } from '../format/index.js';
 
 export interface BucketInfo {
   readonly name: string;
@@ -237,14 +237,7 @@ export interface UploadInfo {
   /** True for an upload from a release before 2021: its parts are rewritten on completion. */
   readonly isOld?: boolean;
 }
-export interface PartInfo {
-  readonly number: number;
-  readonly etag: string;
-  readonly size: number;
-  readonly actualSize: number;
-  readonly modTimeNs: bigint;
-  readonly checksums: ReadonlyMap<string, string>;
-}
+export type PartInfo = Pick<PartMeta, 'number' | 'etag' | 'size' | 'actualSize' | 'modTimeNs' | 'checksums'>;
 export interface UploadListing {
   readonly uploads: readonly UploadInfo[];
   readonly prefixes: readonly string[];

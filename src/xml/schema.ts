@@ -74,3 +74,6 @@ function isValueList(content: Content): content is readonly string[] {
 function quoted(text: string): string {
   return JSON.stringify(shortened(text));
 }
+
+/** The error for a well-formed document whose parts contradict each other. */
+export const contradictory = (message: string): StorageError => new StorageError('document-contradictory', message);

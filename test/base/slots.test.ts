@@ -9,3 +9,10 @@ it('refuses a task when the queue is full, and accepts one again afterwards', as
   expect(slots.isIdle).toBe(true);
   expect(await slots.run(() => Promise.resolve(5))).toBe(5);
 });
+
+it('starts waiting tasks by priority, and in order of arrival within one', async () => {
+  const slots = new Slots(1);
+  const started: number[] = [];
+  await Promise.all([2, 1, 0, 1, 0].map((priority, i) => slots.run(() => Promise.resolve(started.push(i)), priority)));
+  expect(started).toEqual([0, 2, 4, 1, 3]);
+});

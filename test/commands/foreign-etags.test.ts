@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
 import { Session } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
-import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
+import { contentKeys } from '../offline/content-keys.js';
 import { runMts } from './mts.js';
 import { saveAll } from '../offline/rescue-harness.js';
 

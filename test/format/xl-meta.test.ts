@@ -8,7 +8,7 @@ import {
   entryDataDir,
   entryShardIndex,
   insertVersion,
-  latestVersion,
+  isHidden,
   LEGACY_DATA_DIR,
   parseXlMeta,
   parseXlMetaIndex,
@@ -341,8 +341,7 @@ describe('versions of an object', () => {
       encodeVersion(free, { shardIndex: 1 }),
     );
     expect(meta.versions[0]!.header.isFreeVersion).toBe(true);
-    expect(latestVersion(meta)!.header.versionId).toBe('null');
-    expect(latestVersion(EMPTY)).toBeUndefined();
+    expect(meta.versions.find((entry) => !isHidden(entry))!.header.versionId).toBe('null');
   });
 
   it('keep an empty inline entry, which is how an empty object is stored', () => {

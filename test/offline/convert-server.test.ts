@@ -12,7 +12,6 @@ import type { S3 } from '../../src/client/index.js';
 import { Session, type RemoteLocation } from '../../src/operations/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { ensureBucket } from '../../src/offline/content/bucket.js';
-import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { openSource } from '../../src/offline/convert/open-drives.js';
 import { openServerTarget } from '../../src/offline/convert/server-target.js';
@@ -20,6 +19,7 @@ import { etagOf } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { IS_SOAK } from '../soak.js';
+import { contentKeys } from './content-keys.js';
 
 let root: string;
 let server: RunningServer;

@@ -10,12 +10,12 @@ import { silentLog } from '../../src/base/index.js';
 import { settingsOf } from '../../src/bucket/index.js';
 import { findName, type BucketDocumentName } from '../../src/format/index.js';
 import { sealPayload } from '../../src/wire/index.js';
-import { contentKeys } from '../../src/offline/content/keys.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { openSource, openTarget } from '../../src/offline/convert/open-drives.js';
 import type { Store } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
+import { contentKeys } from './content-keys.js';
 
 let root: string;
 

@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { encodeHealingTracker, newHealingTracker } from '../../src/format/index.js';
 import { inspectMetadata, inspectObject } from '../../src/offline/index.js';
-import { clientRead, contentKeys, findObject, openRescue, readChecked } from '../../src/offline/rescue/index.js';
+import { clientRead, findObject, openRescue, readChecked } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
+import { contentKeys } from './content-keys.js';
 
 let root: string;
 let today: Fixture;

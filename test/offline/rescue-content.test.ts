@@ -5,10 +5,10 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { contentKeys } from '../../src/offline/rescue/index.js';
 import { flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { MTS } from '../e2e/server-process.js';
 import { IS_SOAK } from '../soak.js';
+import { contentKeys } from './content-keys.js';
 import { scrambleDrives, saveAll, sha256Of, driveSnapshot } from './rescue-harness.js';
 
 let root: string;

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import {
   bucketsOf,
-  contentKeys,
   copyBucket,
   folderSink,
   openRescue,
@@ -14,6 +13,7 @@ import {
   type Rescue,
 } from '../../src/offline/rescue/index.js';
 import { MTS } from '../e2e/server-process.js';
+import { contentKeys } from './content-keys.js';
 
 interface SaveOptions {
   readonly allVersions?: boolean;

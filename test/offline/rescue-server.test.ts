@@ -8,8 +8,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../src/client/index.js';
 import { Session, type RemoteLocation } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
-import { bucketsOf, contentKeys, copyBucket, openRescue, serverSink } from '../../src/offline/rescue/index.js';
+import { bucketsOf, copyBucket, openRescue, serverSink } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
+import { contentKeys } from './content-keys.js';
 import { scrambleDrives } from './rescue-harness.js';
 
 let root: string;

@@ -1,5 +1,5 @@
 /** `mts/dead-letters`: events that notification, audit and log targets rejected. */
-import { shortened } from '../../base/index.js';
+import { shortened, tryParseJson } from '../../base/index.js';
 import type { ListedDeadLetter } from '../../events/index.js';
 import type { NodeResults } from '../all-nodes.js';
 import type { AdminResponse, AdminCall, AdminRequest, AdminContext } from '../context.js';
@@ -64,16 +64,8 @@ function requireTarget(target: string, { results, failures }: NodeResults<unknow
 }
 
 function wireLetter(node: string, { id, target, path, record, reason, rejectedMs }: ListedDeadLetter) {
-  const parsed = parse(record);
+  const parsed: { readonly eventName?: string } | null = tryParseJson(record) ?? null;
   const eventName = parsed?.eventName;
   const subject = eventName !== undefined && { eventName, key: path };
   return { id, node, target, rejected: wireTime(rejectedMs), reason, ...subject, record: parsed };
-}
-
-function parse(record: string): { readonly eventName?: string } | null {
-  try {
-    return JSON.parse(record) as { readonly eventName?: string } | null;
-  } catch {
-    return null;
-  }
 }

@@ -1,4 +1,5 @@
 /** `info`, `storageinfo`, `datausageinfo`: the cluster's status, drives and usage. */
+import { sum } from '../../base/index.js';
 import { arnOf } from '../../bucket/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import type { BucketUsage, DataUsage } from '../../store/index.js';
@@ -294,5 +295,3 @@ function totalUsage(usage: DataUsage): Totals {
     deleteMarkers: sum(buckets.map(({ deleteMarkers }) => deleteMarkers)),
   };
 }
-
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

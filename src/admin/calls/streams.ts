@@ -4,6 +4,7 @@ import {
   parseDurationMs,
   parseGoDurationMs,
   sanitize,
+  sum,
   type RecordKind,
   type TraceEvent,
   type TraceKind,
@@ -317,5 +318,3 @@ async function pushed(
 /** `1m30s`, `5ms`; 0 if the text is not a duration. A sign is ignored; `+` arrives as a space. */
 export const queryDurationMs = (text: string): number =>
   Math.abs(parseGoDurationMs(text.trim()) ?? parseDurationMs(text.trim()) ?? 0);
-
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -1,7 +1,7 @@
 /** Metrics authentication: a JWT signed with an identity's secret key, as from `mc admin prometheus generate`. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import type { Clock } from '../../base/index.js';
+import { tryParseJson, type Clock } from '../../base/index.js';
 import type { Authority, Requester } from '../../iam/index.js';
 import { AuthorizationContext, parseTarget, S3Error } from '../../s3/index.js';
 
@@ -49,10 +49,6 @@ function refused(): S3Error {
 }
 
 function parse(part: string): Record<string, unknown> {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(part, 'base64url').toString('utf8'));
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
-  } catch {
-    return {};
-  }
+  const value = tryParseJson(Buffer.from(part, 'base64url').toString('utf8'));
+  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }

@@ -1,10 +1,10 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
-import { compareKeys, errorMessage } from '../../base/index.js';
+import { compareKeys, errorMessage, mapInOrder } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
 import { differingFields } from './fields.js';
 import type { Described, Difference, ListedKey, ListedVersion, Side, Totals, VerifyLine } from './types.js';
 
-const CONCURRENCY = 16;
+export const CONCURRENCY = 16;
 const UNLISTED = 'the source does not list it, because a part of its path is an object too';
 
 export interface Comparison {
@@ -46,30 +46,23 @@ async function* differences(
   all: AsyncIterable<Pair>,
   totals: Counts,
 ): AsyncGenerator<Difference, void> {
-  for await (const batch of batches(all)) {
-    const outcomes = await Promise.all(batch.map((pair) => comparePair(comparison, pair).catch(unreadable)));
-    for (const [index, { key, own, copy }] of batch.entries()) {
-      const outcome = outcomes[index];
-      if (outcome === 'outside') totals.outsideRules++;
-      else if (outcome !== 'gone') totals.versions++;
-      if (outcome === 'sealed') totals.sealed++;
-      if (typeof outcome !== 'object') continue;
-      totals.differences++;
-      const { versionId = '', isDeleteMarker = false } = own ?? copy ?? {};
-      yield { ...outcome, key, versionId, isDeleteMarker };
-    }
+  const compared = mapInOrder(all, CONCURRENCY, async (pair) => ({
+    ...pair,
+    outcome: await comparePair(comparison, pair).catch(unreadable),
+  }));
+  for await (const { key, own, copy, outcome } of compared) {
+    if (outcome === 'outside') totals.outsideRules++;
+    else if (outcome !== 'gone') totals.versions++;
+    if (outcome === 'sealed') totals.sealed++;
+    if (typeof outcome !== 'object') continue;
+    totals.differences++;
+    const { versionId = '', isDeleteMarker = false } = own ?? copy ?? {};
+    yield { ...outcome, key, versionId, isDeleteMarker };
   }
 }
 
 function unreadable(error: unknown): Outcome {
   return { difference: 'unreadable', reason: errorMessage(error) };
-}
-
-/** Groups the items whose requests are sent at a time. */
-export async function* batches<T>(all: AsyncIterable<T>): AsyncGenerator<T[], void> {
-  const batch: T[] = [];
-  for await (const item of all) if (batch.push(item) === CONCURRENCY) yield batch.splice(0);
-  yield batch;
 }
 
 async function* pairs({ source, target, matchesMarkersByPosition }: Comparison): AsyncGenerator<Pair, void> {

@@ -1,5 +1,4 @@
 /** The properties of an object version that a copy must have, in a form that is equal on every server. */
-import { createHash } from 'node:crypto';
 import { fromHeader } from '../header-text.js';
 import type { S3 } from '../s3.js';
 import type { ObjectHead } from '../s3-types.js';
@@ -81,10 +80,4 @@ export function differingFields(original: CompareFields, copy: CompareFields): s
 /** Servers encode text and format dates in their own ways. */
 function normalized(name: string, value = ''): string | number {
   return (name === 'expires' && Date.parse(value)) || (value.includes('=?') ? fromHeader(value) : value).trim();
-}
-
-export async function digestOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const chunk of chunks) hash.update(chunk);
-  return hash.digest('hex');
 }

@@ -1,8 +1,9 @@
 /** A bucket on an S3 server as one side of a comparison. */
+import { digestOf } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import type { Marker, ObjectHead } from '../s3-types.js';
-import { digestOf, compareFieldsOfHead, INSPECTION_HEADERS, tagsOfHead } from './fields.js';
+import { compareFieldsOfHead, INSPECTION_HEADERS, tagsOfHead } from './fields.js';
 import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
 
 export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Side {

@@ -1,5 +1,5 @@
 /** Reading and writing the identity of a drive: `.minio.sys/format.json` and the healing tracker beside it. */
-import { errorMessage, isStorageError, toError, UsageError, type Clock } from '../../base/index.js';
+import { errorMessage, isStorageError, orUndefined, toError, UsageError, type Clock } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   decodeFormatJson,
@@ -148,12 +148,7 @@ export async function checkWritable(drive: Drive): Promise<Error | undefined> {
 }
 
 async function readIfThere(drive: Drive, path: string): Promise<Uint8Array | undefined> {
-  try {
-    return await drive.readFile(SYSTEM_VOLUME, path);
-  } catch (error) {
-    if (isStorageError(error, 'file-not-found', 'volume-not-found')) return undefined;
-    throw error;
-  }
+  return orUndefined(drive.readFile(SYSTEM_VOLUME, path), 'file-not-found', 'volume-not-found');
 }
 
 /**

@@ -6,6 +6,7 @@
 import { sep } from 'node:path';
 
 import { expandRanges, hasRange, UsageError } from '../../base/index.js';
+import type { NamedLayout } from '../identity/pool-format.js';
 import { isUrl, parseDriveUrl, pathOf, type DriveUrl } from './drive-url.js';
 import { locateNodes, type NodeAddress, type NodeOptions } from './node-addresses.js';
 import { chooseSetSize } from './set-size.js';
@@ -46,12 +47,6 @@ export interface EndpointOptions extends NodeOptions {
   readonly setDriveCount?: string | undefined;
 }
 
-interface TypedPool {
-  readonly commandLine: string;
-  readonly drives: readonly string[];
-  readonly setSize: number;
-}
-
 /** Reads the drive arguments. Rejects with a UsageError that says which argument is wrong, why, and what to write instead. */
 export async function parseDriveArguments(args: readonly string[], options: EndpointOptions): Promise<ClusterLayout> {
   if (args.length === 0 || args.every((argument) => argument === '')) {
@@ -71,7 +66,7 @@ export async function parseDriveArguments(args: readonly string[], options: Endp
 }
 
 /** Builds the layout from URLs: their nodes, and whether this server is one of several. */
-async function urlLayout(typed: readonly TypedPool[], options: EndpointOptions): Promise<ClusterLayout> {
+async function urlLayout(typed: readonly NamedLayout[], options: EndpointOptions): Promise<ClusterLayout> {
   const parsed = typed.map((pool) => pool.drives.map((drive) => ({ typed: drive, url: parseDriveUrl(drive) })));
   const urls = parsed.flat().map(({ url }) => url);
   const scheme = commonScheme(urls);
@@ -101,7 +96,7 @@ function checkRanges(args: readonly string[]): void {
   );
 }
 
-function onePool(args: readonly string[], wanted: number | undefined): TypedPool {
+function onePool(args: readonly string[], wanted: number | undefined): NamedLayout {
   const commandLine = args.join(' ');
   if (args.length === 1) {
     if (isUrl(args[0] ?? ''))
@@ -115,7 +110,7 @@ function onePool(args: readonly string[], wanted: number | undefined): TypedPool
   return { commandLine, drives: args, setSize: chooseSetSize({ commandLine, driveCount: args.length, wanted }) };
 }
 
-function rangedPool(argument: string, wanted: number | undefined): TypedPool {
+function rangedPool(argument: string, wanted: number | undefined): NamedLayout {
   const { labels, leftmostLength } = expandRanges(argument);
   if (labels.length < 2) {
     throw new UsageError(

@@ -1,14 +1,9 @@
 /** Checks that all nodes of a cluster were started with the same drives in the same order. */
+import type { NamedLayout } from '../identity/pool-format.js';
 import type { ClusterLayout } from './endpoints.js';
 
-interface PoolInfo {
-  readonly commandLine: string;
-  readonly drives: readonly string[];
-  readonly setSize: number;
-}
-
 /** The summary of its arguments that a node reports. */
-export function layoutInfo(layout: ClusterLayout): readonly PoolInfo[] {
+export function layoutInfo(layout: ClusterLayout): readonly NamedLayout[] {
   return layout.pools.map(({ commandLine, drives, setSize }) => ({
     commandLine,
     drives: drives.map(({ node, path }) => `${node?.name ?? ''}${path}`),
@@ -20,7 +15,7 @@ export function layoutInfo(layout: ClusterLayout): readonly PoolInfo[] {
 export function layoutDifference(layout: ClusterLayout, node: string, facts: unknown): string | undefined {
   const own = layoutInfo(layout);
   const us = `node ${layout.nodes.find(({ isThisNode }) => isThisNode)?.name ?? ''}`;
-  const others = Array.isArray(facts) ? (facts as Partial<PoolInfo>[]) : [];
+  const others = Array.isArray(facts) ? (facts as Partial<NamedLayout>[]) : [];
   if (others.length !== own.length)
     return `node ${node} was started with ${count(others.length, 'pool')}, ${us} with ${count(own.length, 'pool')}; start all nodes with the same arguments`;
   for (const [index, pool] of own.entries()) {

@@ -2,7 +2,7 @@
  * Named read/write locks. Several readers or one writer hold a name. Locks are granted in FIFO order, so that a stream
  * of readers cannot starve a writer.
  */
-import { StorageError } from '../../base/index.js';
+import { getOrInsert, StorageError } from '../../base/index.js';
 import type { LockHandle, LockMode, LockRequest, Locker } from './locker.js';
 
 /** A lock request, which already holds the names before `next`. */
@@ -127,12 +127,7 @@ export class LocalLocker implements Locker {
   }
 
   #stateOf(name: string): NameState {
-    let state = this.#states.get(name);
-    if (state === undefined) {
-      state = { readers: 0, isWritten: false, queue: [] };
-      this.#states.set(name, state);
-    }
-    return state;
+    return getOrInsert(this.#states, name, () => ({ readers: 0, isWritten: false, queue: [] }));
   }
 }
 

@@ -5,7 +5,7 @@
  * After a restart the table has lost its earlier grants. It grants nothing new until every other node has reported its
  * locks, or until one lease period has passed and all earlier grants have expired (docs/internals/locks.md).
  */
-import type { Clock } from '../../base/index.js';
+import { getOrInsert, type Clock } from '../../base/index.js';
 import type { LockMode } from './locker.js';
 
 /** How long a grant lasts unless it is renewed: longer than detecting a dead peer takes, shorter than users wait. */
@@ -205,12 +205,12 @@ export class LockTable implements LockVoter {
   }
 
   #stateOf(name: string): NameState {
-    let state = this.#names.get(name);
-    if (state === undefined) {
-      state = { grants: new Map(), queue: [], keptForWriterMs: 0, timer: undefined };
-      this.#names.set(name, state);
-    }
-    return state;
+    return getOrInsert(this.#names, name, () => ({
+      grants: new Map(),
+      queue: [],
+      keptForWriterMs: 0,
+      timer: undefined,
+    }));
   }
 }
 

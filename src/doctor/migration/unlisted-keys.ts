@@ -2,6 +2,7 @@
  * The keys that MinIO serves but does not list: `a/b`, if `a` is an object too. Its resync and scanner miss them as
  * well. They are found by a search of its drives through the admin API.
  */
+import { mapInOrder } from '../../base/index.js';
 import { loadAdmin, loadVerify } from '../../client/index.js';
 import type { Admin, ListedKey, ListedVersion, Marker, S3, VerifyOptions } from '../../client/index.js';
 import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../format/index.js';
@@ -19,10 +20,10 @@ export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptio
   body.resume();
   if (!/^minio/i.test(headers['server']?.toString() ?? '')) return;
   const admin = new (await loadAdmin()).Admin(s3);
-  const { batches } = await loadVerify();
-  for await (const patterns of batches(searchPatterns(s3, bucket, options)))
-    for (const found of await Promise.all(patterns.map((pattern) => search(admin, bucket, pattern, options.signal))))
-      yield* found.filter(({ key }) => key.startsWith(options.prefix));
+  const { CONCURRENCY } = await loadVerify();
+  const patterns = searchPatterns(s3, bucket, options);
+  for await (const found of mapInOrder(patterns, CONCURRENCY, (one) => search(admin, bucket, one, options.signal)))
+    yield* found.filter(({ key }) => key.startsWith(options.prefix));
 }
 
 /** Each matches metadata files below listed objects. One pattern covers a directory that has nothing but objects. */

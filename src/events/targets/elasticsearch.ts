@@ -1,4 +1,5 @@
 /** Elasticsearch or OpenSearch: an index with a document for each object, or for each event. */
+import { tryParseJson } from '../../base/index.js';
 import { highwayHash256 } from '../../hash/index.js';
 import { openAgent } from '../../net/index.js';
 import { RejectedError } from '../receiver.js';
@@ -129,18 +130,10 @@ const OBJECT_TYPES = ['object', 'nested', 'flattened', 'flat_object'];
 /** Returns the parsed body of a successful response; throws otherwise. */
 function demand({ status, text }: Answer): unknown {
   if (status === 401) throw new Error('authentication failed: check `username` and `password`');
-  const body = parsed(text);
+  const body = Object(tryParseJson(text)) as object;
   if (status >= 200 && status <= 299) return body;
   const { error } = body as { readonly error?: { readonly reason?: string } };
   throw new Error(`Elasticsearch error (${error?.reason ?? `status ${status}`})`);
-}
-
-function parsed(text: string): object {
-  try {
-    return Object(JSON.parse(text)) as object;
-  } catch {
-    return {};
-  }
 }
 
 /** Rejects names that would match several indexes. */

@@ -13,7 +13,7 @@ import { corrupt } from '../corrupt.js';
 import type { DeleteMarker, ObjectPart, ObjectVersion, Version } from '../model.js';
 import { MsgpackReader } from '../msgpack/reader.js';
 import { typeOfNumber } from './header.js';
-import { decodeLegacyObject } from './legacy-record.js';
+import { decodeLegacyObject, readMetaUser } from './legacy-record.js';
 import { checkLayout } from './layout.js';
 import { isFreeVersion } from './meta-sys.js';
 import type { XlVersionEntry } from './types.js';
@@ -218,12 +218,5 @@ function readMetaSys(reader: MsgpackReader): Map<string, Uint8Array> {
   if (reader.takeNil()) return map;
   for (let left = reader.mapLength(); left > 0; left--)
     map.set(reader.name(), reader.takeNil() ? new Uint8Array(0) : reader.bin());
-  return map;
-}
-
-function readMetaUser(reader: MsgpackReader): Map<string, string> {
-  const map = new Map<string, string>();
-  if (reader.takeNil()) return map;
-  for (let left = reader.mapLength(); left > 0; left--) map.set(reader.name(), reader.text());
   return map;
 }

@@ -40,7 +40,7 @@ export function decodeLegacyObject(reader: MsgpackReader): ObjectVersion {
     if (name === 'Stat') stat = decodeStat(reader);
     else if (name === 'Erasure') coding = decodeErasure(reader);
     else if (name === 'Parts') parts = decodeParts(reader);
-    else if (name === 'Meta') meta = decodeMeta(reader);
+    else if (name === 'Meta') meta = readMetaUser(reader);
     else return false;
     return true;
   });
@@ -187,7 +187,7 @@ export function legacySignature(record: Uint8Array): Uint8Array {
       else if (name === 'Minio')
         copyMap(reader, writer, (inner) => replace(reader, inner === 'Release', () => writer.text('')));
       else if (name === 'Meta') {
-        meta = decodeMeta(reader);
+        meta = readMetaUser(reader);
         writer.mapLength(0);
       } else return false;
       return true;
@@ -303,7 +303,7 @@ function decodeParts(reader: MsgpackReader): ObjectPart[] {
   return parts;
 }
 
-function decodeMeta(reader: MsgpackReader): Map<string, string> {
+export function readMetaUser(reader: MsgpackReader): Map<string, string> {
   const meta = new Map<string, string>();
   if (reader.takeNil()) return meta;
   for (let left = reader.mapLength(); left > 0; left--) meta.set(reader.name(), reader.text());

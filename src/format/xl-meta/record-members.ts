@@ -1,5 +1,5 @@
 /** Single members of a version's record, found without decoding the rest. */
-import { assert, StorageError } from '../../base/index.js';
+import { assert, unlessStorageError } from '../../base/index.js';
 import { corrupt } from '../corrupt.js';
 import { MsgpackReader } from '../msgpack/reader.js';
 import { framedLegacyRecord, LEGACY_DATA_DIR, legacyShardIndex, legacySignature } from './legacy-record.js';
@@ -47,12 +47,7 @@ export function withShardIndex(entry: XlVersionEntry, shardIndex: number): XlVer
  */
 export function entryIdentity(entry: XlVersionEntry): Uint8Array {
   if (entry.header.type !== 'legacy') return entry.header.signature;
-  try {
-    return legacySignature(framedLegacyRecord(entry.record, 1));
-  } catch (error) {
-    if (error instanceof StorageError) return entry.header.signature;
-    throw error;
-  }
+  return unlessStorageError(() => legacySignature(framedLegacyRecord(entry.record, 1))) ?? entry.header.signature;
 }
 
 /** Release time of the record's writer in Unix seconds; 0 if absent. It is the last member and always 32 bits wide. */

@@ -3,7 +3,7 @@
  * record stays on the drives. When it is deleted, a *free version* replaces it and makes MinIO's scanner delete the
  * data from the tier.
  */
-import { isStorageError } from '../../base/index.js';
+import { unlessStorageError } from '../../base/index.js';
 import type { ObjectVersion } from '../model.js';
 import { decodeVersion } from './decode-record.js';
 import { encodeVersion } from './encode-record.js';
@@ -109,12 +109,7 @@ export function tieredObject(entry: XlVersionEntry): string | undefined {
 
 /** Undefined if the record is unreadable, which must not block changes to other versions. */
 function metaSysOf(entry: XlVersionEntry): ReadonlyMap<string, Uint8Array> | undefined {
-  try {
-    return decodeVersion(entry).metaSys;
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  return unlessStorageError(() => decodeVersion(entry).metaSys, 'metadata-corrupt');
 }
 
 function textOf(metaSys: ReadonlyMap<string, Uint8Array>, name: string): string {

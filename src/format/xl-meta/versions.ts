@@ -27,11 +27,6 @@ export function removeVersion(meta: XlMeta, versionId: string): XlMeta {
   return { versions, inline };
 }
 
-/** The version that a look-up without a version id finds (an object or a delete marker); undefined where nothing visible is left. */
-export function latestVersion(meta: XlMeta): XlVersionEntry | undefined {
-  return meta.versions.find((entry) => !entry.header.isFreeVersion);
-}
-
 /** True for a version hidden from clients: a free version, or one whose deletion is pending replication. */
 export function isHidden({ header, record }: XlVersionEntry): boolean {
   if (header.isFreeVersion) return true;

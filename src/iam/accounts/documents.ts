@@ -2,6 +2,7 @@
  * Identities as stored on the drives, below `.minio.sys/config/iam/`. Unknown fields are ignored, and older releases
  * wrote fewer fields.
  */
+import { tryParseJson } from '../../base/index.js';
 import { isTombstone, memberGrantsOf } from './silo-records.js';
 
 export interface Account {
@@ -77,11 +78,7 @@ export function parseDocument(bytes: Uint8Array): Document | undefined {
 }
 
 export function parseDocumentOrTombstone(bytes: Uint8Array): Document | undefined {
-  try {
-    return objectOf(JSON.parse(Buffer.from(bytes).toString('utf8')));
-  } catch {
-    return undefined;
-  }
+  return objectOf(tryParseJson(Buffer.from(bytes).toString('utf8')));
 }
 
 export function objectOf(value: unknown): Document | undefined {

@@ -1,7 +1,7 @@
 /** Temporary credentials: a user's permissions, or a subset, for a limited time. */
 import { StorageError } from '../../base/index.js';
 import { requireVersion, validatePolicy } from '../policy/schema.js';
-import type { Document } from './documents.js';
+import type { Account, Document } from './documents.js';
 import { newAccessKey, newSecretKey } from './key-text.js';
 import { signToken, type Claims } from './session-token.js';
 
@@ -29,10 +29,7 @@ export interface CredentialOwner {
   readonly endsLatestMs?: number;
 }
 
-export interface TemporaryCredentials {
-  readonly accessKey: string;
-  readonly secretKey: string;
-  readonly sessionToken: string;
+export interface TemporaryCredentials extends Pick<Account, 'accessKey' | 'secretKey' | 'sessionToken'> {
   readonly expiresMs: number;
 }
 

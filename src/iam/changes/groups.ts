@@ -1,7 +1,6 @@
 /** Groups of users. */
 import { StorageError } from '../../base/index.js';
-import type { Group } from '../accounts/documents.js';
-import { groupOf, pathOf } from '../accounts/documents.js';
+import { groupOf, pathOf, type Group } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
 import { knownGroup, userOf } from './known.js';
 import { checkGroupName } from './names.js';

@@ -1,5 +1,5 @@
 /** Finds the statements of a stored policy that grant less by AWS's rules than they do on MinIO. */
-import type { StepBudget } from '../../base/index.js';
+import { tryParseJson, type StepBudget } from '../../base/index.js';
 import type { AccessRequest } from './access-request.js';
 import { ACTION_NAMES, changesBucket, isBucketAction } from './actions.js';
 import * as aws from './aws-rules.js';
@@ -53,11 +53,7 @@ export function narrowingsOf(document: unknown, isOfBucket = false): readonly Na
 }
 
 function parsed(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString());
-  } catch {
-    return undefined;
-  }
+  return tryParseJson(Buffer.from(bytes).toString());
 }
 
 function narrowing(statement: number, reason: string, corrected?: readonly object[]): Narrowing {

@@ -1,29 +1,12 @@
 /** The operator's keys for encrypted objects: the old server's KMS key, and SSE-C keys by prefix. */
 import { parseCustomerKey } from '../../client/index.js';
-import { encryptionKind, kmsSettings, openKms, parseKmsKeys, type ContentKeys, type Kms } from '../../content/index.js';
+import { encryptionKind, kmsSettings, openKms, type ContentKeys, type Kms } from '../../content/index.js';
 import type { ObjectVersion } from '../../format/index.js';
 
 export type KeysFor = (
   version: Pick<ObjectVersion, 'metaSys'>,
   name: { readonly bucket: string; readonly key: string },
 ) => ContentKeys;
-
-/**
- * @param kms as in MINIO_KMS_SECRET_KEY, `master` as in MINIO_KMS_MASTER_KEY; empty or undefined if there is none
- * @param customer `BUCKET/PREFIX=KEY` each, the key in base64 or as 64 hexadecimal digits; the longest prefix wins
- * @throws UsageError
- */
-export function contentKeys({
-  kms,
-  master,
-  customer = [],
-}: {
-  readonly kms?: string | undefined;
-  readonly master?: string | undefined;
-  readonly customer?: readonly string[] | undefined;
-}): KeysFor {
-  return keysFor(parseKmsKeys({ secret: kms, master }), customer);
-}
 
 /** Collects keys from MinIO's KMS variables, `given` and the comma-separated MC_ENC_C. Throws a UsageError. */
 export async function contentKeysFrom(
@@ -34,7 +17,8 @@ export async function contentKeysFrom(
   return keysFor(await openKms(kmsSettings(environment, [])), [...given, ...more]);
 }
 
-function keysFor(kms: Kms | undefined, customer: readonly string[]): KeysFor {
+/** @param customer `BUCKET/PREFIX=KEY` each, the key in base64 or as 64 hexadecimal digits; the longest prefix wins */
+export function keysFor(kms: Kms | undefined, customer: readonly string[]): KeysFor {
   const keys = customer
     .map((text) => parseCustomerKey(text, 'BUCKET/PREFIX'))
     .sort((a, b) => b.prefix.length - a.prefix.length);

@@ -1,5 +1,5 @@
 /** Copies versions to drives, preserving their IDs, times, parts, metadata and ETags. */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { digestOf, isStorageError, StorageError } from '../../base/index.js';
 import type { BucketSettings } from '../../bucket/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
@@ -13,7 +13,6 @@ import {
   type VersionInfo,
   type VersionSource,
 } from '../../store/index.js';
-import { digestOf } from './digest.js';
 import type { SourceStore } from './open-drives.js';
 import { ALREADY_CONFIGURED, occupied, type ConvertTarget, type SettingNote } from './target.js';
 

@@ -6,7 +6,7 @@
  */
 import type { BucketSettings } from '../../bucket/index.js';
 import { setMaxListeners } from 'node:events';
-import { StorageError } from '../../base/index.js';
+import { digestOf, StorageError } from '../../base/index.js';
 import { isS3Error, type Marker, type ObjectHead, type S3, type VersionEntry } from '../../client/index.js';
 import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
@@ -15,7 +15,6 @@ import type { ObjectInfo, VersionInfo } from '../../store/index.js';
 import type { KeysFor } from '../content/keys.js';
 import { sendPlain } from '../content/send.js';
 import { clientObject } from './client-object.js';
-import { digestOf } from './digest.js';
 import type { SourceStore } from './open-drives.js';
 import { partSizes } from './part-sizes.js';
 import { prepareBucket } from './server-settings.js';

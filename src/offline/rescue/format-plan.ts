@@ -15,21 +15,16 @@ import {
   type FormatJson,
 } from '../../format/index.js';
 import { tableKey } from '../format/observation.js';
+import type { RebuiltDrive } from '../rebuild/types.js';
 import type { IdentifiedDrive, IdentifiedSet } from './identify.js';
 
-export interface FormattedDrive {
-  readonly path: string;
+export interface FormattedDrive extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
   /** From 0. */
   readonly pool: number;
   readonly set: number;
   readonly slot: number;
-  readonly driveId: string;
-  readonly bytes: Uint8Array;
-  readonly replaces: Uint8Array | undefined;
   /** How its slot is known, as a clause. */
   readonly because: string;
-  /** It has this identity already: nothing to do. */
-  readonly isDone: boolean;
 }
 
 export interface FormatPlan {

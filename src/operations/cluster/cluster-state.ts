@@ -77,13 +77,7 @@ export function summarize(
   };
 }
 
-interface SetFacts {
-  readonly pool: number;
-  readonly set: number;
-  readonly size: number;
-  readonly parity: number;
-  readonly drives: readonly DriveView[];
-}
+type SetFacts = Pick<SetView, 'pool' | 'set' | 'size' | 'parity' | 'drives'>;
 
 /** Computes an erasure set's quorums and health. Empty slots are filled with offline drives. */
 export function setView({ pool, set, size, parity, drives }: SetFacts): SetView {

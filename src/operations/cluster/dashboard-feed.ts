@@ -3,6 +3,7 @@
  * and bucket sizes. A failed poll keeps the previous data and records the reason.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { sum } from '../../base/index.js';
 import {
   DOCTOR_USER_AGENT,
   loadAdmin,
@@ -276,5 +277,3 @@ function scannerOf({
     ...(finishedMs > 0 && { finishedMs }),
   };
 }
-
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -6,16 +6,14 @@ import { shownMetadata } from './find.js';
 import type { ObjectHead } from '../../client/index.js';
 import { ATTRIBUTES_HEADER, fileAttributes } from '../transfer/metadata.js';
 import type { RemoteLocation } from '../transfer/location.js';
+import type { Listed } from './list.js';
 
-export interface ObjectStat {
-  readonly name: string;
-  readonly type: 'file' | 'folder';
+export interface ObjectStat extends Pick<
+  Listed,
+  'name' | 'type' | 'sizeBytes' | 'etag' | 'versionId' | 'isDeleteMarker'
+> {
   /** Undefined where there is none: buckets seen from the alias. */
   readonly modifiedAt: Date | undefined;
-  readonly sizeBytes: number;
-  readonly etag: string;
-  readonly versionId?: string | undefined;
-  readonly isDeleteMarker?: boolean;
   readonly metadata: Readonly<Record<string, string>>;
   readonly checksum?: Readonly<Record<string, string>>;
   readonly replicationStatus?: string;

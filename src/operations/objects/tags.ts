@@ -1,18 +1,14 @@
 /** Tags of buckets, objects and their versions. */
 import { UsageError } from '../../base/index.js';
+import type { VersionSelection } from '../object-lock/named.js';
 import { list } from './list.js';
 import { chooseVersion } from './open-object.js';
 import { escapeXml, md5Header } from '../../client/index.js';
 import { namedKeys, type RemoteLocation } from '../transfer/location.js';
 
-export interface TagChoice {
-  readonly isRecursive: boolean;
-  readonly withVersions: boolean;
+export interface TagChoice extends VersionSelection {
   /** Skips keys that contain a slash. */
   readonly excludesFolders: boolean;
-  readonly versionId: string | undefined;
-  readonly rewindTo: Date | undefined;
-  readonly signal: AbortSignal;
 }
 
 /** An empty key means the bucket. */

@@ -1,4 +1,5 @@
 /** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
+import { getOrInsert } from '../../base/index.js';
 import { S3, Transport, type Alias, type S3Options } from '../../client/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
 import { refuseForeignSyntax, refuseUnsafeTarget, type LocationUse } from './location-guard.js';
@@ -22,11 +23,7 @@ export class Session {
 
   /** The client of an alias; the same one for the same alias. */
   s3(alias: Alias): S3 {
-    const known = this.#clients.get(alias.name);
-    if (known !== undefined) return known;
-    const made = new S3(alias, this.#options, this.#transport);
-    this.#clients.set(alias.name, made);
-    return made;
+    return getOrInsert(this.#clients, alias.name, () => new S3(alias, this.#options, this.#transport));
   }
 
   /** A client for credentials that are not stored as an alias. */

@@ -1,6 +1,6 @@
 /** Bucket policies: they decide anonymous requests, and their Deny statements also apply to signed ones. */
 import { isStorageError } from '../../base/index.js';
-import { publicAccessBlock } from '../../bucket/index.js';
+import { publicAccessBlock, type BucketSettings } from '../../bucket/index.js';
 import {
   decideForBucket,
   isDeniedByBucket,
@@ -13,7 +13,6 @@ import {
   type Policy,
   type Requester,
 } from '../../iam/index.js';
-import type { BucketSettings } from '../../bucket/index.js';
 import type { ObjectStore } from '../../store/index.js';
 
 /** Parsed policies by their stored document: one listing can take thousands of decisions. */

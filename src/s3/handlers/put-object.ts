@@ -1,5 +1,5 @@
 /** PutObject. */
-import { isStorageError } from '../../base/index.js';
+import { orUndefined } from '../../base/index.js';
 import type { EventName } from '../../bucket/index.js';
 import { NewContent } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
@@ -79,12 +79,7 @@ async function currentObject(
   { store }: S3Context,
   { bucket, key }: S3Request<UploadBody>,
 ): Promise<ObjectInfo | undefined> {
-  try {
-    return await store.stat(bucket, key, {});
-  } catch (error) {
-    if (isStorageError(error, 'object-not-found', 'delete-marker')) return undefined;
-    throw error;
-  }
+  return orUndefined(store.stat(bucket, key, {}), 'object-not-found', 'delete-marker');
 }
 
 function fullChecksum(received: Received): ObjectChecksum | undefined {

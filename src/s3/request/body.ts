@@ -50,7 +50,6 @@ export class RequestBody implements UploadBody {
   /** Lower-case names of the trailers that were announced. */
   readonly trailerNames: readonly string[];
   #parser: ChunkParser | undefined;
-  #wasStarted = false;
   readonly #isChunked: boolean;
 
   constructor(
@@ -76,11 +75,6 @@ export class RequestBody implements UploadBody {
     return this.#parser?.trailers ?? new Map<string, string>();
   }
 
-  /** True once reading has started (and any `100 Continue` was sent). */
-  get wasStarted(): boolean {
-    return this.#wasStarted;
-  }
-
   /** The payload's size. @throws S3Error MissingContentLength, EntityTooLarge */
   uploadSize(): number {
     if (this.size === undefined) throw new S3Error('MissingContentLength');
@@ -99,7 +93,6 @@ export class RequestBody implements UploadBody {
     // Even for an empty body: Node.js closes the connection if `100 Continue` was never sent.
     if (this.message.headers.expect !== undefined) this.response.writeContinue();
     if (this.size === 0 && !this.#isChunked) return NOTHING;
-    this.#wasStarted = true;
     const reader = new MessageReader(this.message);
     const source = this.watch?.guard(reader) ?? reader;
     if (this.payload.kind !== 'chunked') return source;

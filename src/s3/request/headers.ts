@@ -1,5 +1,5 @@
 /** Request headers as S3 reads them: repeated ones joined as signatures join them, text above ASCII as UTF-8. */
-import { shortened } from '../../base/index.js';
+import { getOrInsert, shortened } from '../../base/index.js';
 import { S3Error } from '../errors.js';
 import type { RequestTarget } from './query.js';
 import type { MessageHead, RawRequest } from './request.js';
@@ -27,12 +27,11 @@ export function headerValue(request: HeaderCarrier, name: string): string | unde
 
 /** `headers` has one entry per header line unless a header was repeated. */
 function hasRepeated(message: MessageHead): boolean {
-  let count = repeatedCache.get(message);
-  if (count === undefined) {
-    count = Object.keys(message.headers).length * 2 !== message.rawHeaders.length;
-    repeatedCache.set(message, count);
-  }
-  return count;
+  return getOrInsert(
+    repeatedCache,
+    message,
+    () => Object.keys(message.headers).length * 2 !== message.rawHeaders.length,
+  );
 }
 const repeatedCache = new WeakMap<MessageHead, boolean>();
 

@@ -1,5 +1,4 @@
 /** Assembles the admin API of a server, and its control over the server. */
-import type { Clock, Random, Tracer } from '../../base/index.js';
 import {
   clusterDeadLetters,
   clusterDiagnostics,
@@ -13,14 +12,11 @@ import {
   type AdminHandler,
   type AdminContext,
   type IdentitySync,
-  type RecentLog,
   type NodeReport,
   type Nodes,
 } from '../../admin/index.js';
 import { allSets, type ListedLocker, type OpenedDeployment } from '../../cluster/index.js';
-import type { Kms } from '../../content/index.js';
 import type { EventTargets, LogTargets } from '../../events/index.js';
-import type { Authority, Changes } from '../../iam/index.js';
 import type { Peer, PeerService } from '../../net/index.js';
 import type { Traffic } from '../../s3/index.js';
 import type { Store } from '../../store/index.js';
@@ -29,32 +25,34 @@ import type { SettingsDocument } from '../node/settings-document.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import type { FreezeGate } from './gate.js';
 
-interface AdminOptions {
+interface AdminOptions extends Pick<
+  AdminContext,
+  | 'kms'
+  | 'authority'
+  | 'changes'
+  | 'authorities'
+  | 'region'
+  | 'version'
+  | 'environment'
+  | 'clock'
+  | 'random'
+  | 'log'
+  | 'tracer'
+> {
   /** `host:port` of this server. */
   readonly endpoint: string;
   readonly opened: OpenedDeployment;
   readonly store: Store;
   readonly tiers: RemoteTiers;
-  readonly kms: Kms | undefined;
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
   readonly locker: ListedLocker;
   readonly isReadOnly: boolean;
   readonly replication: AdminContext['replication'];
-  readonly authority: Authority;
-  readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
   readonly adoptRoot: AdminContext['adoptRoot'];
   readonly sites: AdminContext['sites'];
   readonly settings: SettingsDocument;
-  readonly authorities: readonly string[];
-  readonly region: string;
-  readonly version: string;
-  readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: RecentLog;
-  readonly tracer: Tracer;
   readonly traffic: Traffic;
   readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles'> | undefined;
   readonly gate: FreezeGate;

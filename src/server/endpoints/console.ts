@@ -1,26 +1,18 @@
 /** The web console, served at the server's address or at a separate one. */
-import type { Clock, Log, Random } from '../../base/index.js';
-import type { Authority, Changes } from '../../iam/index.js';
 import { listen, parseListenAddress, type Certificate, type RequestHandler } from '../../net/index.js';
-import { ConsoleHandler, type PublicUrls } from '../../web/index.js';
+import { ConsoleHandler, type ConsoleOptions, type PublicUrls } from '../../web/index.js';
 import type { Closing } from '../closing.js';
 import { VERSION } from '../version.js';
 import type { OpenAdmin } from './admin.js';
 
-export interface ConsoleSettings extends PublicUrls {
+export interface ConsoleSettings
+  extends PublicUrls, Pick<ConsoleOptions, 'region' | 's3' | 'authority' | 'changes' | 'clock' | 'random' | 'log'> {
   /** MINIO_CONSOLE_ADDRESS; empty if the console shares the server's address. */
   readonly address: string;
   readonly certificate: Certificate | undefined;
   readonly trustedProxies: readonly string[] | undefined;
-  readonly region: string;
-  readonly s3: RequestHandler;
   readonly s3Port: number;
   readonly admin: OpenAdmin;
-  readonly authority: Authority;
-  readonly changes: Changes;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
 }
 
 interface OpenConsole {

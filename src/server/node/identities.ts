@@ -1,9 +1,8 @@
 /** Sets up IAM from the identities on the drives and the root user, who exists only in the server's settings. */
-import type { Clock, Log } from '../../base/index.js';
+import { StorageError, type Clock, type Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import type { DocumentKeys, Kms, KmsSettings } from '../../content/index.js';
 import type { Environment } from '../../config/index.js';
-import { StorageError } from '../../base/index.js';
 import {
   Authority,
   Identities,

@@ -1,8 +1,7 @@
 /** Identities in a node's main process: loading, changes, cleanup, and their replication to peer sites. */
 import type { IdentitySync } from '../../admin/index.js';
-import type { Clock, Log } from '../../base/index.js';
+import type { Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
-import type { Kms } from '../../content/index.js';
 import {
   policyWarnings,
   sourceSettings,
@@ -15,28 +14,20 @@ import type { Replication } from '../../replication/index.js';
 import { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
 import { Closing } from '../closing.js';
+import type { OpenNode } from '../open-node.js';
 import { regionIn } from '../settings/index.js';
 import { startIdentityCleanup } from '../upkeep/identities.js';
-import type { RequestWorkers } from '../workers/request-workers.js';
 import type { CacheSync } from './cache-sync.js';
 import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
 import { openIdentities, type IdentitySettings } from './identities.js';
-import type { Peers } from './peers.js';
-import type { ServedSettings } from './served-settings.js';
 import { shareIdentities } from './shared-identities.js';
 import type { SystemDocuments } from './system-documents.js';
 
-interface Tools {
+interface Tools extends Pick<OpenNode, 'served' | 'kms' | 'peers' | 'workers' | 'isReadOnly' | 'clock'> {
   readonly store: Store;
   readonly documents: SystemDocuments;
-  readonly served: ServedSettings;
   readonly caches: CacheSync;
-  readonly kms: Kms | undefined;
-  readonly peers: Peers | undefined;
-  readonly workers: RequestWorkers | undefined;
   readonly locker: Locker;
-  readonly isReadOnly: boolean;
-  readonly clock: Clock;
   readonly log: Log;
   readonly deploymentId: string;
   readonly replication: Replication;

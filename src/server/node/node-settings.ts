@@ -1,24 +1,18 @@
 /** Opens the settings document and propagates its changes to all nodes and their request workers. */
 import type { Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
+import type { OpenNode } from '../open-node.js';
 import type { OldConfig } from '../settings/index.js';
-import type { RequestWorkers } from '../workers/request-workers.js';
 import { adoptOldConfig } from './adopt-old-config.js';
 import type { CacheSync } from './cache-sync.js';
-import type { Peers } from './peers.js';
-import type { ServedSettings } from './served-settings.js';
 import { SETTINGS_PATH, SettingsDocument } from './settings-document.js';
 import type { SystemDocuments } from './system-documents.js';
 
-interface Options {
-  readonly served: ServedSettings;
+interface Options extends Pick<OpenNode, 'served' | 'isReadOnly' | 'peers' | 'workers'> {
   readonly caches: CacheSync;
   readonly documents: SystemDocuments;
   /** The initial settings if there is no document yet. */
   readonly oldConfig: OldConfig | undefined;
-  readonly isReadOnly: boolean;
-  readonly peers: Peers | undefined;
-  readonly workers: RequestWorkers | undefined;
   readonly locker: Locker;
   readonly log: Log;
 }

@@ -1,25 +1,17 @@
 /** The store of a node's main process, kept in step with the other processes that serve the same drives. */
-import type { ClusterLayout, OpenedDeployment } from '../../cluster/index.js';
-import type { Kms } from '../../content/index.js';
 import type { Store } from '../../store/index.js';
 import type { RemoteTiers } from '../../tiers/index.js';
 import type { Closing } from '../closing.js';
-import type { RequestWorkers } from '../workers/request-workers.js';
-import type { Peers } from './peers.js';
+import type { OpenNode } from '../open-node.js';
 import { NodePools } from './pools.js';
 import { openStore, type StoreOptions } from './store.js';
 import { openTiers } from './tiers.js';
 
-interface SharedStoreOptions extends Omit<
-  StoreOptions,
-  'deployment' | 'announceBucket' | 'announceDrives' | 'announcePools' | 'cluster' | 'tiers'
-> {
-  readonly layout: ClusterLayout;
-  readonly kms: Kms | undefined;
+interface SharedStoreOptions
+  extends
+    Omit<StoreOptions, 'deployment' | 'announceBucket' | 'announceDrives' | 'announcePools' | 'cluster' | 'tiers'>,
+    Pick<OpenNode, 'layout' | 'kms' | 'opened' | 'peers' | 'workers'> {
   readonly authorities: readonly string[];
-  readonly opened: OpenedDeployment;
-  readonly peers: Peers | undefined;
-  readonly workers: RequestWorkers | undefined;
   readonly services: Closing;
 }
 

@@ -1,5 +1,5 @@
 /** Which of the buckets that have had a name a site holds, and whether its copy is complete. */
-import { isStorageError } from '../../base/index.js';
+import { orUndefined } from '../../base/index.js';
 import { bucketSiteState, siteStateDocuments } from '../../bucket/index.js';
 import type { BucketIdentity, BucketSettings, BucketSiteState } from '../../bucket/index.js';
 import type { ObjectStore } from '../../store/index.js';
@@ -9,12 +9,7 @@ import type { Peer } from '../peer.js';
 import { timeMs } from '../state.js';
 
 export async function findBucket(store: ObjectStore, bucket: string): Promise<BucketSettings | undefined> {
-  try {
-    return await store.bucketSettings(bucket);
-  } catch (error) {
-    if (isStorageError(error, 'bucket-not-found')) return undefined;
-    throw error;
-  }
+  return orUndefined(store.bucketSettings(bucket), 'bucket-not-found');
 }
 
 export async function bucketOn({ client, site }: Peer, name: string): Promise<BucketInfo | undefined> {

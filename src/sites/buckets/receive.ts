@@ -23,8 +23,7 @@ import { ownSetting } from './compare.js';
 import { findBucket } from './identity.js';
 import { prevails, settingDigest, weakens, type DatedSetting } from './precedence.js';
 import { linkBucket } from './rules.js';
-import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType } from './settings.js';
-import type { Setting } from './settings.js';
+import { canonicalSetting, decodeMember, expiryRules, sharedSettings, wireType, type Setting } from './settings.js';
 
 interface NewBucket {
   readonly liveMs: number;

@@ -9,7 +9,14 @@ import {
   type BucketSettings,
   type Versioning,
 } from '../../bucket/index.js';
-import { CACHE_AGE_MAX_MS, Revalidated, StorageError, isStorageError, type Clock } from '../../base/index.js';
+import {
+  CACHE_AGE_MAX_MS,
+  isStorageError,
+  orUndefined,
+  Revalidated,
+  StorageError,
+  type Clock,
+} from '../../base/index.js';
 import {
   ZERO_TIME_NS,
   decodeBucketMetadata,
@@ -19,7 +26,7 @@ import {
   type BucketDocumentName,
   type BucketMetadata,
 } from '../../format/index.js';
-import { orUndefined, withOldFiles } from './old-bucket-files.js';
+import { withOldFiles } from './old-bucket-files.js';
 import type { SystemObjects } from '../system-objects.js';
 
 /** Maximum number of buckets with cached settings; the others are reloaded on demand. */
@@ -148,7 +155,7 @@ export class BucketSettingsFile {
   async #load(bucket: string): Promise<Loaded> {
     const { objects } = this.options;
     try {
-      const bytes = await orUndefined(objects.read(pathOf(bucket)));
+      const bytes = await orUndefined(objects.read(pathOf(bucket)), 'object-not-found', 'delete-marker');
       const own = bytes === undefined ? undefined : decodeBucketMetadata(bytes);
       return loaded(await withOldFiles(bucket, own, objects.readDated));
     } catch (error) {

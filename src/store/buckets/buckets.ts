@@ -4,7 +4,7 @@
  * directories and removed after them, so no failure leaves a bucket without the settings that it was created with.
  */
 import type { BucketSettings } from '../../bucket/index.js';
-import { StorageError, isStorageError } from '../../base/index.js';
+import { isStorageError, orUndefined, StorageError } from '../../base/index.js';
 import { allSets, halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -104,11 +104,7 @@ export class Buckets {
 
   /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
   async import(bucket: string, settings: BucketSettings): Promise<void> {
-    try {
-      await this.make(bucket, {});
-    } catch (error) {
-      if (!isStorageError(error, 'bucket-exists')) throw error;
-    }
+    await orUndefined(this.make(bucket, {}), 'bucket-exists');
     await this.#options.settings.restore(bucket, settings);
   }
 

@@ -4,7 +4,6 @@
  * started by a 2020 release), and are merged into that file on the bucket's next change.
  */
 import { NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../bucket/index.js';
-import { isStorageError } from '../../base/index.js';
 import { ZERO_TIME_NS, type BucketDocument, type BucketDocumentName, type BucketMetadata } from '../../format/index.js';
 
 /** Reads a system object with its modification time; undefined if it does not exist. */
@@ -55,14 +54,4 @@ export async function withOldFiles(
   }
   if (metadata === undefined && documents.size === 0) return undefined;
   return { name: bucket, isLockEnabled: false, ...metadata, createdNs, documents };
-}
-
-/** Returns undefined, like ReadSystemObject, if the read fails because the object does not exist. */
-export async function orUndefined<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (isStorageError(error, 'object-not-found', 'delete-marker')) return undefined;
-    throw error;
-  }
 }

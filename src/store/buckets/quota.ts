@@ -1,6 +1,6 @@
 /** Hard quotas of buckets, checked against the scanner's last count and what this node has changed since. */
 import { quotaBytes, type BucketSettings } from '../../bucket/index.js';
-import { Revalidated, StorageError, isStorageError, type Clock } from '../../base/index.js';
+import { orUndefined, Revalidated, StorageError, type Clock } from '../../base/index.js';
 import { readLastCount, type LastCount } from '../scan/last-count.js';
 import type { SystemObjects } from '../system-objects.js';
 
@@ -127,12 +127,7 @@ export class Quotas implements QuotaLedgers {
 
   /** As `ledger`, for deletions: they go ahead even if the count cannot be read. */
   async ledgerIfReadable(bucket: string, settings: BucketSettings): Promise<QuotaLedger | undefined> {
-    try {
-      return await this.ledger(bucket, settings);
-    } catch (error) {
-      if (isStorageError(error)) return undefined;
-      throw error;
-    }
+    return orUndefined(this.ledger(bucket, settings));
   }
 
   async open(bucket: string, quota: number, createdMs: number): Promise<QuotaLedger> {

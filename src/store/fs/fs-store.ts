@@ -5,7 +5,7 @@
 import { settingsOf, type BucketSettings } from '../../bucket/index.js';
 import { open, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StorageError, isStorageError } from '../../base/index.js';
+import { isStorageError, StorageError, unlessStorageError } from '../../base/index.js';
 import {
   NULL_VERSION_ID,
   SYSTEM_VOLUME,
@@ -211,12 +211,7 @@ export class FsStore implements FsReads {
     const bytes = await readFile(join(this.root, SYSTEM_VOLUME, 'buckets', bucket, key, 'fs.json')).catch(
       () => undefined,
     );
-    try {
-      return bytes === undefined ? undefined : decodeFsJson(bytes);
-    } catch (error) {
-      if (isStorageError(error, 'metadata-corrupt')) return undefined;
-      throw error;
-    }
+    return unlessStorageError(() => (bytes === undefined ? undefined : decodeFsJson(bytes)), 'metadata-corrupt');
   }
 }
 

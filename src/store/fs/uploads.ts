@@ -6,7 +6,7 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { StorageError, isStorageError } from '../../base/index.js';
+import { StorageError, unlessStorageError } from '../../base/index.js';
 import {
   SYSTEM_VOLUME,
   decodeFsJson,
@@ -110,7 +110,7 @@ async function upload(
 ): Promise<FsUpload | undefined> {
   const file = join(folder, 'fs.json');
   const bytes = await readFile(file).catch(() => undefined);
-  const json = bytes === undefined ? undefined : orUnreadable(() => decodeFsJson(bytes));
+  const json = bytes === undefined ? undefined : unlessStorageError(() => decodeFsJson(bytes), 'metadata-corrupt');
   if (json === undefined) return undefined;
   const { metaUser, metaSys } = json;
   return {
@@ -122,16 +122,7 @@ async function upload(
 
 async function listed(file: string): Promise<ReturnType<typeof decodeUploadsJson>> {
   const bytes = await readFile(file);
-  return orUnreadable(() => decodeUploadsJson(bytes)) ?? [];
-}
-
-function orUnreadable<T>(decode: () => T): T | undefined {
-  try {
-    return decode();
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  return unlessStorageError(() => decodeUploadsJson(bytes), 'metadata-corrupt') ?? [];
 }
 
 /** The keys below the directory that have an uploads.json. */

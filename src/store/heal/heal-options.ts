@@ -39,12 +39,9 @@ export interface DanglingVersion {
 }
 
 /** Unreadable metadata of an object that all other drives confirm as deleted. */
-export interface Remnant {
-  readonly subject: HealSubject;
-  readonly lock: LockHandle;
+export interface Remnant extends Pick<DanglingVersion, 'subject' | 'lock' | 'result'> {
   /** Slots of the drives that have it. */
   readonly holders: readonly number[];
-  readonly result: Pick<VersionResult, 'outcome' | 'reason'>;
 }
 
 /** The options while the object's lock is held. */

@@ -24,7 +24,7 @@ import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
 import type { Remnant, DanglingVersion } from './heal-options.js';
 import type { HealSubject } from './survey.js';
-import type { Quarantine, QuarantinedObject } from './types.js';
+import type { HealFailure, Quarantine, QuarantinedObject } from './types.js';
 import { dataDirsBeside } from './unreadable.js';
 
 const FOLDER = 'mts/quarantine';
@@ -34,14 +34,10 @@ const AGE_MIN_MS = 60 * 60_000;
 /** The most dangling versions remembered between checks; forgotten ones only wait longer. */
 const SEEN_MAX = 100_000;
 
-interface About {
-  readonly bucket: string;
-  readonly object: string;
-  /** Empty where its metadata cannot be read. */
-  readonly versionId: string;
+/** `versionId` is empty where the metadata cannot be read. */
+interface About extends HealFailure {
   readonly size: number;
   readonly quarantinedMs: number;
-  readonly reason: string;
 }
 
 const aboutDocument = storedDocument<About>({

@@ -4,7 +4,7 @@
  */
 
 import type { StorageErrorCode } from '../../base/index.js';
-import type { BucketUsage } from '../../format/index.js';
+import type { BucketUsage, HealingTracker } from '../../format/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import type { ScanTotals } from '../scan/totals.js';
 
@@ -104,16 +104,21 @@ export interface UnreadableObject {
 }
 
 /** A drive's rebuild according to its tracker. Finished ones are reported until the drive is removed. */
-export interface DriveHealStatus {
-  readonly endpoint: string;
-  readonly driveId: string;
-  readonly poolIndex: number;
-  readonly setIndex: number;
-  readonly slot: number;
-  readonly healId: string;
+export interface DriveHealStatus extends Pick<
+  HealingTracker,
+  | 'endpoint'
+  | 'driveId'
+  | 'poolIndex'
+  | 'setIndex'
+  | 'slot'
+  | 'healId'
+  | 'isFinished'
+  | 'object'
+  | 'queuedBuckets'
+  | 'healedBuckets'
+> {
   readonly startedMs: number;
   readonly lastUpdateMs: number;
-  readonly isFinished: boolean;
   readonly retryAttempts: number;
   /** From the last usage count; 0 where nothing was counted yet. */
   readonly objectsTotal: number;
@@ -127,9 +132,6 @@ export interface DriveHealStatus {
   readonly bytesSkipped: number;
   /** What was healed last. */
   readonly bucket: string;
-  readonly object: string;
-  readonly queuedBuckets: readonly string[];
-  readonly healedBuckets: readonly string[];
   /** The most recent failures; `itemsFailed` counts all. */
   readonly failures: readonly HealFailure[];
   /** The same as a job; only on the drive's own node. */
@@ -213,16 +215,12 @@ export interface JournalStatus {
 }
 
 /** An object version, or its remains, that was quarantined because too few drives had it. */
-export interface QuarantinedObject {
+export interface QuarantinedObject extends HealFailure {
   readonly id: string;
-  readonly bucket: string;
-  readonly object: string;
-  readonly versionId: string;
   readonly size: number;
   readonly poolIndex: number;
   readonly setIndex: number;
   readonly quarantinedMs: number;
-  readonly reason: string;
   /** Endpoints of the drives that hold a copy. */
   readonly drives: readonly string[];
 }

@@ -4,7 +4,7 @@
  * other keys are looked up on all drives (docs/internals/reads.md).
  */
 import { setMaxListeners } from 'node:events';
-import { StorageError, compareKeys, isStorageError, keyAfter, withLimit } from '../../base/index.js';
+import { compareKeys, keyAfter, StorageError, unlessStorageError, withLimit } from '../../base/index.js';
 import { halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, WalkEntry, WalkOptions } from '../../drive/index.js';
 import { entryInBrief, isHidden, parseXlMetaIndex, type XlVersionEntry } from '../../format/index.js';
@@ -84,17 +84,13 @@ export function smallestKey(cursors: readonly WalkCursor[]): string | undefined 
   return smallest;
 }
 
-export interface SetListingOptions {
-  readonly prefix: string;
-  readonly from: string;
-  readonly recursive: boolean;
+export interface SetListingOptions extends Pick<WalkOptions, 'prefix' | 'from' | 'recursive' | 'signal'> {
   /** True if the fields that `readBrief` returns are enough for an ordinary object. */
   readonly isBrief?: boolean;
   /** How many entries are likely to be taken. */
   readonly expected?: number;
   /** Which drives are walked first; rotated by the caller to spread the load. */
   readonly rotation: number;
-  readonly signal?: AbortSignal;
 }
 
 /** Returns a set's keys one by one. The caller must close it. */
@@ -301,12 +297,7 @@ export function compareEntries(a: WalkEntry, b: WalkEntry): number {
 }
 
 export function parseOrUndefined(bytes: Uint8Array): readonly XlVersionEntry[] | undefined {
-  try {
-    return parseXlMetaIndex(bytes).versions;
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  return unlessStorageError(() => parseXlMetaIndex(bytes).versions, 'metadata-corrupt');
 }
 
 export function sameHeaders(versions: readonly XlVersionEntry[], concatenated: Uint8Array): boolean {

@@ -3,7 +3,7 @@
  * equally valid forms: inline on one and in part files on another, under different data directories, with frame or
  * whole-file hashes, with the true shard index or the slot number. Read, heal, verify and rescue all use this model.
  */
-import { isStorageError } from '../../base/index.js';
+import { unlessStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { framedFileSize } from '../../erasure/index.js';
 import {
@@ -140,11 +140,6 @@ function inlineStream(meta: XlMeta | undefined, record: XlVersionEntry, own: Obj
 }
 
 function decodeObject(entry: XlVersionEntry): ObjectVersion | undefined {
-  try {
-    const version = decodeVersion(entry);
-    return version.kind === 'object' ? version : undefined;
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  return version?.kind === 'object' ? version : undefined;
 }

@@ -1,5 +1,5 @@
 /** Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint. */
-import { isStorageError } from '../../base/index.js';
+import { unlessStorageError } from '../../base/index.js';
 import {
   decodeVersion,
   sizeRange,
@@ -117,13 +117,8 @@ export function usageOf(buckets: readonly string[], counts: readonly BucketCount
 
 function sizeOf(entry: XlVersionEntry): number | undefined {
   if (entry.header.type === 'delete-marker') return undefined;
-  try {
-    const version = decodeVersion(entry);
-    return version.kind === 'object' ? version.size : undefined;
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  return version?.kind === 'object' ? version.size : undefined;
 }
 
 function raise(counts: Record<string, number>, name: string, by: number): void {

@@ -1,5 +1,5 @@
 /** The result of the last scan cycle, as every process can read it from the drives. */
-import { isStorageError } from '../../base/index.js';
+import { orUndefined } from '../../base/index.js';
 import { decodeUsageJson, type BucketUsage } from '../../format/index.js';
 import type { SystemObjects } from '../system-objects.js';
 import { readScanState } from './scan-state.js';
@@ -26,10 +26,5 @@ export async function readLastCount(objects: SystemObjects): Promise<LastCount> 
 
 /** The scanner reports a state that cannot be read. The count then has only its own time. */
 async function optional<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (isStorageError(error, 'object-not-found', 'metadata-corrupt', 'state-unreadable')) return undefined;
-    throw error;
-  }
+  return orUndefined(reading, 'object-not-found', 'metadata-corrupt', 'state-unreadable');
 }

@@ -3,7 +3,7 @@
  * was acknowledged before its slowest drive finished. A drive that falls behind is skipped, so that it neither
  * accumulates work nor delays the others.
  */
-import { InFlightMap, StorageError, withLimit } from '../../base/index.js';
+import { getOrInsert, InFlightMap, StorageError, withLimit } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { LONG_GRACE, gather } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
@@ -106,11 +106,6 @@ export class DriveQueues {
   }
 
   #driveQueue(drive: Drive): DriveQueue {
-    let driveQueue = this.#driveQueues.get(drive);
-    if (driveQueue === undefined) {
-      driveQueue = { last: new InFlightMap(), pending: 0, overdue: 0 };
-      this.#driveQueues.set(drive, driveQueue);
-    }
-    return driveQueue;
+    return getOrInsert(this.#driveQueues, drive, () => ({ last: new InFlightMap(), pending: 0, overdue: 0 }));
   }
 }

@@ -1,6 +1,6 @@
 /** Failover between KES servers: each request goes to the first that responds, over keep-alive connections. */
 import type { Dispatcher } from 'undici';
-import { errorCode, isInterruptedCode, pause, StorageError, UsageError } from '../../../base/index.js';
+import { errorCode, isInterruptedCode, pause, StorageError, tryParseJson, UsageError } from '../../../base/index.js';
 import { certificatesAt, openAgent } from '../../../net/index.js';
 import { NO_COUNTS, type KmsCounts } from '../kms.js';
 import { clientIdentity, fingerprint, type Credentials } from './identity.js';
@@ -206,22 +206,14 @@ function faultOf(answer: KesResponse): string | undefined {
 }
 
 function uptimeOf({ text }: KesResponse): number | undefined {
-  try {
-    const { uptime } = JSON.parse(text) as { readonly uptime?: unknown };
-    return typeof uptime === 'number' ? uptime : undefined;
-  } catch {
-    return undefined;
-  }
+  const { uptime } = (tryParseJson(text) ?? {}) as { readonly uptime?: unknown };
+  return typeof uptime === 'number' ? uptime : undefined;
 }
 
 /** The server's error message. */
 export function messageOf({ status, text }: KesResponse): string {
-  try {
-    const { message, error } = JSON.parse(text) as { readonly message?: string; readonly error?: string };
-    return error ?? message ?? `status ${status}`;
-  } catch {
-    return `status ${status}`;
-  }
+  const { message, error } = (tryParseJson(text) ?? {}) as { readonly message?: string; readonly error?: string };
+  return error ?? message ?? `status ${status}`;
 }
 
 function reasonOf(error: unknown, limitMs: number): string {

@@ -11,7 +11,7 @@ import {
   writevSync,
 } from 'node:fs';
 
-import { isErrno } from '../../failures.js';
+import { isErrno, unlessErrno } from '../../failures.js';
 import type { Syncs } from './syncs.js';
 
 /** Creates a file that must not exist and writes it; returns the open descriptor, for a sync. */
@@ -106,10 +106,5 @@ export function isThere(path: string): boolean {
 
 /** Names in a directory; empty if it does not exist. */
 export function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch (error) {
-    if (isErrno(error, 'ENOENT')) return [];
-    throw error;
-  }
+  return unlessErrno(() => readdirSync(folder), 'ENOENT') ?? [];
 }

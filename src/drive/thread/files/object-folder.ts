@@ -2,7 +2,7 @@
 import { mkdirSync, renameSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-import { isErrno } from '../../failures.js';
+import { isErrno, unlessErrno } from '../../failures.js';
 import type { DriveRoot } from './root.js';
 
 /**
@@ -36,11 +36,7 @@ export function renameInto(from: string, folder: string, name: string, volumeFol
 
 /** Removes a directory if it is empty. */
 export function removeEmptyFolder(folder: string): void {
-  try {
-    rmdirSync(folder);
-  } catch (error) {
-    if (!isErrno(error, 'ENOENT', 'ENOTEMPTY', 'EEXIST', 'ENOTDIR')) throw error;
-  }
+  unlessErrno(() => rmdirSync(folder), 'ENOENT', 'ENOTEMPTY', 'EEXIST', 'ENOTDIR');
 }
 
 /** Removes a directory and emptied parents, up to but excluding the volume's; returns the first that remains. */

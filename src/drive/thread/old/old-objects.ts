@@ -6,7 +6,7 @@
 import { lstatSync, mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
 
 import { LEGACY_DATA_DIR } from '../../../format/index.js';
-import { isErrno } from '../../failures.js';
+import { isErrno, unlessErrno } from '../../failures.js';
 import { isThere, unlinkIfThere } from '../files/file-steps.js';
 import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
@@ -61,11 +61,7 @@ export function gatherLegacyParts(objectFolder: string): void {
 export function moveLegacyParts(from: string, to: string): void {
   const parts = partFilesIn(from);
   if (parts.length === 0) return;
-  try {
-    mkdirSync(to);
-  } catch (error) {
-    if (!isErrno(error, 'EEXIST')) throw error;
-  }
+  unlessErrno(() => mkdirSync(to), 'EEXIST');
   for (const name of parts) renameSync(`${from}/${name}`, `${to}/${name}`);
 }
 

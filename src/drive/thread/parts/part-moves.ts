@@ -8,19 +8,12 @@ import { isErrno } from '../../failures.js';
 import { createDurable, unlinkIfThere } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import { makeFolder, removeEmptyFolder, renameInto } from '../files/object-folder.js';
-import type { Removals } from '../files/removals.js';
-import type { DriveRoot } from '../files/root.js';
 import type { SpareFiles } from '../files/spare-files.js';
-import type { Syncs } from '../files/syncs.js';
-import type { WorkArea } from '../files/work-area.js';
 import { gatherLegacyParts, moveLegacyParts } from '../old/old-objects.js';
+import type { MoveTools } from '../transactions/object-moves.js';
 import type { PartWriters } from './part-writers.js';
 
-interface PartTools {
-  readonly root: DriveRoot;
-  readonly syncs: Syncs;
-  readonly removals: Removals;
-  readonly area: WorkArea;
+interface PartTools extends MoveTools {
   readonly writers: PartWriters;
   readonly spares: SpareFiles;
 }

@@ -19,7 +19,7 @@ import { gatherLegacyParts, hasBesideParts, moveLegacyParts, removeBesideParts }
 import { usedDataDirs } from './current-meta.js';
 import { DISPLACED, type StagedState } from './staged-state.js';
 
-interface MoveTools {
+export interface MoveTools {
   readonly root: DriveRoot;
   readonly area: WorkArea;
   readonly removals: Removals;

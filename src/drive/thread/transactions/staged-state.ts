@@ -1,10 +1,10 @@
 /** Transactions as an earlier process left them in `.minio.sys/tmp`, read back from their files (see transactions.ts). */
 import { lstatSync, readlinkSync, statSync } from 'node:fs';
 
-import { StorageError } from '../../../base/index.js';
+import { unlessStorageError } from '../../../base/index.js';
 import { parseXlMeta, SYSTEM_VOLUME, type XlMeta } from '../../../format/index.js';
 import type { StagedTransaction } from '../../drive.js';
-import { isErrno } from '../../failures.js';
+import { unlessErrno } from '../../failures.js';
 import { isThere, namesIn } from '../files/file-steps.js';
 import { linkTarget } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
@@ -212,12 +212,7 @@ function heldDataDirs(
 
 /** A staged xl.meta that a crash truncated was never acknowledged. */
 function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
-  try {
-    return parseXlMeta(root.read(file, WHOLE_FILE_BYTES));
-  } catch (error) {
-    if (error instanceof StorageError) return undefined;
-    throw error;
-  }
+  return unlessStorageError(() => parseXlMeta(root.read(file, WHOLE_FILE_BYTES)));
 }
 
 /** True if the object's xl.meta is newer than the staged file: committing would undo that later change. */
@@ -234,10 +229,5 @@ function isAnotherFile(file: string, objectFolder: string): boolean {
 }
 
 function readLink(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch (error) {
-    if (isErrno(error, 'ENOENT', 'EINVAL', 'ENOTDIR')) return undefined;
-    throw error;
-  }
+  return unlessErrno(() => readlinkSync(path), 'ENOENT', 'EINVAL', 'ENOTDIR');
 }

@@ -22,27 +22,19 @@ import type { StageResult, VersionChange } from '../../drive.js';
 import { syncAndClose } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import { linkTo } from '../files/object-folder.js';
-import type { Removals } from '../files/removals.js';
-import type { DriveRoot } from '../files/root.js';
 import { spareUseOf, type SpareFiles } from '../files/spare-files.js';
-import type { Syncs } from '../files/syncs.js';
-import type { WorkArea } from '../files/work-area.js';
 import { removeLegacyParts } from '../old/old-objects.js';
 import type { DataReaders } from '../parts/data-readers.js';
 import type { PartWriters } from '../parts/part-writers.js';
 import { readCurrent, usedDataDirs } from './current-meta.js';
-import { ObjectMoves } from './object-moves.js';
+import { ObjectMoves, type MoveTools } from './object-moves.js';
 import { dataDirOf, STAGED, StagedFiles } from './staged-files.js';
 import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
 import { planChange } from './version-change.js';
 
 /** What transactions work with, all of one drive's thread. */
-interface TransactionTools {
-  readonly root: DriveRoot;
-  readonly syncs: Syncs;
-  readonly removals: Removals;
+interface TransactionTools extends MoveTools {
   readonly readers: DataReaders;
-  readonly area: WorkArea;
   readonly writers: PartWriters;
   readonly spares: SpareFiles;
 }

@@ -4,7 +4,7 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 
-import { compareKeys, keyAfter, keyAfterPrefix, StorageError } from '../../../base/index.js';
+import { compareKeys, keyAfter, keyAfterPrefix, StorageError, unlessStorageError } from '../../../base/index.js';
 import {
   briefOf,
   isHidden,
@@ -351,31 +351,16 @@ export class Walk {
 
 /** Length of an xl.meta up to its inline data; the length read so far if it is corrupted. */
 export function indexLength(bytes: Uint8Array): number {
-  try {
-    return xlMetaIndexLength(bytes);
-  } catch (error) {
-    if (error instanceof StorageError) return bytes.length;
-    throw error;
-  }
+  return unlessStorageError(() => xlMetaIndexLength(bytes)) ?? bytes.length;
 }
 
 /** False for a key that has only versions that clients never see. Other drives may know an unreadable one. */
 function isListed(meta: Uint8Array): boolean {
-  try {
-    return !parseXlMetaIndex(meta).versions.every(isHidden);
-  } catch (error) {
-    if (error instanceof StorageError) return true;
-    throw error;
-  }
+  return unlessStorageError(() => !parseXlMetaIndex(meta).versions.every(isHidden)) ?? true;
 }
 
 function namedDataDirs(meta: Uint8Array): Set<string> {
-  try {
-    return dataDirsOf(parseXlMetaIndex(meta));
-  } catch (error) {
-    if (error instanceof StorageError) return new Set();
-    throw error;
-  }
+  return unlessStorageError(() => dataDirsOf(parseXlMetaIndex(meta))) ?? new Set();
 }
 
 /**
