@@ -4,25 +4,15 @@
  * names.
  */
 export { createAdminHandler, isAdminPath, type AdminHandler } from './handler.js';
-export { WaitingApi, type WaitingApiOptions } from './waiting.js';
+export { WaitingApi } from './waiting.js';
 export { HealSequences } from './heal-sequences.js';
 export { logEntry } from './calls/streams.js';
 export { RecentLog } from './recent-log.js';
-export { driveReport, localReport, type LocalNodeInfo } from './local-report.js';
+export { localReport } from './local-report.js';
 export { clusterDeadLetters } from './cluster-dead-letters.js';
 export { peerNodes, serveAdmin } from './peer-nodes.js';
 export { ResourceMeter } from './resource-meter.js';
 export { endedProcess, processReport, sumProcesses } from './process-report.js';
-export {
-  offlineNode,
-  soleNode,
-  type DriveReport,
-  type IdentitySync,
-  type NodeReport,
-  type Nodes,
-  type ServiceAction,
-  type WorkerReport,
-} from './node-report.js';
-export type { ServiceControl } from './context.js';
+export { soleNode, type IdentitySync, type NodeReport, type Nodes, type WorkerReport } from './node-report.js';
 export type { AdminContext } from './context.js';
 export { clusterDiagnostics, loadCpuProfile, type ProcessProfile } from './diagnostics/diagnostics.js';

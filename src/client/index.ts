@@ -2,15 +2,7 @@
  * client: an S3 and admin API client for mts, MinIO and other S3 services. Both the command line and the server use it.
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
-export {
-  ALIAS_NAME,
-  aliasDocument,
-  checkAliasName,
-  parseAlias,
-  parseAliasUrl,
-  parseEndpoint,
-  type Alias,
-} from './alias.js';
+export * from './alias.js';
 export { silenceSdk } from './amazon.js';
 export { readBytes, readText } from './body.js';
 export { Encryption, parseCustomerKey } from './encryption.js';

@@ -11,7 +11,7 @@ export {
 } from './pools/bootstrap.js';
 export type { WaitingDrive } from './pools/waiting-drives.js';
 export { parseDriveArguments, type ClusterLayout, type DriveEndpoint, type PoolLayout } from './layout/endpoints.js';
-export { UnresolvedHostError, type Hosts, type NodeAddress } from './layout/node-addresses.js';
+export { UnresolvedHostError, type NodeAddress } from './layout/node-addresses.js';
 export type * from './locks/locker.js';
 export { ListedLocker, type HeldLock } from './locks/listed-locker.js';
 export { LocalLocker } from './locks/local-locker.js';

@@ -9,5 +9,5 @@ export { resetLines, setLines, type Edit } from './lines.js';
 export { exportedLines, exportedTarget, shownTarget } from './shown-lines.js';
 export { COMMENT, SUBSYSTEMS, settingNamed, subsystemNamed, type SettingName } from './table/index.js';
 export type { Setting, Subsystem } from './table/setting.js';
-export { normalizedValue, expectedValues } from './value-types.js';
+export { normalizedValue } from './value-types.js';
 export { openStored, readConfigJson, type ConfigJson } from './config-json/read.js';

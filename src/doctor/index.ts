@@ -2,7 +2,7 @@
  * doctor: read-only checks of a deployment. `examine` finds problems of a running mts or MinIO cluster, and the
  * migration check lists the features that a MinIO uses. It prints nothing.
  */
-export { CHECKS, type Check, type Finding, type Severity } from './finding.js';
+export { CHECKS, type Check, type Finding } from './finding.js';
 export type { FeatureUse, Support } from './migration/assess.js';
 export const loadExamine = () => import('./examine.js');
 /** Loads the server's tables and the storage engine. */

@@ -7,12 +7,6 @@ export { auditRecord } from './request-record.js';
 export { QueueHome, moveQueueFiles } from './queue-home.js';
 export { LogTargets } from './record-targets.js';
 export { EventTargets, targetNames, tryTarget } from './event-targets.js';
-export {
-  changeDeadLetters,
-  listDeadLetters,
-  type DeadLetterChange,
-  type DeadLetterSource,
-  type ListedDeadLetter,
-} from './dead-letters.js';
+export * from './dead-letters.js';
 export type { DeliveryState } from './delivery.js';
-export { eventRecord, type EventSource, type EventRecord, type BucketEvent, type ObjectContent } from './record.js';
+export { eventRecord, type EventSource, type EventRecord, type ObjectContent } from './record.js';

@@ -7,9 +7,9 @@ export { AliasConfig, defaultConfigDir } from './session/alias-config.js';
 export { emptyBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
-export { chooseVersion, openObject, type ReadChoice } from './objects/open-object.js';
+export { chooseVersion, openObject } from './objects/open-object.js';
 export type { LocationUse } from './session/location-guard.js';
-export { Session, type SessionOptions } from './session/session.js';
+export { Session } from './session/session.js';
 export { readSettings } from './input/settings-file.js';
 export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
 export type { LocalLocation, Location, RemoteLocation } from './transfer/location.js';
@@ -23,15 +23,7 @@ export type {
   TransferTotals,
 } from './transfer/index.js';
 export type { MirrorListener, MirrorRunOptions } from './mirror/index.js';
-export {
-  PERF_OPS,
-  runPerf,
-  type PerfEndpoint,
-  type PerfOp,
-  type PerfOptions,
-  type PerfResult,
-  type PerfRow,
-} from './perf/start.js';
+export { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp, type PerfResult, type PerfRow } from './perf/start.js';
 /** Uploads, downloads and copies. */
 export const loadTransfers = () => import('./transfer/index.js');
 export const loadMirror = () => import('./mirror/index.js');
@@ -51,16 +43,7 @@ export type { ObjectStat } from './objects/stat.js';
 export const loadBucketDetails = () => import('./buckets/bucket-details.js');
 export type { BucketDetails } from './buckets/bucket-details.js';
 export { checkArchivePath, saveArchive } from './cluster/archive-file.js';
-export {
-  accessOf,
-  accessRules,
-  anonymousGrants,
-  SETTABLE_ACCESS,
-  withAccess,
-  type Access,
-  type BucketPolicy,
-  type SettableAccess,
-} from './buckets/anonymous.js';
+export * from './buckets/anonymous.js';
 export { getBucketPolicy, putBucketPolicy } from './buckets/policy.js';
 /** S3 Select queries. */
 export const loadSelect = () => import('./objects/select.js');

@@ -20,7 +20,6 @@ export { checkKey, trimKey } from './parameters/values.js';
 export { decodeComponent, encodePath, parseQuery, parseTarget, type Query } from './request/query.js';
 export { DOCUMENT_BYTES_MAX } from './request/document-body.js';
 export { ownTurn } from './request/large-documents.js';
-export type { Identity } from './request/request.js';
 export { reasonOf } from './sts/service.js';
 export {
   endedTraffic,

@@ -24,7 +24,6 @@ export { findFsDrive, fsFormatOf, openFsStore, type FsDrive } from './fs/open.js
 export { readPoolList } from './pools/pool-list.js';
 export { PoolError, type PoolMoves, type Pools, type PoolStatus } from './pools/types.js';
 export { readOnlyStore } from './read-only.js';
-export type { RecoveryReport } from './write/recovery.js';
 export { createStore, type Expired, type Store, type StoreOptions } from './store.js';
 export * from './salvage/index.js';
 export type { StoredVersion } from './read/drive-shard.js';
@@ -34,7 +33,7 @@ export { areStripesProven, checkStripe } from './read/parity.js';
 export { lostCopyError, requireOnDrives, whereOnTier } from './read/tiers.js';
 export type { RecordedChange } from './replication/change-recorder.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';
-export type { BucketScan, ScanHook, ScanVisitor } from './scan/hooks.js';
+export type { ScanHook } from './scan/hooks.js';
 export { exportVersion, type VersionSource } from './transfer/version-source.js';
 export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';

@@ -3,4 +3,4 @@
  * functions; Ink components compose the frame, and `screen.ts` writes the changed cells. No other command loads it,
  * because loading Ink takes a quarter of a second.
  */
-export { runDashboard, type DashboardEnd, type DashboardOptions } from './dashboard.js';
+export { runDashboard } from './dashboard.js';

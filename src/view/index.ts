@@ -12,13 +12,7 @@ export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadTraceView = () => import('./admin/trace.js');
-export {
-  drivesSentence,
-  formatPercent,
-  replicationSentence,
-  usageSentence,
-  toleranceSentence,
-} from './admin/cluster-summary.js';
+export * from './admin/cluster-summary.js';
 export { aliasBlock, aliasObject } from './objects/alias.js';
 export { ACCESS_KEY_PROMPT, prompt, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './cli/secrets.js';
 export * from './identities/access-key-flags.js';
@@ -27,13 +21,7 @@ export * from './identities/users.js';
 export * from './identities/policies.js';
 export * from './identities/access-keys.js';
 export * from './identities/revoked-keys.js';
-export {
-  ProviderCommand,
-  providerArguments,
-  providerFlags,
-  providerSettings,
-  providerText,
-} from './identities/provider-command.js';
+export * from './identities/provider-command.js';
 export { SettingsCommand } from './admin/settings-command.js';
 export { linesOf, settingsFileFlags } from './admin/settings-lines.js';
 export { hasFailedBuckets, hasFailures, importedBucketsText, importText } from './identities/imported.js';
@@ -49,8 +37,8 @@ export { Failure, failureSentence, failWith, parserMessage } from './cli/failure
 export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';
 export { printable } from './output/printable.js';
-export { renderTable, type TableOptions } from './output/table.js';
-export { describeTerminal, type Palette, type Terminal } from './output/terminal.js';
+export { renderTable } from './output/table.js';
+export type { Palette, Terminal } from './output/terminal.js';
 export { formatCallTime, formatRemaining, formatRoughDuration } from './output/short-time.js';
 export { formatJsonTime, formatLongDuration, formatTime } from './output/time.js';
 export * from './buckets/object-lock.js';
@@ -74,7 +62,7 @@ export { shareBlock, shareObject } from './objects/share.js';
 export { bucketBlock, bucketObject, statBlock, statObjectJson } from './objects/stat.js';
 export { FormatCommand, formatFlags } from './drives/format-command.js';
 export { formatReportObject, formatReportText } from './drives/format-inspect.js';
-export { RescueCommand, type RescueSource } from './drives/rescue-command.js';
+export { RescueCommand } from './drives/rescue-command.js';
 export const loadRescueView = async () => ({
   ...(await import('./drives/rescue.js')),
   ...(await import('./drives/rescue-page.js')),
@@ -84,22 +72,10 @@ export { rebuildObject, rebuildText, verifyText } from './drives/format-rebuild.
 export { objectReportObject, objectReportText } from './drives/inspect.js';
 export { metadataReportObject, metadataReportText } from './drives/inspect-metadata.js';
 export { logObject, logText } from './admin/server-log.js';
-export {
-  chooseMetrics,
-  metricArguments,
-  metricFlags,
-  metricsObject,
-  scrapeObject,
-  scrapeYaml,
-} from './admin/prometheus.js';
+export * from './admin/prometheus.js';
 export { restartObject, restartText } from './admin/service.js';
 export { DeadLetterCommand, deadLetterArguments, deadLetterFlags } from './admin/dead-letter-command.js';
-export {
-  parseBandwidth,
-  ReplicationCommand,
-  replicationRuleFlags,
-  siteResyncArguments,
-} from './replication/command.js';
+export * from './replication/command.js';
 export const loadReplicationView = () => import('./replication/index.js');
 export { PoolsCommand, dryRunFlag, poolArguments } from './admin/pools-command.js';
 export { quarantineTable } from './admin/quarantine.js';

@@ -2,7 +2,7 @@
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
 
-export { readShown, type ShownTarget } from './shown.js';
+export { readShown } from './shown.js';
 
 export interface SettingsHelp {
   readonly subSys: string;

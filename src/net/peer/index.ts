@@ -6,7 +6,6 @@ export {
   type CallOptions,
   type ClusterInfo,
   type IncomingCall,
-  type ConnectionKind,
   type Peer,
   type PeerService,
   type PeerState,
@@ -16,8 +15,7 @@ export {
 export { internodeTraffic, NO_INTERNODE_TRAFFIC, type InternodeTraffic } from './internode-traffic.js';
 export { PeerError, type PeerFault } from './errors.js';
 export { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
-export { connectPeer, type PeerOptions } from './remote-peer.js';
+export { connectPeer } from './remote-peer.js';
 export { internodeKey, LOCAL_CHANNEL } from './handshake.js';
 export { isPeerUpgrade, isWorkerUpgrade, PeerServer, redirectPeer, type NodeOptions } from './server.js';
-export type { PeerAddress } from './dial.js';
 export { sharedMemory } from './wire/shared-memory.js';

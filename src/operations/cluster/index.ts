@@ -1,23 +1,14 @@
 /** What the admin commands and the dashboard compute from admin API responses. */
 export { clusterState, setView, summarize } from './cluster-state.js';
-export type {
-  ClusterState,
-  DriveHealing,
-  DriveState,
-  DriveView,
-  NodeView,
-  SetHealth,
-  SetView,
-} from './cluster-views.js';
+export type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from './cluster-views.js';
 export {
   DashboardFeed,
   seenRequest,
   type BucketSize,
   type DashboardValue,
-  type FeedOptions,
   type SeenRequest,
 } from './dashboard-feed.js';
 export { detailSignal } from './detail-signal.js';
-export { runHeal, type HealEnd, type HealRun } from './heal-run.js';
+export { runHeal, type HealRun } from './heal-run.js';
 export { parseMetrics, type MetricFamily, type TrafficRates } from './prometheus.js';
-export { isWanted, type TraceFilter } from './trace-filter.js';
+export { isWanted } from './trace-filter.js';

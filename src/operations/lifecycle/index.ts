@@ -3,5 +3,5 @@ export { dueExpirations, type DueExpiration, type DueList } from './due.js';
 export { readLifecycleFile } from './import.js';
 export { restoreObjects } from './restore.js';
 export { changedRule, newRule, type RuleOptions } from './rule-options.js';
-export { getLifecycle, putLifecycle, type BucketRules } from './stored.js';
+export { getLifecycle, putLifecycle } from './stored.js';
 export { lifecycleJson, type Lifecycle, type LifecycleRule } from '../../bucket/index.js';

@@ -1,2 +1,2 @@
 /** Reads files on other hosts over SSH. */
-export { openSsh, parseSshTarget, type SshFiles, type SshOptions, type SshTarget } from './ssh-files.js';
+export { openSsh, parseSshTarget, type SshFiles, type SshOptions } from './ssh-files.js';
