@@ -43,7 +43,7 @@ it.each(['transfer', 'main'])('waits for every asynchronous module of the %s bun
   const text = readFileSync(join(ROOT, `dist/bundles/${bundle}.js`), 'utf8');
   const names = [...text.matchAll(/(init_\w+)=\s*__esm\(\s*\{\s*async/g)].map(([, name]) => name);
   const unawaited = new Set([...text.matchAll(/(?<!await\s+)\b(init_\w+)\(\s*\)\s*[;}]/g)].map(([, name]) => name));
-  expect(names).toContain('init_digest');
+  expect(names).toContain('init_crc');
   expect(names.filter((name) => unawaited.has(name))).toEqual([]);
 });
 
