@@ -192,7 +192,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     } finally {
       display.close();
     }
-    await display.summarize(totals);
+    display.summarize(totals);
   }
 
   /** A dry run reports what a real run would do with each object. */

@@ -1,4 +1,3 @@
-import { createInterface } from 'node:readline';
 import { Flags } from '@oclif/core';
 import { loadTransfers, type Location, type RemovalOptions, type RemovalResult } from '../src/operations/index.js';
 import {
@@ -71,6 +70,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
     for (const location of locations) await this.#remove(location, options);
     if (!flags.stdin) return;
     let isFirst = true;
+    const { createInterface } = await import('node:readline');
     for await (const text of createInterface({ input: process.stdin, crlfDelay: Infinity })) {
       // Windows puts a byte order mark before the first line.
       const line = isFirst ? text.replace(/^\uFEFF/, '') : text;

@@ -14,7 +14,7 @@ export const ROOT = join(import.meta.dirname, '..');
  * Packages that stay in the bundle of the code that loads them on first use: they are small and nearly always needed,
  * or other modules import them statically and must get the same instance.
  */
-const INLINE = /^(?:chalk|cli-table3|hash-wasm|ink|react|saxes)(?:\/|$)/;
+const INLINE = /^(?:chalk|cli-table3|hash-wasm|ink|react)(?:\/|$)/;
 
 /** Large packages that are bundled separately even if they are imported statically. They have no default export. */
 const SEPARATE = /^(?:@aws-sdk\/|yaml$)/;

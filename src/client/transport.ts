@@ -299,15 +299,27 @@ function proxyError({ statusCode: status }: http.IncomingMessage): Error {
   return Object.assign(new Error(`the proxy responded with HTTP ${status}; check ${advice}`), { status });
 }
 
-/** Costs a fraction of the `signal` option of Node.js. */
+const requestsBySignal = new WeakMap<AbortSignal, Set<http.ClientRequest>>();
+
+/** Costs a fraction of the `signal` option of Node.js, because concurrent requests share one listener. */
 function destroyOnAbort(outgoing: http.ClientRequest, signal: AbortSignal): void {
-  const abort = (): void => void outgoing.destroy(new DOMException('The operation was aborted', 'AbortError'));
-  if (signal.aborted) return abort();
-  // Concurrent requests share a signal, which Node.js would report as a leak from the eleventh on.
-  setMaxListeners(0, signal);
-  signal.addEventListener('abort', abort);
-  outgoing.on('close', () => signal.removeEventListener('abort', abort));
+  if (signal.aborted) return abort(outgoing);
+  let requests = requestsBySignal.get(signal);
+  if (requests === undefined) {
+    requestsBySignal.set(signal, (requests = new Set()));
+    // Concurrent callers add listeners too, which Node.js would report as a leak from the eleventh on.
+    setMaxListeners(0, signal);
+  }
+  if (requests.size === 0) signal.addEventListener('abort', abortRequests);
+  requests.add(outgoing);
+  outgoing.on('close', () => {
+    if (requests.delete(outgoing) && requests.size === 0) signal.removeEventListener('abort', abortRequests);
+  });
 }
+
+const abortRequests = ({ target }: Event): void => requestsBySignal.get(target as AbortSignal)?.forEach(abort);
+const abort = (outgoing: http.ClientRequest): void =>
+  void outgoing.destroy(new DOMException('The operation was aborted', 'AbortError'));
 
 async function writeChunks(outgoing: http.ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   let resume = (): void => {};

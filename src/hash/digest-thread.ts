@@ -1,7 +1,7 @@
 /**
  * Entry point of a digest thread. MD5, the slowest digest, is computed for several bodies in parallel. The state of a
  * native MD5 cannot be exported, so a body keeps the method it started with: native, one chunk after another, if it was
- * the only body, and otherwise the kernel's SIMD lanes.
+ * the only body and may not wait for others, and otherwise the kernel's SIMD lanes.
  */
 import { parentPort } from 'node:worker_threads';
 import { assert, RangeReceiver } from '../base/index.js';
@@ -45,7 +45,7 @@ function sendAnswers(): void {
 }
 
 function openBody(names: readonly DigestName[], mayWait: boolean): Body {
-  if (!kernel || bodies.size === 0 || !names.includes('md5'))
+  if (!kernel || (bodies.size === 0 && !mayWait) || !names.includes('md5'))
     return { digest: new InlineDigest(names), md5: undefined, mayWait };
   return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: new Md5Stream(kernel), mayWait };
 }

@@ -7,8 +7,8 @@ import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
 export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
 /** Objects up to this size are transferred in memory, without streams. */
 export const SMALL_BYTES_MAX = 128 * 1024;
-/** Parts of one object that are transferred concurrently. */
-export const PART_PARALLEL_DEFAULT = 4;
+/** Parts of one object that are transferred concurrently; as many as MD5 has SIMD lanes. */
+export const PART_PARALLEL_DEFAULT = 8;
 /** S3: the largest object. */
 export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;
 

@@ -21,6 +21,13 @@ import { Failure } from '../cli/failure.js';
 import { printable } from '../output/printable.js';
 import type { ProgressDisplay } from '../output/progress.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
+import { deferOptimization } from '../cli/defer-optimization.js';
+
+/** The lines of this period are written together. */
+const FLUSH_MS = 20;
+/** Transfers of this size spend their time in native code and in the digest thread. */
+const LARGE_BYTES = 8 * 1024 * 1024;
+const THREAD_START_MS = 120;
 
 export const writeFlags = {
   attr: Flags.string({
@@ -195,14 +202,14 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     } finally {
       display.close();
     }
-    await display.summarize(totals);
+    display.summarize(totals);
   }
 
   /** The lines, progress bar and totals of a run, as the flags and the terminal require. */
   protected async openDisplay(view: RunView): Promise<{
     listener: TransferListener;
     close(): void;
-    summarize(totals: TransferTotals): Promise<void>;
+    summarize(totals: TransferTotals): void;
   }> {
     const { ownStream, locationName, sourceName } = await loadTransfers();
     const startMs = performance.now();
@@ -210,12 +217,18 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     const bar = hasBar ? await openProgress() : undefined;
     let caption = '';
     let isDataOnStdout = false;
+    let flushing: NodeJS.Timeout | undefined;
+    const flush = (): void => {
+      flushing = undefined;
+      this.flushOutput();
+    };
     const show = (totals: TransferTotals): void => bar?.update({ caption, ...totals });
     return {
       listener: {
         onStart: (item, totals) => {
           const [source, target] = [sourceName(item.source), locationName(item.target)];
-          caption = printable(source);
+          if (item.sizeBytes >= LARGE_BYTES) deferOptimization(THREAD_START_MS);
+          if (hasBar) caption = printable(source);
           show(totals);
           isDataOnStdout ||= item.target.kind === 'local' && ownStream(item.target.text) === process.stdout;
           if (hasBar || view.isSummary || isDataOnStdout) return;
@@ -230,17 +243,17 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
             },
             transferLine(source, target),
           );
-          this.flushOutput();
+          flushing ??= setTimeout(flush, FLUSH_MS).unref();
         },
         onBytes: show,
         onFailed: (item, error) => this.notCopied(view.failureText(sourceName(item.source)), error),
       },
       close: () => bar?.close(),
-      summarize: async (totals) => {
+      summarize: (totals) => {
         if (isDataOnStdout) return;
         const summary = { ...totals, elapsedMs: performance.now() - startMs };
         if (this.flags.json) this.say(transferTotalsJson(summary), undefined);
-        else if (!hasBar || view.isMirror) this.print(await transferTable(summary));
+        else if (!hasBar || view.isMirror) this.print(transferTable(summary));
       },
     };
   }

@@ -3,7 +3,6 @@
  */
 import { printable } from '../output/printable.js';
 import { formatPreciseSize } from '../output/size.js';
-import { renderTable } from '../output/table.js';
 
 /** `03m07s`, with hours in front from one hour on. */
 export function transferDuration(ms: number): string {
@@ -23,19 +22,17 @@ export function transferLine(source: string, target: string): string {
   return `\`${printable(source)}\` -> \`${printable(target)}\``;
 }
 
-/** Total, Transferred, Duration and Speed in a box. */
-export async function transferTable(summary: TransferSummary): Promise<string> {
-  return renderTable(
-    ['Total', 'Transferred', 'Duration', 'Speed'],
-    [
-      [
-        formatPreciseSize(summary.sizeBytes),
-        formatPreciseSize(summary.movedBytes),
-        transferDuration(summary.elapsedMs),
-        `${formatPreciseSize(Math.round(bytesPerSecond(summary)))}/s`,
-      ],
-    ],
-  );
+/** Total, Transferred, Duration and Speed in a box. Loading the table library would take as long as a small copy. */
+export function transferTable(summary: TransferSummary): string {
+  const columns = Object.entries({
+    Total: formatPreciseSize(summary.sizeBytes),
+    Transferred: formatPreciseSize(summary.movedBytes),
+    Duration: transferDuration(summary.elapsedMs),
+    Speed: `${formatPreciseSize(Math.round(bytesPerSecond(summary)))}/s`,
+  }).map(([name, value]) => [name.padEnd(value.length), value.padEnd(name.length)] as const);
+  const border = (joint: string): string => columns.map(([name]) => '─'.repeat(name.length + 2)).join(joint);
+  const row = (index: 0 | 1): string => `│ ${columns.map((cells) => cells[index]).join(' │ ')} │`;
+  return [`┌${border('┬')}┐`, row(0), row(1), `└${border('┴')}┘`].join('\n');
 }
 
 export function bytesPerSecond({ movedBytes, elapsedMs }: TransferSummary): number {

@@ -1,0 +1,15 @@
+const UNTIL_MS = 3000;
+let isDeferred = false;
+
+/**
+ * Keeps V8's optimizing compiler off for a few seconds, in a command that runs little JavaScript or ends soon. There it
+ * would take up to a third of the CPU time. Built-in modules and threads should be loaded within `afterMs`, because a
+ * changed flag invalidates their code cache.
+ */
+export function deferOptimization(afterMs: number): void {
+  if (isDeferred) return;
+  isDeferred = true;
+  const setFlag = (flag: string) => (): void => process.getBuiltinModule('node:v8').setFlagsFromString(flag);
+  setTimeout(setFlag('--no-turbofan'), afterMs).unref();
+  setTimeout(setFlag('--turbofan'), UNTIL_MS).unref();
+}
