@@ -88,7 +88,7 @@ class FileSource implements ByteSource {
       position += chunk.length;
       if (position > range.last) {
         const hex = digest instanceof BodyDigest ? digest.finish() : finishHex(digest);
-        // Whoever needs the digest gets its failure.
+        // A rejection is handled where the digest is awaited.
         hex.catch(() => undefined);
         this.#read.set(range.first, { last: range.last, digest: given?.name ?? 'crc32', hex });
         if (isWhole) await this.confirmUnchanged();
