@@ -1,12 +1,12 @@
 /** Users who share policies. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { useAction, useLoad } from '../base/load.js';
+import { useAction, useEditor, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { CreateButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
-import { Icon } from '../ui/icon.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import {
@@ -23,13 +23,11 @@ import { Picks } from './picks.js';
 
 export function Groups(): JSX.Element {
   const { value, error, reload } = useLoad(listGroups, 'groups');
-  const [edited, setEdited] = useState<Group | 'new'>();
+  const [edited, setEdited, closeEditor] = useEditor<Group | 'new'>(reload);
   return (
     <>
       <div class="finder">
-        <button type="button" class="primary" onClick={() => setEdited('new')}>
-          <Icon name="plus" /> {t('Create group')}
-        </button>
+        <CreateButton label={t('Create group')} onClick={() => setEdited('new')} />
       </div>
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       {value === undefined && error === undefined && <Waiting />}
@@ -54,15 +52,7 @@ export function Groups(): JSX.Element {
           ))}
         </Table>
       )}
-      {edited !== undefined && (
-        <EditGroup
-          group={edited === 'new' ? undefined : edited}
-          onClose={() => {
-            setEdited(undefined);
-            void reload();
-          }}
-        />
-      )}
+      {edited !== undefined && <EditGroup group={edited === 'new' ? undefined : edited} onClose={closeEditor} />}
     </>
   );
 }

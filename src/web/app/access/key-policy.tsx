@@ -6,6 +6,7 @@ import { expectUnchanged } from '../base/documents.js';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { Checkbox } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { Pending, showToast } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
@@ -35,13 +36,12 @@ export function KeyPolicyField({ value, onChange }: KeyPolicyFieldProps): JSX.El
   };
   return (
     <>
-      <label class="check">
-        <input type="checkbox" checked={value !== null} onChange={toggle} />
-        <span>
-          {t('Restrict with a policy')}
-          <span class="hint">{t('The key can then do only what both this policy and its user allow.')}</span>
-        </span>
-      </label>
+      <Checkbox
+        label={t('Restrict with a policy')}
+        hint={t('The key can then do only what both this policy and its user allow.')}
+        value={value !== null}
+        onChange={toggle}
+      />
       {value !== null && <PolicyText label={t('Policy')} value={value} onChange={onChange} />}
     </>
   );

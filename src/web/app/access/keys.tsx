@@ -3,13 +3,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { adminGet, adminRequest } from '../base/admin.js';
 import { time } from '../base/format.js';
-import { useAction, useLoad } from '../base/load.js';
+import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may, session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { CreateButton, IconButton, Select } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { Field, TextField } from '../ui/field.js';
-import { Icon } from '../ui/icon.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { listUserNames } from './calls.js';
@@ -32,8 +32,8 @@ export function Keys(): JSX.Element {
     const { accounts } = await adminGet<{ accounts: readonly Key[] | null }>('list-service-accounts', query, signal);
     return accounts ?? [];
   }, user);
-  const [isMaking, setMaking] = useState(false);
-  const [edited, setEdited] = useState<string>();
+  const [isMaking, setMaking, closeNewKey] = useEditor<true>(reload);
+  const [edited, setEdited, closeEditor] = useEditor<string>(reload);
   const remove = ({ accessKey }: Key): void =>
     confirmAction({
       title: t('Delete access key {name}?', { name: accessKey }),
@@ -44,22 +44,15 @@ export function Keys(): JSX.Element {
   return (
     <>
       <div class="finder">
-        <button type="button" class="primary" onClick={() => setMaking(true)}>
-          <Icon name="plus" /> {t('Create access key')}
-        </button>
+        <CreateButton label={t('Create access key')} onClick={() => setMaking(true)} />
         {users.value !== undefined && users.value.length > 0 && (
-          <select
+          <Select
             class="short-select"
-            aria-label={t('User')}
+            label={t('User')}
             value={user}
-            onChange={(event) => setUser(event.currentTarget.value)}
-          >
-            {[self, ...users.value.filter((name) => name !== self)].map((name) => (
-              <option key={name} value={name}>
-                {name}
-              </option>
-            ))}
-          </select>
+            options={[self, ...users.value.filter((name) => name !== self)].map((name) => [name, name])}
+            onChange={setUser}
+          />
         )}
       </div>
       {users.error !== undefined && <Problem error={users.error} onRetry={() => void users.reload()} />}
@@ -91,46 +84,24 @@ export function Keys(): JSX.Element {
               <td class="wrap label">{key.name ?? ''}</td>
               <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('Never')}</td>
               <td class="last">
-                <button
-                  type="button"
-                  class="quiet bare"
-                  aria-label={t('Policy of {name}', { name: key.accessKey })}
+                <IconButton
+                  icon="policy"
+                  label={t('Policy of {name}', { name: key.accessKey })}
                   title={t('Policy')}
                   onClick={() => setEdited(key.accessKey)}
-                >
-                  <Icon name="policy" />
-                </button>
-                <button
-                  type="button"
-                  class="quiet bare"
-                  aria-label={t('Delete {name}', { name: key.accessKey })}
+                />
+                <IconButton
+                  icon="trash"
+                  label={t('Delete {name}', { name: key.accessKey })}
                   onClick={() => remove(key)}
-                >
-                  <Icon name="trash" />
-                </button>
+                />
               </td>
             </tr>
           ))}
         </Table>
       )}
-      {edited !== undefined && (
-        <EditKeyPolicy
-          accessKey={edited}
-          onClose={() => {
-            setEdited(undefined);
-            void reload();
-          }}
-        />
-      )}
-      {isMaking && (
-        <NewKey
-          user={user === self ? undefined : user}
-          onClose={() => {
-            setMaking(false);
-            void reload();
-          }}
-        />
-      )}
+      {edited !== undefined && <EditKeyPolicy accessKey={edited} onClose={closeEditor} />}
+      {isMaking && <NewKey user={user === self ? undefined : user} onClose={closeNewKey} />}
     </>
   );
 }

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
+import { Checkbox } from '../ui/controls.js';
 import { Pending } from '../ui/notes.js';
 
 interface PicksProps {
@@ -21,16 +22,12 @@ export function Picks({ label, list, chosen, onChange }: PicksProps): JSX.Elemen
       {loaded.value === undefined && <Pending of={loaded} />}
       {loaded.value !== undefined && names.length === 0 && <p class="hint">{t('None')}</p>}
       {names.map((name) => (
-        <label key={name} class="check">
-          <input
-            type="checkbox"
-            checked={chosen.includes(name)}
-            onChange={(event) =>
-              onChange(event.currentTarget.checked ? [...chosen, name] : chosen.filter((other) => other !== name))
-            }
-          />
-          {name}
-        </label>
+        <Checkbox
+          key={name}
+          label={name}
+          value={chosen.includes(name)}
+          onChange={(isOn) => onChange(isOn ? [...chosen, name] : chosen.filter((other) => other !== name))}
+        />
       ))}
     </fieldset>
   );

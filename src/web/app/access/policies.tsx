@@ -1,13 +1,13 @@
 /** Named policies, which are attached to users and groups. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { useAction, useLoad } from '../base/load.js';
+import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { CreateButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
-import { Icon } from '../ui/icon.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
 import { Table } from '../ui/table.js';
@@ -47,18 +47,15 @@ function statementsOf(document: unknown): readonly string[] {
 
 export function Policies(): JSX.Element {
   const { value, error, reload } = useLoad(listPolicies, 'policies');
-  const [edited, setEdited] = useState<{ readonly name: string; readonly text: string }>();
+  const [edited, setEdited, closeEditor] = useEditor<{ readonly name: string; readonly text: string }>(reload);
   return (
     <>
       {may('admin:CreatePolicy') && (
         <div class="finder">
-          <button
-            type="button"
-            class="primary"
+          <CreateButton
+            label={t('Create policy')}
             onClick={() => setEdited({ name: '', text: JSON.stringify(EXAMPLE, null, 2) })}
-          >
-            <Icon name="plus" /> {t('Create policy')}
-          </button>
+          />
         </div>
       )}
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
@@ -85,15 +82,7 @@ export function Policies(): JSX.Element {
           ))}
         </Table>
       )}
-      {edited !== undefined && (
-        <EditPolicy
-          policy={edited}
-          onClose={() => {
-            setEdited(undefined);
-            void reload();
-          }}
-        />
-      )}
+      {edited !== undefined && <EditPolicy policy={edited} onClose={closeEditor} />}
     </>
   );
 }

@@ -2,13 +2,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { adminRequest } from '../base/admin.js';
-import { useAction, useLoad } from '../base/load.js';
+import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { CreateButton, IconButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
-import { Icon } from '../ui/icon.js';
 import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import {
@@ -25,7 +25,7 @@ import { Picks } from './picks.js';
 
 export function Users(): JSX.Element {
   const { value, error, reload } = useLoad(listUsers, 'users');
-  const [edited, setEdited] = useState<User | 'new'>();
+  const [edited, setEdited, closeEditor] = useEditor<User | 'new'>(reload);
   const action = useAction();
   const setStatus = async ({ name }: User, status: User['status']): Promise<void> => {
     await adminRequest('PUT', 'set-user-status', { accessKey: name, status });
@@ -54,9 +54,7 @@ export function Users(): JSX.Element {
     <>
       {may('admin:CreateUser') && (
         <div class="finder">
-          <button type="button" class="primary" onClick={() => setEdited('new')}>
-            <Icon name="plus" /> {t('Create user')}
-          </button>
+          <CreateButton label={t('Create user')} onClick={() => setEdited('new')} />
         </div>
       )}
       {problem !== undefined && <Problem error={problem} onRetry={() => void reload()} />}
@@ -96,28 +94,13 @@ export function Users(): JSX.Element {
                 >
                   {user.status === 'enabled' ? t('Disable') : t('Enable')}
                 </button>
-                <button
-                  type="button"
-                  class="quiet bare"
-                  aria-label={t('Delete {name}', { name: user.name })}
-                  onClick={() => remove(user)}
-                >
-                  <Icon name="trash" />
-                </button>
+                <IconButton icon="trash" label={t('Delete {name}', { name: user.name })} onClick={() => remove(user)} />
               </td>
             </tr>
           ))}
         </Table>
       )}
-      {edited !== undefined && (
-        <EditUser
-          user={edited === 'new' ? undefined : edited}
-          onClose={() => {
-            setEdited(undefined);
-            void reload();
-          }}
-        />
-      )}
+      {edited !== undefined && <EditUser user={edited === 'new' ? undefined : edited} onClose={closeEditor} />}
     </>
   );
 }

@@ -1,7 +1,6 @@
 /** The admin calls of the console. */
 import { call, json } from './http.js';
-
-type Query = Readonly<Record<string, string | undefined>>;
+import type { Query } from './route.js';
 
 export function adminPath(name: string, query: Query = {}): string {
   const given = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);

@@ -70,3 +70,13 @@ export function useAction(): {
   };
   return { isBusy: state.isBusy, error: state.error, run };
 }
+
+/** What a dialog edits, if it is open. Closing it reloads the list that it was opened from. */
+export function useEditor<T>(reload: () => Promise<void>): [T | undefined, open: (item: T) => void, close: () => void] {
+  const [edited, setEdited] = useState<T>();
+  const close = (): void => {
+    setEdited(undefined);
+    void reload();
+  };
+  return [edited, setEdited, close];
+}

@@ -1,5 +1,6 @@
 /** Client-side routing: each view has a URL and a history entry. */
 import type { ComponentChildren, JSX } from 'preact';
+import { tryDecodeUri } from '../../../base/values.js';
 import { Cell, useCell } from './cell.js';
 
 /** The console's public path, which a reverse proxy can change. Scripts are served from `assets/` below it. */
@@ -11,19 +12,10 @@ export interface Route {
   readonly query: URLSearchParams;
 }
 
-type Query = Readonly<Record<string, string | undefined>>;
-
-/** Decodes percent-encoding; returns malformed input unchanged. */
-export function readable(part: string): string {
-  try {
-    return decodeURIComponent(part);
-  } catch {
-    return part;
-  }
-}
+export type Query = Readonly<Record<string, string | undefined>>;
 
 const read = (): Route => ({
-  path: location.pathname.slice(ROOT.length).split('/').filter(Boolean).map(readable),
+  path: location.pathname.slice(ROOT.length).split('/').filter(Boolean).map(tryDecodeUri),
   query: new URLSearchParams(location.search),
 });
 

@@ -1,5 +1,6 @@
 /** The console's S3 calls. Keys are percent-encoded in responses, because XML cannot represent every key. */
 import { API, call, xml, type Call } from './http.js';
+import type { Query } from './route.js';
 
 export interface StoredObject {
   readonly key: string;
@@ -19,8 +20,6 @@ export interface Page<T> {
   /** The query parameters for the next page; undefined on the last page. */
   readonly next: Readonly<Record<string, string>> | undefined;
 }
-
-type Query = Readonly<Record<string, string | undefined>>;
 
 /** Browsers resolve `.` and `..` in a URL, which would address another key or bucket; encoded slashes prevent that. */
 const encodeKey = (key: string): string =>

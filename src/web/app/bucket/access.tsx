@@ -4,9 +4,10 @@ import { useState } from 'preact/hooks';
 import { expectUnchanged } from '../base/documents.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { Select } from '../ui/controls.js';
 import { Pending } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
-import { useSetting } from './parts.js';
+import { useSetting, type PartProps } from './parts.js';
 import { Prefixes } from './prefixes.js';
 import { Section } from './section.js';
 
@@ -88,13 +89,7 @@ const choices = (): Readonly<Record<Choice, readonly [label: string, effect: str
 });
 
 /** Both sections edit the same policy. */
-export function AnonymousAccess({
-  bucket,
-  onChange,
-}: {
-  readonly bucket: string;
-  readonly onChange: () => void;
-}): JSX.Element {
+export function AnonymousAccess({ bucket, onChange }: PartProps<string>): JSX.Element {
   const [loaded, save] = useSetting(bucket, 'policy', onChange);
   const value = loaded.error === undefined ? loaded.value : undefined;
   return (
@@ -152,17 +147,12 @@ function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
   return (
     <form onSubmit={submit}>
       <span class="joined">
-        <select
-          aria-label={t('Access policy')}
+        <Select
+          label={t('Access policy')}
           value={choice}
-          onChange={(event) => setDraft({ ...draft, choice: event.currentTarget.value as Choice })}
-        >
-          {Object.entries(choices()).map(([name, [label]]) => (
-            <option key={name} value={name}>
-              {label}
-            </option>
-          ))}
-        </select>
+          options={Object.entries(choices()).map(([name, [label]]) => [name, label])}
+          onChange={(chosen) => setDraft({ ...draft, choice: chosen })}
+        />
         <button type="submit" disabled={isBlocked}>
           {t('Save')}
         </button>

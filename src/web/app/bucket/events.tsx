@@ -7,6 +7,7 @@ import { useAction, useLoad } from '../base/load.js';
 import { escapeXml, pathOf } from '../base/s3.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
+import { Select, TextInput } from '../ui/controls.js';
 import { Pending, Problem } from '../ui/notes.js';
 import { addRule, Filter, Rules, textIn, type Condition, type RuleDocument } from './rules.js';
 
@@ -105,30 +106,14 @@ function NewRule({ document }: { readonly document: RuleDocument }): JSX.Element
   return (
     <>
       <form class="joined" onSubmit={add}>
-        <select
-          aria-label={t('Event types')}
+        <Select
+          label={t('Event types')}
           value={what}
-          onChange={(event) => setWhat(event.currentTarget.value as What)}
-        >
-          {(Object.keys(WHAT) as What[]).map((name) => (
-            <option key={name} value={name}>
-              {wordsFor(name)}
-            </option>
-          ))}
-        </select>
-        <input
-          aria-label={t('Prefix')}
-          placeholder={t('Prefix, such as logs/')}
-          value={prefix}
-          onInput={(event) => setPrefix(event.currentTarget.value)}
+          options={(Object.keys(WHAT) as What[]).map((name) => [name, wordsFor(name)])}
+          onChange={setWhat}
         />
-        <select aria-label={t('Target')} value={chosen} onChange={(event) => setArn(event.currentTarget.value)}>
-          {known.map((one) => (
-            <option key={one} value={one}>
-              {nameOf(one)}
-            </option>
-          ))}
-        </select>
+        <TextInput label={t('Prefix')} placeholder={t('Prefix, such as logs/')} value={prefix} onChange={setPrefix} />
+        <Select label={t('Target')} value={chosen} options={known.map((one) => [one, nameOf(one)])} onChange={setArn} />
         <button type="submit" disabled={action.isBusy}>
           {t('Add rule')}
         </button>

@@ -8,17 +8,16 @@ import { escapeXml, parse, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { deletionConsequence, readVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
+import { Select, TextInput } from '../ui/controls.js';
 import { Pending, Problem } from '../ui/notes.js';
-import { addRule, Filter, Rules, textIn, type Condition, type RuleDocument } from './rules.js';
+import type { PartProps } from './parts.js';
+import { addRule, Filter, Rules, tagCondition, textIn, type Condition, type RuleDocument } from './rules.js';
 
 function conditionsOf(rule: Element): readonly Condition[] {
   const bytes = (name: string): string => (Number(textIn(rule, name)) > 0 ? size(Number(textIn(rule, name))) : '');
   return [
     [t('Prefix'), textIn(rule, 'Prefix')],
-    ...[...rule.querySelectorAll('Tag')].map((tag): Condition => [
-      t('Tag'),
-      `${textIn(tag, 'Key')}=${textIn(tag, 'Value')}`,
-    ]),
+    ...[...rule.querySelectorAll('Tag')].map(tagCondition),
     [t('Larger than'), bytes('ObjectSizeGreaterThan')],
     [t('Smaller than'), bytes('ObjectSizeLessThan')],
   ];
@@ -84,13 +83,7 @@ function ruleFrom({ prefix, days, isNoncurrent }: Draft): string {
   return `<Rule><Status>Enabled</Status><Filter><Prefix>${escapeXml(prefix)}</Prefix></Filter>${action}</Rule>`;
 }
 
-export function Lifecycle({
-  bucket,
-  onChange,
-}: {
-  readonly bucket: string;
-  readonly onChange: () => void;
-}): JSX.Element {
+export function Lifecycle({ bucket, onChange }: PartProps<string>): JSX.Element {
   const path = pathOf(bucket, '', { lifecycle: '' });
   const loaded = useDocument(path);
   const [draft, setDraft] = useState<Draft>(EMPTY);
@@ -131,19 +124,17 @@ export function Lifecycle({
         {(rule) => <Rule rule={rule} />}
       </Rules>
       <form class="joined" onSubmit={add}>
-        <select
-          aria-label={t('Versions to expire')}
+        <Select
+          label={t('Versions to expire')}
           value={draft.isNoncurrent ? 'noncurrent' : 'current'}
-          onChange={(event) => setDraft({ ...draft, isNoncurrent: event.currentTarget.value === 'noncurrent' })}
-        >
-          <option value="current">{t('Current versions')}</option>
-          <option value="noncurrent">{t('Noncurrent versions')}</option>
-        </select>
-        <input
-          aria-label={t('Prefix')}
+          options={Object.entries({ current: t('Current versions'), noncurrent: t('Noncurrent versions') })}
+          onChange={(chosen) => setDraft({ ...draft, isNoncurrent: chosen === 'noncurrent' })}
+        />
+        <TextInput
+          label={t('Prefix')}
           placeholder={t('Prefix, such as logs/')}
           value={draft.prefix}
-          onInput={(event) => setDraft({ ...draft, prefix: event.currentTarget.value })}
+          onChange={(prefix) => setDraft({ ...draft, prefix })}
         />
         <span class="joined">
           <input

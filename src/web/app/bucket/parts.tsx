@@ -9,10 +9,11 @@ import { parse, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { parseVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
+import { Select } from '../ui/controls.js';
 import { Pending, Problem } from '../ui/notes.js';
 import { textIn } from './rules.js';
 
-interface PartProps<T> {
+export interface PartProps<T> {
   readonly bucket: T;
   readonly onChange: () => void;
 }
@@ -193,6 +194,9 @@ interface DefaultRetention {
   readonly unit: 'Days' | 'Years';
 }
 
+export const retentionModes = (none: string): [string, string][] =>
+  Object.entries({ '': none, GOVERNANCE: t('Governance'), COMPLIANCE: t('Compliance') });
+
 function retentionIn(text: string): DefaultRetention {
   const root = parse(text).documentElement;
   const unit = Number(textIn(root, 'Years')) > 0 ? 'Years' : 'Days';
@@ -238,15 +242,12 @@ export function Retention({ bucket, onChange }: PartProps<string>): JSX.Element 
   return (
     <form onSubmit={submit}>
       <span class="joined">
-        <select
-          aria-label={t('Retention mode')}
+        <Select
+          label={t('Retention mode')}
           value={mode}
-          onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value })}
-        >
-          <option value="">{t('None')}</option>
-          <option value="GOVERNANCE">{t('Governance')}</option>
-          <option value="COMPLIANCE">{t('Compliance')}</option>
-        </select>
+          options={retentionModes(t('None'))}
+          onChange={(chosen) => setDraft({ ...draft, mode: chosen })}
+        />
         <input
           type="number"
           class="short"
@@ -257,16 +258,14 @@ export function Retention({ bucket, onChange }: PartProps<string>): JSX.Element 
           value={period}
           onInput={(event) => setDraft({ ...draft, period: event.currentTarget.value })}
         />
-        <select
+        <Select
           class="short"
-          aria-label={t('Unit')}
+          label={t('Unit')}
           disabled={mode === ''}
           value={unit}
-          onChange={(event) => setDraft({ ...draft, unit: event.currentTarget.value === 'Years' ? 'Years' : 'Days' })}
-        >
-          <option value="Days">{t('days')}</option>
-          <option value="Years">{t('years')}</option>
-        </select>
+          options={Object.entries({ Days: t('days'), Years: t('years') })}
+          onChange={(chosen) => setDraft({ ...draft, unit: chosen })}
+        />
         <button type="submit" disabled={explain(draft) === explain(current) || (mode !== '' && !(Number(period) >= 1))}>
           {t('Save')}
         </button>

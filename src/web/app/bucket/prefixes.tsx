@@ -11,7 +11,7 @@ import { updateDocument } from '../base/documents.js';
 import { pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { Icon } from '../ui/icon.js';
+import { IconButton, Select } from '../ui/controls.js';
 import { Problem } from '../ui/notes.js';
 import { Filter } from './rules.js';
 
@@ -95,14 +95,11 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
           {rules.map((rule) => (
             <li key={rule.prefix}>
               <div>{describe(rule)}</div>
-              <button
-                type="button"
-                class="quiet bare"
-                aria-label={t('Remove prefix {name}', { name: rule.prefix })}
+              <IconButton
+                icon="close"
+                label={t('Remove prefix {name}', { name: rule.prefix })}
                 onClick={() => remove(rule)}
-              >
-                <Icon name="close" />
-              </button>
+              />
             </li>
           ))}
         </ul>
@@ -115,17 +112,12 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
           value={draft.prefix}
           onInput={(event) => setDraft({ ...draft, prefix: event.currentTarget.value })}
         />
-        <select
-          aria-label={t('Permission')}
+        <Select
+          label={t('Permission')}
           value={draft.access}
-          onChange={(event) => setDraft({ ...draft, access: event.currentTarget.value as Grant })}
-        >
-          {Object.entries(grants()).map(([name, [label]]) => (
-            <option key={name} value={name}>
-              {label}
-            </option>
-          ))}
-        </select>
+          options={Object.entries(grants()).map(([name, [label]]) => [name, label])}
+          onChange={(access) => setDraft({ ...draft, access })}
+        />
         <button type="submit" disabled={draft.prefix === '' || isPattern}>
           {t('Add prefix')}
         </button>

@@ -8,7 +8,7 @@ import { parse, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { lagText } from '../cluster/replication.js';
 import { Pending, Problem } from '../ui/notes.js';
-import { Filter, textIn, type Condition } from './rules.js';
+import { Filter, tagCondition, textIn, type Condition } from './rules.js';
 
 const REFRESH_MS = 5000;
 
@@ -47,10 +47,7 @@ function Rule({ rule, targets }: RuleProps): JSX.Element {
   const arn = textIn(rule, 'Destination > Bucket');
   const target = targets.find((one) => one.arn === arn);
   const tags = [...rule.querySelectorAll('Tag')].filter((tag) => textIn(tag, 'Key') !== '');
-  const conditions: Condition[] = [
-    [t('Prefix'), textIn(rule, 'Prefix')],
-    ...tags.map((tag): Condition => [t('Tag'), `${textIn(tag, 'Key')}=${textIn(tag, 'Value')}`]),
-  ];
+  const conditions: Condition[] = [[t('Prefix'), textIn(rule, 'Prefix')], ...tags.map(tagCondition)];
   const options = [
     ['ExistingObjectReplication', t('Existing objects')],
     ['DeleteMarkerReplication', t('Delete markers')],

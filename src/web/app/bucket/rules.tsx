@@ -4,7 +4,7 @@ import { conflict, updateDocument } from '../base/documents.js';
 import { parse } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { Icon } from '../ui/icon.js';
+import { IconButton } from '../ui/controls.js';
 
 export interface RuleDocument {
   readonly path: string;
@@ -62,9 +62,7 @@ export function Rules({ document, text, consequence, children }: RulesProps): JS
       {rules.map((rule) => (
         <li key={serialize(rule)}>
           <div>{children(rule)}</div>
-          <button type="button" class="quiet bare" aria-label={t('Remove rule')} onClick={() => remove(rule)}>
-            <Icon name="close" />
-          </button>
+          <IconButton icon="close" label={t('Remove rule')} onClick={() => remove(rule)} />
         </li>
       ))}
     </ul>
@@ -74,6 +72,8 @@ export function Rules({ document, text, consequence, children }: RulesProps): JS
 export const textIn = (rule: Element, selector: string): string => rule.querySelector(selector)?.textContent ?? '';
 
 export type Condition = readonly [label: string, value: string];
+
+export const tagCondition = (tag: Element): Condition => [t('Tag'), `${textIn(tag, 'Key')}=${textIn(tag, 'Value')}`];
 
 /** The objects that a rule applies to. Conditions with an empty value are not set. */
 export function Filter({ conditions }: { readonly conditions: readonly Condition[] }): JSX.Element {

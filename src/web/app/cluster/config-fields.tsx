@@ -1,9 +1,10 @@
 /** The fields of a subsystem or target, generated from the server's help. */
 import type { JSX } from 'preact';
 import { adminGet } from '../base/admin.js';
+import { useLoad, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { TextField } from '../ui/field.js';
-import type { Config } from './config-lines.js';
+import { readConfig, type Config } from './config-lines.js';
 
 export interface Help {
   readonly key: string;
@@ -16,6 +17,14 @@ export interface Help {
 
 export const helpFor = async (subsystem: string, signal: AbortSignal): Promise<readonly Help[]> =>
   (await adminGet<{ keysHelp: readonly Help[] }>('help-config-kv', { subSys: subsystem }, signal)).keysHelp;
+
+export interface SubsystemProps {
+  readonly subsystem: Help;
+  readonly onClose: () => void;
+}
+
+export const useSubsystem = (key: string): Loaded<{ readonly help: readonly Help[]; readonly config: Config }> =>
+  useLoad(async (signal) => ({ help: await helpFor(key, signal), config: await readConfig(key, signal) }), key);
 
 export const Overrides = ({ config: { variables } }: { readonly config: Config }): JSX.Element | null =>
   variables.length === 0 ? null : (

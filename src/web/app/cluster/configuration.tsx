@@ -5,25 +5,16 @@ import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
-import { Pending, Problem, showToast, Waiting } from '../ui/notes.js';
+import { Pending, showToast } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { helpFor, Overrides, Values, type Help } from './config-fields.js';
-import {
-  readConfig,
-  removedTargets,
-  saveTargets,
-  saveValues,
-  targetsIn,
-  valuesIn,
-  type Config,
-} from './config-lines.js';
+import { helpFor, Overrides, useSubsystem, Values, type Help, type SubsystemProps } from './config-fields.js';
+import { removedTargets, saveTargets, saveValues, targetsIn, valuesIn, type Config } from './config-lines.js';
 import { NotificationTargets } from './notification-targets.js';
 
 export function Configuration(): JSX.Element {
   const { value, error, reload } = useLoad((signal) => helpFor('', signal), 'settings');
   const [edited, setEdited] = useState<Help>();
-  if (value === undefined)
-    return error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
+  if (value === undefined) return <Pending of={{ value, error, reload }} />;
   const Editor = edited?.key.startsWith('notify_') === true ? NotificationTargets : Edit;
   return (
     <>
@@ -44,16 +35,8 @@ export function Configuration(): JSX.Element {
   );
 }
 
-interface EditProps {
-  readonly subsystem: Help;
-  readonly onClose: () => void;
-}
-
-function Edit({ subsystem: { key, description, multipleTargets }, onClose }: EditProps): JSX.Element {
-  const loaded = useLoad(
-    async (signal) => ({ help: await helpFor(key, signal), config: await readConfig(key, signal) }),
-    key,
-  );
+function Edit({ subsystem: { key, description, multipleTargets }, onClose }: SubsystemProps): JSX.Element {
+  const loaded = useSubsystem(key);
   const [changes, setChanges] = useState<Readonly<Record<string, string>>>({});
   const [edited, setEdited] = useState<string>();
   const { isBusy, error, run } = useAction();

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { toError } from '../../../base/error-text.js';
+import { sum } from '../../../base/values.js';
 import type { DriveView } from '../../../operations/cluster/cluster-views.js';
 import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../client/admin/types.js';
 import { adminGet, listBuckets, adminRequest } from '../base/admin.js';
@@ -10,6 +11,7 @@ import { duration, rate, size, time } from '../base/format.js';
 import { useAction, useLoad, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
+import { Checkbox, Select } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
@@ -21,8 +23,7 @@ export function Healing({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX
   if (value === undefined) return error === undefined ? <Waiting /> : <Problem error={error} />;
   const drives = value.state.sets.flatMap((set) => set.drives).filter(({ healing }) => healing !== undefined);
   const backgrounds = (value.info.servers ?? []).flatMap(({ mts }) => mts?.background ?? []);
-  const total = (of: (one: (typeof backgrounds)[number]) => number): number =>
-    backgrounds.reduce((sum, one) => sum + of(one), 0);
+  const total = (of: (one: (typeof backgrounds)[number]) => number): number => sum(backgrounds.map(of));
   if (value.state.drivesOnline + value.state.drivesOffline === 1)
     return <Empty title={t('Healing is not available on a single drive, which has no parity.')} />;
   const problem = error ?? value.problem;
@@ -110,18 +111,13 @@ function HealNow(): JSX.Element {
         {t('The scanner heals objects in the background. Start healing here to check all objects now.')}
       </p>
       <form class="joined" onSubmit={start}>
-        <select aria-label={t('Bucket')} value={bucket} onChange={(event) => setBucket(event.currentTarget.value)}>
-          <option value="">{t('All buckets')}</option>
-          {buckets.value?.map(({ name }) => (
-            <option key={name} value={name}>
-              {name}
-            </option>
-          ))}
-        </select>
-        <label class="check">
-          <input type="checkbox" checked={isDeep} onChange={(event) => setDeep(event.currentTarget.checked)} />
-          {t('Deep scan (detects bitrot)')}
-        </label>
+        <Select
+          label={t('Bucket')}
+          value={bucket}
+          options={[['', t('All buckets')], ...(buckets.value ?? []).map(({ name }) => [name, name] as const)]}
+          onChange={setBucket}
+        />
+        <Checkbox label={t('Deep scan (detects bitrot)')} value={isDeep} onChange={setDeep} />
         <button type="submit" disabled={action.isBusy}>
           <Icon name="heal" /> {t('Start healing')}
         </button>
@@ -180,8 +176,7 @@ function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
       <ul class="hint">
         {failures.map((item) => (
           <li key={item.resultId}>
-            {item.bucket}/{item.object}:{' '}
-            {item.detail === undefined || item.detail === '' ? t('drives are offline') : item.detail}
+            {item.bucket}/{item.object}: {item.detail || t('drives are offline')}
           </li>
         ))}
       </ul>

@@ -6,15 +6,14 @@ import type { Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
-import { Problem, Waiting } from '../ui/notes.js';
+import { Pending, Problem } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { ReplicationLags } from './replication.js';
 import { healthLabel, toleranceSentence, driveLabels, type ClusterSnapshot } from './state.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
-  const { value, error, reload } = now;
-  if (value === undefined)
-    return error === undefined ? <Waiting /> : <Problem error={error} onRetry={() => void reload()} />;
+  const { value, error } = now;
+  if (value === undefined) return <Pending of={now} />;
   const { state, problem } = value;
   return (
     <>

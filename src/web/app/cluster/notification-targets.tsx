@@ -1,30 +1,19 @@
 /** The form that adds, edits and removes the notification targets of one type. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { useAction, useLoad } from '../base/load.js';
+import { useAction } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { Field, TextField } from '../ui/field.js';
 import { Pending, showToast } from '../ui/notes.js';
-import { helpFor, Overrides, Values, type Help } from './config-fields.js';
-import { readConfig, saveTargets, saveValues, valuesIn, type Config } from './config-lines.js';
+import { Overrides, useSubsystem, Values, type SubsystemProps } from './config-fields.js';
+import { saveTargets, saveValues, valuesIn, type Config } from './config-lines.js';
 
 const NEW = '';
 
-interface NotificationTargetsProps {
-  readonly subsystem: Help;
-  readonly onClose: () => void;
-}
-
-export function NotificationTargets({
-  subsystem: { key, description },
-  onClose,
-}: NotificationTargetsProps): JSX.Element {
-  const loaded = useLoad(
-    async (signal) => ({ help: await helpFor(key, signal), config: await readConfig(key, signal) }),
-    key,
-  );
+export function NotificationTargets({ subsystem: { key, description }, onClose }: SubsystemProps): JSX.Element {
+  const loaded = useSubsystem(key);
   const [selected, setSelected] = useState<string>();
   const [name, setName] = useState('');
   const [changes, setChanges] = useState<Readonly<Record<string, string>>>({});

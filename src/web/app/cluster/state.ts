@@ -48,120 +48,99 @@ interface DriveLabels {
 }
 
 export function driveLabels(state: DriveState): DriveLabels {
-  const words = (letter: string, tone: Tone, name: string, advice = ''): DriveLabels => ({
-    letter,
-    tone,
-    name,
-    advice,
-  });
-  switch (state) {
-    case 'online':
-      return words('O', 'good', t('online'));
-    case 'healing':
-      return words(
-        'H',
-        'warn',
-        t('healing'),
-        t('The drive is being rebuilt from the rest of its erasure set. No action is needed.'),
-      );
-    case 'offline':
-      return words(
-        'X',
-        'bad',
-        t('offline'),
-        t(
-          'The drive is unreachable. Check that it is mounted and its server is running. If it has failed, mount an empty drive at the same path; healing starts automatically.',
-        ),
-      );
-    case 'unformatted':
-      return words(
-        'U',
-        'bad',
-        t('unformatted'),
-        t(
-          'The directory is empty and has no format.json. If the drive should contain data, mount it; otherwise the server formats it automatically.',
-        ),
-      );
-    case 'foreign':
-      return words(
-        'A',
-        'bad',
-        t('foreign'),
-        t('The drive belongs to another deployment and receives no writes. Mount the correct drive.'),
-      );
-    case 'doubled':
-      return words(
-        'D',
-        'bad',
-        t('duplicate'),
-        t('Another drive has the same ID, so this one receives no writes. Remove the duplicate.'),
-      );
-    case 'misplaced':
-      return words(
-        'M',
-        'warn',
-        t('wrong position'),
-        t(
-          'mts uses the drive in this position, but MinIO would reject it. Restore the original drive order before starting MinIO.',
-        ),
-      );
-    case 'full':
-      return words('F', 'warn', t('full'), t('The drive has no free space. Delete objects or add a pool.'));
-    case 'read-only':
-      return words(
-        'R',
-        'warn',
-        t('read-only'),
-        t('The file system is mounted read-only, which often indicates a failing disk. Check the kernel log.'),
-      );
-    case 'denied':
-      return words(
-        'P',
-        'warn',
-        t('permission denied'),
-        t('The server cannot write to some files on this drive. Change their owner to the user that runs the server.'),
-      );
-    case 'slow':
-      return words(
-        'S',
-        'warn',
-        t('slow'),
-        t(
-          'The drive is much slower than the rest of its erasure set. Check its SMART data and replace it before it fails.',
-        ),
-      );
-    case 'faulty':
-      return words(
-        'E',
-        'bad',
-        t('faulty'),
-        t(
-          'The drive returns errors or has not responded for 30 seconds. Replace it with an empty drive at the same path.',
-        ),
-      );
-    case 'corrupt':
-      return words(
-        'C',
-        'bad',
-        t('corrupt format.json'),
-        t('The format.json on this drive is corrupted. The server restores it if enough other drives are online.'),
-      );
-    case 'unknown':
-      return words('?', 'bad', t('unknown'));
-  }
+  const labels: Record<DriveState, [letter: string, tone: Tone, name: string, advice?: string]> = {
+    online: ['O', 'good', t('online')],
+    healing: [
+      'H',
+      'warn',
+      t('healing'),
+      t('The drive is being rebuilt from the rest of its erasure set. No action is needed.'),
+    ],
+    offline: [
+      'X',
+      'bad',
+      t('offline'),
+      t(
+        'The drive is unreachable. Check that it is mounted and its server is running. If it has failed, mount an empty drive at the same path; healing starts automatically.',
+      ),
+    ],
+    unformatted: [
+      'U',
+      'bad',
+      t('unformatted'),
+      t(
+        'The directory is empty and has no format.json. If the drive should contain data, mount it; otherwise the server formats it automatically.',
+      ),
+    ],
+    foreign: [
+      'A',
+      'bad',
+      t('foreign'),
+      t('The drive belongs to another deployment and receives no writes. Mount the correct drive.'),
+    ],
+    doubled: [
+      'D',
+      'bad',
+      t('duplicate'),
+      t('Another drive has the same ID, so this one receives no writes. Remove the duplicate.'),
+    ],
+    misplaced: [
+      'M',
+      'warn',
+      t('wrong position'),
+      t(
+        'mts uses the drive in this position, but MinIO would reject it. Restore the original drive order before starting MinIO.',
+      ),
+    ],
+    full: ['F', 'warn', t('full'), t('The drive has no free space. Delete objects or add a pool.')],
+    'read-only': [
+      'R',
+      'warn',
+      t('read-only'),
+      t('The file system is mounted read-only, which often indicates a failing disk. Check the kernel log.'),
+    ],
+    denied: [
+      'P',
+      'warn',
+      t('permission denied'),
+      t('The server cannot write to some files on this drive. Change their owner to the user that runs the server.'),
+    ],
+    slow: [
+      'S',
+      'warn',
+      t('slow'),
+      t(
+        'The drive is much slower than the rest of its erasure set. Check its SMART data and replace it before it fails.',
+      ),
+    ],
+    faulty: [
+      'E',
+      'bad',
+      t('faulty'),
+      t(
+        'The drive returns errors or has not responded for 30 seconds. Replace it with an empty drive at the same path.',
+      ),
+    ],
+    corrupt: [
+      'C',
+      'bad',
+      t('corrupt format.json'),
+      t('The format.json on this drive is corrupted. The server restores it if enough other drives are online.'),
+    ],
+    unknown: ['?', 'bad', t('unknown')],
+  };
+  const [letter, tone, name, advice = ''] = labels[state];
+  return { letter, tone, name, advice };
 }
 
 export function healthLabel(health: SetHealth): { readonly name: string; readonly tone: Tone } {
-  switch (health) {
-    case 'healthy':
-      return { name: t('healthy'), tone: 'good' };
-    case 'degraded':
-      return { name: t('degraded'), tone: 'warn' };
-    case 'no-writes':
-      return { name: t('write quorum lost'), tone: 'bad' };
-    case 'no-reads':
-      return { name: t('read quorum lost'), tone: 'bad' };
-  }
+  const labels: Record<SetHealth, ReturnType<typeof healthLabel>> = {
+    healthy: { name: t('healthy'), tone: 'good' },
+    degraded: { name: t('degraded'), tone: 'warn' },
+    'no-writes': { name: t('write quorum lost'), tone: 'bad' },
+    'no-reads': { name: t('read quorum lost'), tone: 'bad' },
+  };
+  return labels[health];
 }
 
 /** The failure tolerance of the worst erasure set. */

@@ -8,6 +8,7 @@ import { useLoad } from '../base/load.js';
 import { addressOf, Link } from '../base/route.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
+import { CreateButton, SearchInput } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
@@ -29,11 +30,7 @@ export function Buckets(): JSX.Element {
   const [wanted, setWanted] = useState('');
   const [isMaking, setMaking] = useState(false);
   const shown = (value ?? []).filter(({ name }) => name.includes(wanted.trim().toLowerCase()));
-  const make = may('s3:CreateBucket') && (
-    <button type="button" class="primary" onClick={() => setMaking(true)}>
-      <Icon name="plus" /> {t('Create bucket')}
-    </button>
-  );
+  const make = may('s3:CreateBucket') && <CreateButton label={t('Create bucket')} onClick={() => setMaking(true)} />;
   return (
     <Page title={t('Buckets')} actions={make}>
       {may('admin:ServerInfo') && <ClusterNotice />}
@@ -54,16 +51,7 @@ export function Buckets(): JSX.Element {
           {value.some(({ objects }) => objects > 0) && <Summary buckets={value} />}
           {value.length >= SEARCHED_FROM && (
             <div class="finder">
-              <span class="search">
-                <Icon name="search" />
-                <input
-                  type="search"
-                  aria-label={t('Search buckets')}
-                  placeholder={t('Search buckets')}
-                  value={wanted}
-                  onInput={(event) => setWanted(event.currentTarget.value)}
-                />
-              </span>
+              <SearchInput label={t('Search buckets')} value={wanted} onChange={setWanted} />
             </div>
           )}
           <BucketTable buckets={shown} />

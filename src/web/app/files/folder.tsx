@@ -6,6 +6,7 @@ import { useCell } from '../base/cell.js';
 import { useAction, useLoad } from '../base/load.js';
 import { addressOf, go, goWith, Link, useRoute } from '../base/route.js';
 import { t } from '../base/text.js';
+import { Checkbox, SearchInput } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
@@ -283,16 +284,12 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
         find(text, true);
       }}
     >
-      <span class="search">
-        <Icon name="search" />
-        <input
-          type="search"
-          aria-label={t('Search this folder')}
-          placeholder={t('Filter by prefix; Enter searches subfolders')}
-          value={text}
-          onInput={(event) => find(event.currentTarget.value, false)}
-        />
-      </span>
+      <SearchInput
+        label={t('Search this folder')}
+        placeholder={t('Filter by prefix; Enter searches subfolders')}
+        value={text}
+        onChange={(typed) => find(typed, false)}
+      />
       {listing.query.isDeep && (
         <span class="hint" role="status">
           {listing.isComplete
@@ -304,14 +301,11 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
         </span>
       )}
       {isVersioned && (
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={query.get('deleted') === 'yes'}
-            onChange={(event) => goWith({ deleted: event.currentTarget.checked ? 'yes' : undefined }, { isSame: true })}
-          />
-          {t('Show deleted objects')}
-        </label>
+        <Checkbox
+          label={t('Show deleted objects')}
+          value={query.get('deleted') === 'yes'}
+          onChange={(isOn) => goWith({ deleted: isOn ? 'yes' : undefined }, { isSame: true })}
+        />
       )}
     </form>
   );

@@ -100,29 +100,16 @@ export class Listing {
     const words = wanted.toLowerCase();
     const isWanted = (key: string): boolean => !isDeep || key.slice(prefix.length).toLowerCase().includes(words);
     this.looked += page.items.length;
-    for (const key of page.folders)
-      this.entries.push({
-        key,
-        name: key.slice(prefix.length),
-        isFolder: true,
-        size: 0,
-        modifiedMs: 0,
-        isDeleted: false,
-      });
+    const add = (key: string, facts: Omit<Entry, 'key' | 'name'>): void =>
+      void this.entries.push({ key, name: key.slice(prefix.length), ...facts });
+    for (const key of page.folders) add(key, { isFolder: true, size: 0, modifiedMs: 0, isDeleted: false });
     for (const item of page.items) {
       const isOld = 'isLatest' in item && !item.isLatest;
       // A folder may itself be an empty object.
       if (isOld || item.key === prefix || !isWanted(item.key)) continue;
       const { key, size, modifiedMs } = item;
       const isDeleted = 'isDeleteMarker' in item && item.isDeleteMarker;
-      this.entries.push({
-        key,
-        name: key.slice(prefix.length),
-        isFolder: key.endsWith('/'),
-        size,
-        modifiedMs,
-        isDeleted,
-      });
+      add(key, { isFolder: key.endsWith('/'), size, modifiedMs, isDeleted });
     }
     this.#next = page.next;
     this.isComplete = page.next === undefined;

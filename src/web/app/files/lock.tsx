@@ -5,9 +5,10 @@ import { expectUnchanged, readDocument, useDocument } from '../base/documents.js
 import { fullTime } from '../base/format.js';
 import { parse, pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
-import { Switch } from '../bucket/parts.js';
+import { retentionModes, Switch } from '../bucket/parts.js';
 import { textIn } from '../bucket/rules.js';
 import { confirmAction } from '../ui/confirm.js';
+import { Select } from '../ui/controls.js';
 import { Pending, showToast } from '../ui/notes.js';
 
 interface LockProps {
@@ -117,16 +118,13 @@ function Retention({ path }: { readonly path: string }): JSX.Element {
     <>
       <p class="hint">{explain(current)}</p>
       <form class="joined" onSubmit={submit}>
-        <select
-          aria-label={t('Retention mode')}
+        <Select
+          label={t('Retention mode')}
           disabled={active === 'COMPLIANCE'}
           value={mode}
-          onChange={(event) => setDraft({ ...draft, mode: event.currentTarget.value })}
-        >
-          <option value="">{t('No retention')}</option>
-          <option value="GOVERNANCE">{t('Governance')}</option>
-          <option value="COMPLIANCE">{t('Compliance')}</option>
-        </select>
+          options={retentionModes(t('No retention'))}
+          onChange={(chosen) => setDraft({ ...draft, mode: chosen })}
+        />
         {mode !== '' && (
           <input
             type="datetime-local"

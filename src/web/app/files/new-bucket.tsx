@@ -6,6 +6,7 @@ import { useAction } from '../base/load.js';
 import { addressOf, go } from '../base/route.js';
 import { pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
+import { Checkbox } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 
@@ -54,27 +55,19 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
         isFirst
         more={{ maxLength: 63, 'aria-invalid': name.length > 2 && !isGood }}
       />
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={keepsVersions || hasLocks}
-          disabled={hasLocks}
-          onChange={(event) => setVersions(event.currentTarget.checked)}
-        />
-        <span>
-          {t('Enable versioning')}
-          <span class="hint">{t('Keep previous versions of overwritten and deleted objects.')}</span>
-        </span>
-      </label>
-      <label class="check">
-        <input type="checkbox" checked={hasLocks} onChange={(event) => setLocks(event.currentTarget.checked)} />
-        <span>
-          {t('Enable Object Lock')}
-          <span class="hint">
-            {t('Allows retention periods and legal holds. Requires versioning and cannot be disabled later.')}
-          </span>
-        </span>
-      </label>
+      <Checkbox
+        label={t('Enable versioning')}
+        hint={t('Keep previous versions of overwritten and deleted objects.')}
+        value={keepsVersions || hasLocks}
+        disabled={hasLocks}
+        onChange={setVersions}
+      />
+      <Checkbox
+        label={t('Enable Object Lock')}
+        hint={t('Allows retention periods and legal holds. Requires versioning and cannot be disabled later.')}
+        value={hasLocks}
+        onChange={setLocks}
+      />
     </Dialog>
   );
 }

@@ -6,6 +6,7 @@ import { call, CallError } from '../base/http.js';
 import { useLoad } from '../base/load.js';
 import { addressOfObject, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
+import { IconButton } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Tags } from '../ui/tags.js';
@@ -55,9 +56,7 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
         <h2 ref={title} tabIndex={-1}>
           {name}
         </h2>
-        <button type="button" class="quiet bare" aria-label={t('Close')} onClick={onClose}>
-          <Icon name="close" />
-        </button>
+        <IconButton icon="close" label={t('Close')} onClick={onClose} />
       </header>
       {error !== undefined &&
         (error instanceof CallError && error.status === 404 ? (

@@ -6,6 +6,7 @@ import { useAction, useLoad } from '../base/load.js';
 import { keysBelow, REMOVALS_MAX, removeObjects, versionsIn, type Removal } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { deletionConsequence, readVersioning } from '../base/versioning.js';
+import { Checkbox } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { Pending, showToast } from '../ui/notes.js';
 import type { Entry } from './listing.js';
@@ -96,15 +97,7 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
       </p>
       {consequence.value === undefined && <Pending of={consequence} />}
       {consequence.value !== undefined && isVersioned && (
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={withVersions}
-            disabled={isBusy}
-            onChange={(event) => setWithVersions(event.currentTarget.checked)}
-          />
-          {t('Delete all versions')}
-        </label>
+        <Checkbox label={t('Delete all versions')} value={withVersions} disabled={isBusy} onChange={setWithVersions} />
       )}
       {consequence.value !== undefined && !withVersions && <p>{consequence.value}</p>}
       {withVersions && (

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { useCell } from '../base/cell.js';
 import { size } from '../base/format.js';
 import { t } from '../base/text.js';
+import { IconButton } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { again, cancel, clearDone, uploads, type Upload } from './uploads.js';
@@ -36,11 +37,7 @@ export function UploadList(): JSX.Element | null {
           <Icon name="upload" />
           {t('{done} of {count|file|files} uploaded', { done, count: all.length })}
         </button>
-        {!isBusy && (
-          <button type="button" class="quiet bare" aria-label={t('Close')} onClick={clearDone}>
-            <Icon name="close" />
-          </button>
-        )}
+        {!isBusy && <IconButton icon="close" label={t('Close')} onClick={clearDone} />}
       </header>
       <Meter label={t('Uploads')} value={total === 0 ? done / all.length : sent / total} tone="good" />
       {isOpen && (
@@ -97,14 +94,7 @@ function UploadRow({ upload }: { readonly upload: Upload }): JSX.Element {
         </button>
       )}
       {state !== 'done' && state !== 'canceled' && (
-        <button
-          type="button"
-          class="quiet bare"
-          aria-label={t('Cancel {name}', { name: key })}
-          onClick={() => cancel(id)}
-        >
-          <Icon name="close" />
-        </button>
+        <IconButton icon="close" label={t('Cancel {name}', { name: key })} onClick={() => cancel(id)} />
       )}
     </li>
   );

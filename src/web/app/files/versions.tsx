@@ -8,6 +8,7 @@ import { addressOfObject, pathOf, REMOVALS_MAX, removeObjects, versionsIn, type 
 import { t } from '../base/text.js';
 import { exclusionsOf, readVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
+import { IconButton } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, showToast, Waiting } from '../ui/notes.js';
 
@@ -121,14 +122,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                   </button>
                 )}
             {!(version.isDeleteMarker && version.isLatest) && (
-              <button
-                type="button"
-                class="quiet bare"
-                aria-label={t('Delete this version')}
-                onClick={() => confirmRemoval(version)}
-              >
-                <Icon name="trash" />
-              </button>
+              <IconButton icon="trash" label={t('Delete this version')} onClick={() => confirmRemoval(version)} />
             )}
             <code class="hint" title={t('Version ID')}>
               {version.id}

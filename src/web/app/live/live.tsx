@@ -2,13 +2,13 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { toError } from '../../../base/error-text.js';
+import { tryDecodeUri } from '../../../base/values.js';
 import type { LogLine, TraceLine } from '../../../client/admin/types.js';
 import { stream } from '../base/admin.js';
 import { clock, latency, size } from '../base/format.js';
-import { readable } from '../base/route.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
-import { Icon } from '../ui/icon.js';
+import { Checkbox, SearchInput } from '../ui/controls.js';
 import { Empty, Problem } from '../ui/notes.js';
 import { TabbedPage } from '../ui/page.js';
 import { Table } from '../ui/table.js';
@@ -76,24 +76,13 @@ function Requests(): JSX.Element {
   return (
     <>
       <div class="finder">
-        <span class="search">
-          <Icon name="search" />
-          <input
-            type="search"
-            aria-label={t('Filter')}
-            placeholder={t('Filter by operation or path')}
-            value={wanted}
-            onInput={(event) => setWanted(event.currentTarget.value)}
-          />
-        </span>
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={onlyErrors}
-            onChange={(event) => setOnlyErrors(event.currentTarget.checked)}
-          />
-          {t('Errors only')}
-        </label>
+        <SearchInput
+          label={t('Filter')}
+          placeholder={t('Filter by operation or path')}
+          value={wanted}
+          onChange={setWanted}
+        />
+        <Checkbox label={t('Errors only')} value={onlyErrors} onChange={setOnlyErrors} />
         <button type="button" onClick={() => setPaused(!isPaused)}>
           {isPaused ? t('Resume') : t('Pause')}
         </button>
@@ -123,7 +112,7 @@ function Requests(): JSX.Element {
                 <td>
                   <span class={`state ${status >= 500 ? 'bad' : status >= 400 ? 'warn' : 'good'}`}>{status}</span>
                 </td>
-                <td class="code wrap">{readable(line.path)}</td>
+                <td class="code wrap">{tryDecodeUri(line.path)}</td>
                 <td class="number">{latency(line.dur / 1e6)}</td>
                 <td class="number narrow-out">{size(line.bytes ?? 0)}</td>
                 <td class="narrow-out code">{line.http?.request.client ?? ''}</td>

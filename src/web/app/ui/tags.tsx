@@ -6,7 +6,7 @@ import { useAction } from '../base/load.js';
 import { tagging, tagsIn } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { confirmAction } from './confirm.js';
-import { Icon } from './icon.js';
+import { IconButton, TextInput } from './controls.js';
 import { Pending, Problem } from './notes.js';
 
 type Tag = readonly [key: string, value: string];
@@ -57,31 +57,14 @@ export function Tags({ path }: { readonly path: string }): JSX.Element {
           {tags.map((tag) => (
             <li key={tag[0]}>
               <b>{tag[0]}</b> {tag[1]}
-              <button
-                type="button"
-                class="quiet bare"
-                aria-label={t('Remove tag {name}', { name: tag[0] })}
-                onClick={() => remove(tag)}
-              >
-                <Icon name="close" />
-              </button>
+              <IconButton icon="close" label={t('Remove tag {name}', { name: tag[0] })} onClick={() => remove(tag)} />
             </li>
           ))}
         </ul>
       )}
       <form class="joined" onSubmit={add}>
-        <input
-          aria-label={t('Tag key')}
-          placeholder={t('Tag key')}
-          value={draft.key}
-          onInput={(event) => setDraft({ ...draft, key: event.currentTarget.value })}
-        />
-        <input
-          aria-label={t('Tag value')}
-          placeholder={t('Tag value')}
-          value={draft.value}
-          onInput={(event) => setDraft({ ...draft, value: event.currentTarget.value })}
-        />
+        <TextInput label={t('Tag key')} value={draft.key} onChange={(key) => setDraft({ ...draft, key })} />
+        <TextInput label={t('Tag value')} value={draft.value} onChange={(value) => setDraft({ ...draft, value })} />
         <button type="submit" disabled={draft.key === '' || action.isBusy}>
           {t('Add')}
         </button>
