@@ -3,13 +3,20 @@
  * time, `LockEnabled` bool (obsolete), eleven documents (bin, empty where not set), and for each the time of its last
  * change. Releases of 2020 wrote 10 of these members, 2021 14.
  */
-import { corrupt } from './corrupt.js';
-import { eachMember, MsgpackReader } from './msgpack/reader.js';
+import { HEAD, readerAfterHead } from './msgpack/head.js';
+import { eachMember } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 import { ZERO_TIME_NS } from './time.js';
 
-const HEAD = Uint8Array.of(1, 0, 1, 0);
-
+/** MinIO 2025-10 does not know these and skips them. They are written only if they were ever set. */
+const OPTIONAL = [
+  'CorsConfigXML',
+  'PublicAccessBlockXML',
+  'OwnershipControlsXML',
+  'LoggingConfigXML',
+  'ServicePolicyJSON',
+  'SiteStateJSON',
+] as const;
 /** The documents in the order of the file, by their member names. */
 const DOCUMENTS = [
   'PolicyConfigJSON',
@@ -23,22 +30,8 @@ const DOCUMENTS = [
   'ReplicationConfigXML',
   'BucketTargetsConfigJSON',
   'BucketTargetsConfigMetaJSON',
-  'CorsConfigXML',
-  'PublicAccessBlockXML',
-  'OwnershipControlsXML',
-  'LoggingConfigXML',
-  'ServicePolicyJSON',
-  'SiteStateJSON',
+  ...OPTIONAL,
 ] as const;
-/** MinIO 2025-10 does not know these and skips them. They are written only if they were ever set. */
-const OPTIONAL: ReadonlySet<BucketDocumentName> = new Set([
-  'CorsConfigXML',
-  'PublicAccessBlockXML',
-  'OwnershipControlsXML',
-  'LoggingConfigXML',
-  'ServicePolicyJSON',
-  'SiteStateJSON',
-]);
 
 /** The times of change in the order of the file, each with its document. */
 const CHANGE_TIMES: readonly (readonly [member: string, document: BucketDocumentName])[] = [
@@ -91,11 +84,7 @@ export function isBucketDocumentName(name: string): name is BucketDocumentName {
 
 /** Decodes a file of any release since 2020-05. Throws metadata-corrupt. */
 export function decodeBucketMetadata(bytes: Uint8Array): BucketMetadata {
-  const [format, , version] = bytes;
-  if (bytes.length < 5 || format !== 1 || version !== 1 || bytes[1] !== 0 || bytes[3] !== 0) {
-    throw corrupt('.metadata.bin does not begin with format 1, version 1');
-  }
-  const reader = new MsgpackReader(bytes, HEAD.length);
+  const reader = readerAfterHead(bytes, '.metadata.bin');
   const head = { name: '', createdNs: ZERO_TIME_NS, isLockEnabled: false };
   const contents = new Map<BucketDocumentName, Uint8Array>();
   const times = new Map<BucketDocumentName, bigint>();
@@ -125,26 +114,21 @@ export function decodeBucketMetadata(bytes: Uint8Array): BucketMetadata {
 export function encodeBucketMetadata(metadata: BucketMetadata): Uint8Array {
   const { documents, unknown = new Map<string, Uint8Array>() } = metadata;
   const writer = new MsgpackWriter(1024);
-  const isWritten = (name: BucketDocumentName): boolean => !OPTIONAL.has(name) || documents.has(name);
+  const isWritten = (name: BucketDocumentName): boolean =>
+    !OPTIONAL.some((optional) => optional === name) || documents.has(name);
   writer.raw(HEAD);
   writer.mapLength(3 + 2 * DOCUMENTS.filter(isWritten).length + unknown.size);
-  writer.text('Name');
-  writer.text(metadata.name);
-  writer.text('Created');
-  writer.time(metadata.createdNs);
-  writer.text('LockEnabled');
-  writer.bool(metadata.isLockEnabled);
+  writer.member('Name').text(metadata.name);
+  writer.member('Created').time(metadata.createdNs);
+  writer.member('LockEnabled').bool(metadata.isLockEnabled);
   for (const name of DOCUMENTS.filter(isWritten)) {
-    writer.text(name);
-    writer.bin(documents.get(name)?.bytes ?? new Uint8Array(0));
+    writer.member(name).bin(documents.get(name)?.bytes ?? new Uint8Array(0));
   }
   for (const [member, name] of CHANGE_TIMES.filter(([, document]) => isWritten(document))) {
-    writer.text(member);
-    writer.time(documents.get(name)?.updatedNs ?? ZERO_TIME_NS);
+    writer.member(member).time(documents.get(name)?.updatedNs ?? ZERO_TIME_NS);
   }
   for (const [name, value] of unknown) {
-    writer.text(name);
-    writer.raw(value);
+    writer.member(name).raw(value);
   }
   return writer.view();
 }

@@ -14,6 +14,7 @@
  */
 import { isRecord, SET_DRIVES_MAX } from '../base/index.js';
 import { corrupt } from './corrupt.js';
+import { parseJson } from './json-document.js';
 import { isUuid } from './uuid.js';
 
 /** How keys map to erasure sets: CRC-32 or SipHash of the key. The last two use the same hash. */
@@ -45,7 +46,6 @@ const WRITTEN_BY: Readonly<Record<FormatGeneration, string>> = {
   'xl 2': 'erasure format version 2 (early 2018)',
   'xl 3': 'erasure format version 3 (since 2018)',
 };
-const DECODER = new TextDecoder('utf-8', { fatal: true });
 
 /** A generation in words, with the years of its releases. */
 export function generationName(generation: FormatGeneration): string {
@@ -159,13 +159,7 @@ function setsOf(value: unknown): string[][] {
 }
 
 function parseObject(bytes: Uint8Array): JsonObject {
-  let value: unknown;
-  try {
-    // Copied because decoders reject shared memory.
-    value = JSON.parse(DECODER.decode(new Uint8Array(bytes)));
-  } catch {
-    throw corrupt(bytes.length === 0 ? 'format.json is empty' : 'format.json is not JSON');
-  }
+  const value = parseJson(bytes, 'format.json');
   if (!isRecord(value)) throw corrupt('format.json is not a JSON object');
   return value;
 }

@@ -101,8 +101,8 @@ export function decodeHealingTracker(bytes: Uint8Array): HealingTracker {
     else if (name === 'LastUpdate') position.lastUpdateNs = reader.time();
     else if (name === 'Bucket') progress.bucket = reader.text();
     else if (name === 'Object') progress.object = reader.text();
-    else if (name === 'QueuedBuckets') progress.queuedBuckets = readTexts(reader);
-    else if (name === 'HealedBuckets') progress.healedBuckets = readTexts(reader);
+    else if (name === 'QueuedBuckets') progress.queuedBuckets = reader.texts();
+    else if (name === 'HealedBuckets') progress.healedBuckets = reader.texts();
     else if (name === 'HealID') progress.healId = reader.text();
     else if (name === 'Finished') progress.isFinished = reader.bool();
     else return false;
@@ -115,58 +115,30 @@ export function decodeHealingTracker(bytes: Uint8Array): HealingTracker {
 /** As RELEASE.2025-10-15 writes it. */
 export function encodeHealingTracker(tracker: HealingTracker): Uint8Array {
   const writer = new MsgpackWriter(1024);
-  const text = (name: string, value: string): void => {
-    writer.text(name);
-    writer.text(value);
-  };
-  const int = (name: string, value: number): void => {
-    writer.text(name);
-    writer.int(value);
-  };
-  const time = (name: string, value: bigint): void => {
-    writer.text(name);
-    writer.time(value);
-  };
   const counters = (names: readonly HealingCounter[]): void => {
-    for (const name of names) {
-      writer.text(name);
-      writer.uint(tracker.counters.get(name) ?? 0);
-    }
-  };
-  const texts = (name: string, values: readonly string[]): void => {
-    writer.text(name);
-    writer.arrayLength(values.length);
-    for (const value of values) writer.text(value);
+    for (const name of names) writer.member(name).uint(tracker.counters.get(name) ?? 0);
   };
   writer.mapLength(14 + COUNTERS.size);
-  text('ID', tracker.driveId);
-  int('PoolIndex', tracker.poolIndex);
-  int('SetIndex', tracker.setIndex);
-  int('DiskIndex', tracker.slot);
-  text('Path', tracker.path);
-  text('Endpoint', tracker.endpoint);
-  time('Started', tracker.startedNs);
-  time('LastUpdate', tracker.lastUpdateNs);
+  writer.member('ID').text(tracker.driveId);
+  writer.member('PoolIndex').int(tracker.poolIndex);
+  writer.member('SetIndex').int(tracker.setIndex);
+  writer.member('DiskIndex').int(tracker.slot);
+  writer.member('Path').text(tracker.path);
+  writer.member('Endpoint').text(tracker.endpoint);
+  writer.member('Started').time(tracker.startedNs);
+  writer.member('LastUpdate').time(tracker.lastUpdateNs);
   counters(TOTALS);
-  text('Bucket', tracker.bucket);
-  text('Object', tracker.object);
+  writer.member('Bucket').text(tracker.bucket);
+  writer.member('Object').text(tracker.object);
   counters(RESUMES);
-  texts('QueuedBuckets', tracker.queuedBuckets);
-  texts('HealedBuckets', tracker.healedBuckets);
-  text('HealID', tracker.healId);
+  writer.member('QueuedBuckets').texts(tracker.queuedBuckets);
+  writer.member('HealedBuckets').texts(tracker.healedBuckets);
+  writer.member('HealID').text(tracker.healId);
   counters(SKIPS);
-  writer.text('Finished');
-  writer.bool(tracker.isFinished);
+  writer.member('Finished').bool(tracker.isFinished);
   return writer.view();
 }
 
 function isCounter(name: string): name is HealingCounter {
   return COUNTERS.has(name);
-}
-
-function readTexts(reader: MsgpackReader): string[] {
-  const texts: string[] = [];
-  if (reader.takeNil()) return texts;
-  for (let left = reader.arrayLength(); left > 0; left--) texts.push(reader.text());
-  return texts;
 }

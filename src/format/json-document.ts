@@ -1,7 +1,18 @@
 /** Typed access to an untrusted JSON document. A member of the wrong type throws metadata-corrupt. */
+import { isRecord } from '../base/index.js';
 import { corrupt } from './corrupt.js';
 
 const DECODER = new TextDecoder('utf-8', { fatal: true });
+
+/** Throws metadata-corrupt. */
+export function parseJson(bytes: Uint8Array, file: string): unknown {
+  try {
+    // Copied because decoders reject shared memory.
+    return JSON.parse(DECODER.decode(new Uint8Array(bytes)));
+  } catch {
+    throw corrupt(bytes.length === 0 ? `${file} is empty` : `${file} is not JSON`);
+  }
+}
 
 export class JsonDocument {
   /** `where` names the file and member in error messages. */
@@ -11,20 +22,12 @@ export class JsonDocument {
   ) {}
 
   static parse(bytes: Uint8Array, file: string): JsonDocument {
-    let value: unknown;
-    try {
-      // Copied because decoders reject shared memory.
-      value = JSON.parse(DECODER.decode(new Uint8Array(bytes)));
-    } catch {
-      throw corrupt(bytes.length === 0 ? `${file} is empty` : `${file} is not JSON`);
-    }
-    return JsonDocument.#of(value, file);
+    return JsonDocument.#of(parseJson(bytes, file), file);
   }
 
   static #of(value: unknown, where: string): JsonDocument {
-    if (typeof value !== 'object' || value === null || Array.isArray(value))
-      throw corrupt(`${where} is not a JSON object`);
-    return new JsonDocument(value as Record<string, unknown>, where);
+    if (!isRecord(value)) throw corrupt(`${where} is not a JSON object`);
+    return new JsonDocument(value, where);
   }
 
   has(name: string): boolean {

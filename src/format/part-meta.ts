@@ -79,27 +79,16 @@ function enterUploadRecord(reader: MsgpackReader): void {
 export function encodePartMeta(part: PartMeta): Uint8Array {
   const writer = new MsgpackWriter(128);
   writer.mapLength(5 + (part.index === undefined ? 0 : 1) + (part.checksums.size === 0 ? 0 : 1));
-  writer.text('e');
-  writer.text(part.etag);
-  writer.text('n');
-  writer.int(part.number);
-  writer.text('s');
-  writer.int(part.size);
-  writer.text('as');
-  writer.int(part.actualSize);
-  writer.text('mt');
-  writer.time(part.modTimeNs);
+  writer.member('e').text(part.etag);
+  writer.member('n').int(part.number);
+  writer.member('s').int(part.size);
+  writer.member('as').int(part.actualSize);
+  writer.member('mt').time(part.modTimeNs);
   if (part.index !== undefined) {
-    writer.text('i');
-    writer.bin(part.index);
+    writer.member('i').bin(part.index);
   }
   if (part.checksums.size > 0) {
-    writer.text('crc');
-    writer.mapLength(part.checksums.size);
-    for (const [name, value] of part.checksums) {
-      writer.text(name);
-      writer.text(value);
-    }
+    writer.member('crc').textMap([...part.checksums]);
   }
   return writer.view();
 }

@@ -3,11 +3,10 @@
  * {`id` int, `cl` str (the pool's arguments), `lu` time, `dec` nil or a map about its decommissioning}.
  */
 import { corrupt } from './corrupt.js';
+import { HEAD, readerAfterHead } from './msgpack/head.js';
 import { eachMember, MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 import { ZERO_TIME_NS } from './time.js';
-
-const HEAD = Uint8Array.of(1, 0, 1, 0);
 
 interface Decommission {
   readonly startedNs: bigint;
@@ -35,10 +34,8 @@ export function isDecommissioning(pool: PoolState): boolean {
 
 /** The pools of a deployment. Throws metadata-corrupt. */
 export function decodePoolBin(bytes: Uint8Array): PoolState[] {
-  if (bytes.length < 5 || HEAD.some((byte, i) => bytes[i] !== byte))
-    throw corrupt('pool.bin does not begin with format 1, version 1');
-  const reader = new MsgpackReader(bytes, HEAD.length);
-  const pools: PoolState[] = [];
+  const reader = readerAfterHead(bytes, 'pool.bin');
+  let pools: PoolState[] = [];
   eachMember(reader, (name) => {
     if (name === 'v') {
       const version = reader.int();
@@ -46,8 +43,7 @@ export function decodePoolBin(bytes: Uint8Array): PoolState[] {
       return true;
     }
     if (name !== 'pls') return false;
-    if (reader.takeNil()) return true;
-    for (let left = reader.arrayLength(); left > 0; left--) pools.push(decodePool(reader));
+    pools = pools.concat(reader.array(() => decodePool(reader)));
     return true;
   });
   return pools;
@@ -58,18 +54,13 @@ export function encodePoolBin(pools: readonly PoolState[]): Uint8Array {
   const writer = new MsgpackWriter(512);
   writer.raw(HEAD);
   writer.mapLength(2);
-  writer.text('v');
-  writer.int(1);
-  writer.text('pls');
-  writer.arrayLength(pools.length);
+  writer.member('v').int(1);
+  writer.member('pls').arrayLength(pools.length);
   for (const pool of pools) {
     writer.mapLength(4);
-    writer.text('id');
-    writer.int(pool.index);
-    writer.text('cl');
-    writer.text(pool.commandLine);
-    writer.text('lu');
-    writer.time(pool.lastUpdateNs);
+    writer.member('id').int(pool.index);
+    writer.member('cl').text(pool.commandLine);
+    writer.member('lu').time(pool.lastUpdateNs);
     writer.text('dec');
     if (pool.decommission === undefined) writer.nil();
     else writer.raw(pool.decommission.encoded);
@@ -144,8 +135,8 @@ export function decommissionRecord({ encoded }: Pick<Decommission, 'encoded'>): 
     else if (name === 'cmp') record.isComplete = reader.bool();
     else if (name === 'fl') record.isFailed = reader.bool();
     else if (name === 'cnl') record.isCanceled = reader.bool();
-    else if (name === 'bkts') record.queuedBuckets = readTexts(reader);
-    else if (name === 'dbkts') record.doneBuckets = readTexts(reader);
+    else if (name === 'bkts') record.queuedBuckets = reader.texts();
+    else if (name === 'dbkts') record.doneBuckets = reader.texts();
     else if (name === 'bkt') record.bucket = reader.text();
     else if (name === 'pfx') record.prefix = reader.text();
     else if (name === 'obj') record.key = reader.text();
@@ -161,34 +152,22 @@ export function decommissionRecord({ encoded }: Pick<Decommission, 'encoded'>): 
 
 export function encodeDecommission(record: DecommissionRecord): Decommission {
   const writer = new MsgpackWriter(512);
-  const member = (name: string): MsgpackWriter => (writer.text(name), writer);
   writer.mapLength(16);
-  member('st').time(record.startedNs);
-  member('ss').int(record.startFreeBytes);
-  member('ts').int(record.totalBytes);
-  member('cs').int(record.freeBytes);
-  member('cmp').bool(record.isComplete);
-  member('fl').bool(record.isFailed);
-  member('cnl').bool(record.isCanceled);
-  writeTexts(member('bkts'), record.queuedBuckets);
-  writeTexts(member('dbkts'), record.doneBuckets);
-  member('bkt').text(record.bucket);
-  member('pfx').text(record.prefix);
-  member('obj').text(record.key);
-  member('id').int(record.movedVersions);
-  member('idf').int(record.failedVersions);
-  member('bd').int(record.movedBytes);
-  member('bf').int(record.failedBytes);
+  writer.member('st').time(record.startedNs);
+  writer.member('ss').int(record.startFreeBytes);
+  writer.member('ts').int(record.totalBytes);
+  writer.member('cs').int(record.freeBytes);
+  writer.member('cmp').bool(record.isComplete);
+  writer.member('fl').bool(record.isFailed);
+  writer.member('cnl').bool(record.isCanceled);
+  writer.member('bkts').texts(record.queuedBuckets);
+  writer.member('dbkts').texts(record.doneBuckets);
+  writer.member('bkt').text(record.bucket);
+  writer.member('pfx').text(record.prefix);
+  writer.member('obj').text(record.key);
+  writer.member('id').int(record.movedVersions);
+  writer.member('idf').int(record.failedVersions);
+  writer.member('bd').int(record.movedBytes);
+  writer.member('bf').int(record.failedBytes);
   return decodeDecommission(writer.toBytes());
-}
-
-export function readTexts(reader: MsgpackReader): string[] {
-  const texts: string[] = [];
-  for (let left = reader.takeNil() ? 0 : reader.arrayLength(); left > 0; left--) texts.push(reader.text());
-  return texts;
-}
-
-export function writeTexts(writer: MsgpackWriter, texts: readonly string[]): void {
-  writer.arrayLength(texts.length);
-  for (const text of texts) writer.text(text);
 }

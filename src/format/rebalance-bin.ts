@@ -2,13 +2,11 @@
  * The system object `rebalance.bin`, in the first pool only: u16 LE 1, u16 LE 1, then a msgpack map. Sizes are raw
  * bytes, parity included.
  */
-import { corrupt } from './corrupt.js';
+import { HEAD, readerAfterHead } from './msgpack/head.js';
 import { eachMember, MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
-import { readTexts, writeTexts } from './pool-bin.js';
 import { ZERO_TIME_NS } from './time.js';
 
-const HEAD = Uint8Array.of(1, 0, 1, 0);
 /** By their stored numbers. */
 const STATUSES = ['None', 'Started', 'Completed', 'Stopped', 'Failed'] as const;
 
@@ -63,18 +61,15 @@ export function rebalancingPools(rebalance: Rebalance | undefined): number[] {
 
 /** Throws metadata-corrupt. */
 export function decodeRebalanceBin(bytes: Uint8Array): Rebalance {
-  if (bytes.length < 5 || HEAD.some((byte, i) => bytes[i] !== byte))
-    throw corrupt('rebalance.bin does not begin with format 1, version 1');
-  const reader = new MsgpackReader(bytes, HEAD.length);
+  const reader = readerAfterHead(bytes, 'rebalance.bin');
   const rebalance = { id: '', stoppedNs: ZERO_TIME_NS, freeGoal: 0, pools: [] as PoolRebalance[] };
   eachMember(reader, (name) => {
     if (name === 'id') rebalance.id = reader.text();
     else if (name === 'stopTs') rebalance.stoppedNs = reader.time();
     else if (name === 'pf') rebalance.freeGoal = decodeFloat(reader.raw());
-    else if (name === 'rss') {
-      for (let left = reader.takeNil() ? 0 : reader.arrayLength(); left > 0; left--)
-        rebalance.pools.push(reader.takeNil() ? IDLE_POOL : decodePool(reader));
-    } else return false;
+    else if (name === 'rss')
+      rebalance.pools = rebalance.pools.concat(reader.array(() => (reader.takeNil() ? IDLE_POOL : decodePool(reader))));
+    else return false;
     return true;
   });
   return rebalance;
@@ -82,31 +77,30 @@ export function decodeRebalanceBin(bytes: Uint8Array): Rebalance {
 
 export function encodeRebalanceBin({ id, stoppedNs, freeGoal, pools }: Rebalance): Uint8Array {
   const writer = new MsgpackWriter(1024);
-  const member = (name: string): MsgpackWriter => (writer.text(name), writer);
   const goal = Buffer.alloc(9, 0xcb);
   goal.writeDoubleBE(freeGoal, 1);
   writer.raw(HEAD);
   writer.mapLength(4);
-  member('stopTs').time(stoppedNs);
-  member('id').text(id);
-  member('pf').raw(goal);
-  member('rss').arrayLength(pools.length);
+  writer.member('stopTs').time(stoppedNs);
+  writer.member('id').text(id);
+  writer.member('pf').raw(goal);
+  writer.member('rss').arrayLength(pools.length);
   for (const pool of pools) {
     writer.mapLength(11);
-    member('ifs').uint(pool.initialFreeBytes);
-    member('ic').uint(pool.initialTotalBytes);
-    writeTexts(member('bus'), pool.queuedBuckets);
-    writeTexts(member('rbs'), pool.doneBuckets);
-    member('bu').text(pool.bucket);
-    member('ob').text(pool.key);
-    member('no').uint(pool.objects);
-    member('nv').uint(pool.versions);
-    member('bs').uint(pool.bytes);
-    member('par').bool(pool.isParticipating);
-    member('inf').mapLength(3);
-    member('startTs').time(pool.startedNs);
-    member('stopTs').time(pool.endedNs);
-    member('status').uint(STATUSES.indexOf(pool.status));
+    writer.member('ifs').uint(pool.initialFreeBytes);
+    writer.member('ic').uint(pool.initialTotalBytes);
+    writer.member('bus').texts(pool.queuedBuckets);
+    writer.member('rbs').texts(pool.doneBuckets);
+    writer.member('bu').text(pool.bucket);
+    writer.member('ob').text(pool.key);
+    writer.member('no').uint(pool.objects);
+    writer.member('nv').uint(pool.versions);
+    writer.member('bs').uint(pool.bytes);
+    writer.member('par').bool(pool.isParticipating);
+    writer.member('inf').mapLength(3);
+    writer.member('startTs').time(pool.startedNs);
+    writer.member('stopTs').time(pool.endedNs);
+    writer.member('status').uint(STATUSES.indexOf(pool.status));
   }
   return writer.view();
 }
@@ -129,8 +123,8 @@ function decodePool(reader: MsgpackReader): PoolRebalance {
   eachMember(reader, (name) => {
     if (name === 'ifs') pool.initialFreeBytes = reader.size();
     else if (name === 'ic') pool.initialTotalBytes = reader.size();
-    else if (name === 'bus') pool.queuedBuckets = readTexts(reader);
-    else if (name === 'rbs') pool.doneBuckets = readTexts(reader);
+    else if (name === 'bus') pool.queuedBuckets = reader.texts();
+    else if (name === 'rbs') pool.doneBuckets = reader.texts();
     else if (name === 'bu') pool.bucket = reader.text();
     else if (name === 'ob') pool.key = reader.text();
     else if (name === 'no') pool.objects = reader.size();

@@ -1,9 +1,8 @@
 /** `buckets/<bucket>/.replication/resync.bin`: u16 LE 1, u16 LE 1, then msgpack with the last resync of each target. */
-import { corrupt } from './corrupt.js';
-import { eachMember, MsgpackReader } from './msgpack/reader.js';
+import { HEAD, readerAfterHead } from './msgpack/head.js';
+import { eachMember, type MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 
-const HEAD = Uint8Array.of(1, 0, 1, 0);
 /** By their stored number. */
 const STATES = ['', 'Pending', 'Canceled', 'Ongoing', 'Completed', 'Failed'] as const;
 
@@ -31,9 +30,7 @@ export const resyncPath = (bucket: string): string => `buckets/${bucket}/.replic
 
 /** By the ARN of the target. Throws metadata-corrupt. */
 export function decodeResyncBin(bytes: Uint8Array): Map<string, ResyncRecord> {
-  if (bytes.length < 5 || HEAD.some((byte, i) => bytes[i] !== byte))
-    throw corrupt('resync.bin does not begin with format 1, version 1');
-  const reader = new MsgpackReader(bytes, HEAD.length);
+  const reader = readerAfterHead(bytes, 'resync.bin');
   const records = new Map<string, ResyncRecord>();
   eachMember(reader, (name) => {
     if (name !== 'brs') return false;
@@ -66,22 +63,18 @@ function isIn<T extends object>(members: T, name: string): name is keyof T & str
 
 export function encodeResyncBin(records: ReadonlyMap<string, ResyncRecord>, nowNs: bigint): Uint8Array {
   const writer = new MsgpackWriter();
-  const member = (name: string): MsgpackWriter => {
-    writer.text(name);
-    return writer;
-  };
   writer.raw(HEAD);
   writer.mapLength(4);
-  member('v').int(1);
-  member('brs').mapLength(records.size);
+  writer.member('v').int(1);
+  writer.member('brs').mapLength(records.size);
   for (const [arn, record] of records) {
-    member(arn).mapLength(11);
-    for (const [name, field] of Object.entries(TIMES)) member(name).time(record[field]);
-    for (const [name, field] of Object.entries(NUMBERS)) member(name).int(record[field]);
-    for (const [name, field] of Object.entries(TEXTS)) member(name).text(record[field]);
-    member('rst').int(STATES.indexOf(record.state));
+    writer.member(arn).mapLength(11);
+    for (const [name, field] of Object.entries(TIMES)) writer.member(name).time(record[field]);
+    for (const [name, field] of Object.entries(NUMBERS)) writer.member(name).int(record[field]);
+    for (const [name, field] of Object.entries(TEXTS)) writer.member(name).text(record[field]);
+    writer.member('rst').int(STATES.indexOf(record.state));
   }
-  member('id').int(0);
-  member('lu').time(nowNs);
+  writer.member('id').int(0);
+  writer.member('lu').time(nowNs);
   return writer.view();
 }

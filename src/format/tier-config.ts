@@ -47,8 +47,7 @@ export function encodeTierConfig(tiers: ReadonlyMap<string, Tier>): Uint8Array {
   const writer = new MsgpackWriter();
   writer.raw(HEAD);
   writer.mapLength(1);
-  writer.text('Tiers');
-  writer.mapLength(tiers.size);
+  writer.member('Tiers').mapLength(tiers.size);
   for (const [name, tier] of tiers) {
     writer.text(name);
     if (tier.encoded === undefined) writeTier(writer, name, tier);
@@ -68,12 +67,7 @@ function writeTier(writer: MsgpackWriter, name: string, { type, remote }: Tier):
       writer.nil();
       continue;
     }
-    const members = type === 'S3' ? REMOTE_MEMBERS : COMMON_MEMBERS;
-    writer.mapLength(members.length);
-    for (const member of members) {
-      writer.text(member);
-      writer.text(remote[member]);
-    }
+    writer.textMap((type === 'S3' ? REMOTE_MEMBERS : COMMON_MEMBERS).map((member) => [member, remote[member]]));
   }
 }
 

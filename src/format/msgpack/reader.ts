@@ -23,7 +23,7 @@ export class MsgpackReader {
 
   /** Reads `bytes` from `offset` up to `end`. Returned byte strings are views of `bytes`. */
   constructor(bytes: Uint8Array, offset = 0, end = bytes.length) {
-    this.bytes = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.bytes = bufferOf(bytes);
     this.#offset = offset;
     this.#end = end;
   }
@@ -170,6 +170,17 @@ export class MsgpackReader {
       tag >= 0x80 && tag <= 0x8f ? tag & 0x0f : tag === 0xde ? this.#u16() : tag === 0xdf ? this.#u32() : -1;
     if (length < 0) throw this.#unexpected('a map', tag);
     return this.#within(length, length * 2);
+  }
+
+  /** An array whose elements `element` reads; empty for nil. */
+  array<T>(element: () => T): T[] {
+    const values: T[] = [];
+    for (let left = this.takeNil() ? 0 : this.arrayLength(); left > 0; left--) values.push(element());
+    return values;
+  }
+
+  texts(): string[] {
+    return this.array(() => this.text());
   }
 
   /** MinIO's time extension, as nanoseconds since 1970 (the zero time of Go lies in year 1). */
@@ -343,4 +354,9 @@ function safe(value: number): number {
 /** Reads the next map. `read` consumes the value of a known member and returns true; other members are skipped. */
 export function eachMember(reader: MsgpackReader, read: (name: string) => boolean): void {
   for (let left = reader.mapLength(); left > 0; left--) if (!read(reader.name())) reader.skip();
+}
+
+/** A view of the same memory. */
+export function bufferOf(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -15,10 +15,6 @@ export class MsgpackWriter {
     this.#bytes = Buffer.allocUnsafeSlow(capacityBytes);
   }
 
-  get length(): number {
-    return this.#length;
-  }
-
   /** Discards the output; earlier views become invalid. */
   reset(): void {
     this.#length = 0;
@@ -95,6 +91,22 @@ export class MsgpackWriter {
     else this.#tagged32(0xdb, size);
     this.#reserve(size).write(value, this.#length, 'utf8');
     this.#length += size;
+  }
+
+  /** Writes the name of a map's member; its value comes next. */
+  member(name: string): this {
+    this.text(name);
+    return this;
+  }
+
+  texts(values: readonly string[]): void {
+    this.arrayLength(values.length);
+    for (const value of values) this.text(value);
+  }
+
+  textMap(pairs: readonly (readonly [name: string, value: string])[]): void {
+    this.mapLength(pairs.length);
+    for (const [name, value] of pairs) this.member(name).text(value);
   }
 
   bin(value: Uint8Array): void {

@@ -12,6 +12,7 @@
  * | the rest | the checksum record (checksum-record.ts), where there is one        |
  */
 import { CHECKSUM_RECORD_KEY } from '../checksum-record.js';
+import { bufferOf } from '../msgpack/reader.js';
 import { nsToMs } from '../time.js';
 import { decodeVersion } from './decode-record.js';
 import { parseXlMetaIndex } from './file.js';
@@ -83,10 +84,6 @@ class BriefEntry implements XlVersionEntry {
   get header(): XlVersionHeader {
     return parseHeader(this.record, HEADER_AT + 1, HEADER_AT + 1 + this.headerBytes.length);
   }
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Decodes a record in brief form; undefined for any other record. */

@@ -21,12 +21,7 @@ import type { XlVersionEntry } from './types.js';
 const NO_DATA_DIR = '00000000-0000-0000-0000-000000000000';
 
 /** Decodes a version's whole record. Throws metadata-corrupt. */
-export function decodeVersion(entry: Pick<XlVersionEntry, 'record'>): Version {
-  return decodeRecord(entry.record);
-}
-
-/** As decodeVersion, from the record's bytes. */
-export function decodeRecord(record: Uint8Array): Version {
+export function decodeVersion({ record }: Pick<XlVersionEntry, 'record'>): Version {
   const reader = new MsgpackReader(record);
   let type = 0;
   let version: Version | undefined;
@@ -145,10 +140,10 @@ function readPartColumn(reader: MsgpackReader, name: string, parts: PartColumns)
       if (!reader.takeNil()) parts.actualSizes = readNumbers(reader);
       return true;
     case 'PartETags':
-      if (!reader.takeNil()) parts.etags = readArray(reader, () => reader.text());
+      if (!reader.takeNil()) parts.etags = reader.texts();
       return true;
     case 'PartIdx':
-      if (!reader.takeNil()) parts.indexes = readArray(reader, () => reader.bin());
+      if (!reader.takeNil()) parts.indexes = reader.array(() => reader.bin());
       return true;
     default:
       return false;
@@ -205,12 +200,6 @@ function readNumbers(reader: MsgpackReader): number[] {
   const numbers: number[] = [];
   for (let left = reader.arrayLength(); left > 0; left--) numbers.push(reader.int());
   return numbers;
-}
-
-function readArray<T>(reader: MsgpackReader, element: () => T): T[] {
-  const values: T[] = [];
-  for (let left = reader.arrayLength(); left > 0; left--) values.push(element());
-  return values;
 }
 
 function readMetaSys(reader: MsgpackReader): Map<string, Uint8Array> {

@@ -23,9 +23,10 @@
  */
 import { assert } from '../../base/index.js';
 import { NULL_VERSION_ID, type DeleteMarker, type ObjectVersion, type Version } from '../model.js';
+import { bufferOf } from '../msgpack/reader.js';
 import { MsgpackWriter } from '../msgpack/writer.js';
 import { uuidBytes, versionIdBytes } from '../uuid.js';
-import { decodeRecord } from './decode-record.js';
+import { decodeVersion } from './decode-record.js';
 import { encodeHeader, typeNumber } from './header.js';
 import type { XlJson } from '../xl-json.js';
 import { changedLegacyRecord, encodeLegacyRecord, LEGACY_DATA_DIR, legacySignature } from './legacy-record.js';
@@ -70,7 +71,7 @@ export function encodeVersion(version: Version, options: { readonly shardIndex: 
 
 /** The entry of a record whose file has no header for it (xl.meta before minor 3) or one of an older kind. */
 export function entryOfRecord(record: Uint8Array): XlVersionEntry {
-  const version = decodeRecord(record);
+  const version = decodeVersion({ record });
   const isLegacy = version.kind === 'object' && version.dataDir === LEGACY_DATA_DIR;
   const header = isLegacy ? legacyHeader(version, record) : headerOf(version, signatureOfVersion(version));
   return { header, headerBytes: encodeHeader(header), record };
@@ -106,8 +107,8 @@ export function withLegacyMetadata(
  * index for parts of up to 8 MiB, and version 3 guarantees that there is none. Reading works without an index.
  */
 export function withoutFaultyIndexes(record: Uint8Array): Uint8Array {
-  if (!Buffer.from(record.buffer, record.byteOffset, record.byteLength).includes(INDEX_MEMBER)) return record;
-  const version = decodeRecord(record);
+  if (!bufferOf(record).includes(INDEX_MEMBER)) return record;
+  const version = decodeVersion({ record });
   if (version.kind !== 'object' || version.dataDir === LEGACY_DATA_DIR) return record;
   if (!version.parts.some(({ index, actualSize }) => index !== undefined && actualSize <= FAULTY_INDEX_BYTES_MAX))
     return record;

@@ -29,7 +29,7 @@
 import { xxh64Low32 } from '../../hash/index.js';
 import { corrupt } from '../corrupt.js';
 import { decodeXlJson } from '../xl-json.js';
-import { eachMember, MsgpackReader } from '../msgpack/reader.js';
+import { bufferOf, eachMember, MsgpackReader } from '../msgpack/reader.js';
 import { MsgpackWriter } from '../msgpack/writer.js';
 import { entryOfRecord, entryOfXlJson, withoutFaultyIndexes } from './encode-record.js';
 import { compareHeaders, lengthened, parseHeader, shortened, withShards } from './header.js';
@@ -192,7 +192,7 @@ function ofXlJson(bytes: Uint8Array): XlMeta {
 }
 
 function findSections(source: Uint8Array): Sections {
-  const bytes = Buffer.isBuffer(source) ? source : Buffer.from(source.buffer, source.byteOffset, source.byteLength);
+  const bytes = bufferOf(source);
   if (bytes.length < 8 || bytes.readUInt32BE(0) !== MAGIC) throw notXlMeta(bytes);
   const isTextual = bytes.readUInt32BE(4) === MAJOR_1_0_AS_TEXT;
   const major = isTextual ? 1 : bytes.readUInt16LE(4);

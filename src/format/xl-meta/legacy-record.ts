@@ -67,32 +67,22 @@ export function decodeLegacyObject(reader: MsgpackReader): ObjectVersion {
 export function encodeLegacyRecord(object: XlJson, releaseSeconds: number): Uint8Array {
   const writer = new MsgpackWriter(1024);
   writer.mapLength(3);
-  writer.text('Type');
-  writer.uint(3);
-  writer.text('V1Obj');
-  writer.mapLength(9);
-  writer.text('Version');
-  writer.text(object.version);
-  writer.text('Format');
-  writer.text('xl');
+  writer.member('Type').uint(3);
+  writer.member('V1Obj').mapLength(9);
+  writer.member('Version').text(object.version);
+  writer.member('Format').text('xl');
   writer.text('Stat');
   writeStat(writer, object);
   writer.text('Erasure');
   writeErasure(writer, object);
-  writer.text('Minio');
-  writer.mapLength(1);
-  writer.text('Release');
-  writer.text(object.release);
-  writer.text('Meta');
-  writeMeta(writer, [...object.meta]);
+  writer.member('Minio').mapLength(1);
+  writer.member('Release').text(object.release);
+  writer.member('Meta').textMap([...object.meta]);
   writer.text('Parts');
   writeParts(writer, object);
-  writer.text('VersionID');
-  writer.text(NULL_VERSION_ID);
-  writer.text('DataDir');
-  writer.text(LEGACY_DATA_DIR);
-  writer.text('v');
-  writer.uint(releaseSeconds);
+  writer.member('VersionID').text(NULL_VERSION_ID);
+  writer.member('DataDir').text(LEGACY_DATA_DIR);
+  writer.member('v').uint(releaseSeconds);
   return writer.toBytes();
 }
 
@@ -143,7 +133,7 @@ export function changedLegacyRecord(
     copyMap(reader, writer, (name) => {
       if (name === 'Stat')
         copyMap(reader, writer, (inner) => replace(reader, inner === 'ModTime', () => writer.time(modTimeNs)));
-      else return replace(reader, name === 'Meta', () => writeMeta(writer, meta));
+      else return replace(reader, name === 'Meta', () => writer.textMap(meta));
       return true;
     });
     return true;
@@ -276,9 +266,7 @@ function decodeChecksums(reader: MsgpackReader): Map<number, FileHash> {
 }
 
 function decodeParts(reader: MsgpackReader): ObjectPart[] {
-  const parts: ObjectPart[] = [];
-  if (reader.takeNil()) return parts;
-  for (let left = reader.arrayLength(); left > 0; left--) {
+  return reader.array(() => {
     let number = 0;
     let size = 0;
     let actualSize = -1;
@@ -293,14 +281,8 @@ function decodeParts(reader: MsgpackReader): ObjectPart[] {
     });
     if (number < 1) throw corrupt('a legacy version has a part without a number');
     // Releases before 2018 did not record the actual size, which then reads as 0.
-    parts.push({
-      number,
-      size,
-      actualSize: actualSize === 0 && size > 0 ? -1 : actualSize,
-      ...(etag !== '' && { etag }),
-    });
-  }
-  return parts;
+    return { number, size, actualSize: actualSize === 0 && size > 0 ? -1 : actualSize, ...(etag !== '' && { etag }) };
+  });
 }
 
 export function readMetaUser(reader: MsgpackReader): Map<string, string> {
@@ -310,42 +292,23 @@ export function readMetaUser(reader: MsgpackReader): Map<string, string> {
   return meta;
 }
 
-function writeMeta(writer: MsgpackWriter, meta: readonly (readonly [name: string, value: string])[]): void {
-  writer.mapLength(meta.length);
-  for (const [name, value] of meta) {
-    writer.text(name);
-    writer.text(value);
-  }
-}
-
 function writeStat(writer: MsgpackWriter, { size, modTimeNs }: XlJson): void {
   writer.mapLength(5);
-  writer.text('Size');
-  writer.int(size);
-  writer.text('ModTime');
-  writer.time(modTimeNs);
-  writer.text('Name');
-  writer.text('');
-  writer.text('Dir');
-  writer.bool(false);
-  writer.text('Mode');
-  writer.uint(0);
+  writer.member('Size').int(size);
+  writer.member('ModTime').time(modTimeNs);
+  writer.member('Name').text('');
+  writer.member('Dir').bool(false);
+  writer.member('Mode').uint(0);
 }
 
 function writeErasure(writer: MsgpackWriter, { algorithm, erasure, shardIndex, parts }: XlJson): void {
   writer.mapLength(7);
-  writer.text('Algorithm');
-  writer.text(algorithm);
-  writer.text('DataBlocks');
-  writer.int(erasure.dataShards);
-  writer.text('ParityBlocks');
-  writer.int(erasure.parityShards);
-  writer.text('BlockSize');
-  writer.int(erasure.blockSizeBytes);
-  writer.text('Index');
-  writer.int(shardIndex);
-  writer.text('Distribution');
-  writer.arrayLength(erasure.distribution.length);
+  writer.member('Algorithm').text(algorithm);
+  writer.member('DataBlocks').int(erasure.dataShards);
+  writer.member('ParityBlocks').int(erasure.parityShards);
+  writer.member('BlockSize').int(erasure.blockSizeBytes);
+  writer.member('Index').int(shardIndex);
+  writer.member('Distribution').arrayLength(erasure.distribution.length);
   for (const index of erasure.distribution) writer.int(index);
   writer.text('Checksums');
   writeChecksums(writer, parts);
@@ -359,12 +322,9 @@ function writeChecksums(
   for (const { number, fileHash } of parts) {
     const kind = [...HASH_ALGORITHMS].find(([, algorithm]) => algorithm === fileHash?.algorithm)?.[0] ?? FRAMED;
     writer.mapLength(3);
-    writer.text('PartNumber');
-    writer.int(number);
-    writer.text('Algorithm');
-    writer.uint(kind);
-    writer.text('Hash');
-    writer.bin(fileHash?.hash ?? new Uint8Array());
+    writer.member('PartNumber').int(number);
+    writer.member('Algorithm').uint(kind);
+    writer.member('Hash').bin(fileHash?.hash ?? new Uint8Array());
   }
 }
 
@@ -372,15 +332,10 @@ function writeParts(writer: MsgpackWriter, { parts }: XlJson): void {
   writer.arrayLength(parts.length);
   for (const { etag, number, size, actualSize } of parts) {
     writer.mapLength(5);
-    writer.text('e');
-    writer.text(etag);
-    writer.text('n');
-    writer.int(number);
-    writer.text('s');
-    writer.int(size);
-    writer.text('as');
-    writer.int(Math.max(0, actualSize));
-    writer.text('mt');
-    writer.time(ZERO_TIME_NS);
+    writer.member('e').text(etag);
+    writer.member('n').int(number);
+    writer.member('s').int(size);
+    writer.member('as').int(Math.max(0, actualSize));
+    writer.member('mt').time(ZERO_TIME_NS);
   }
 }

@@ -5,6 +5,7 @@
  */
 import { unlessStorageError } from '../../base/index.js';
 import type { ObjectVersion } from '../model.js';
+import { bufferOf } from '../msgpack/reader.js';
 import { decodeVersion } from './decode-record.js';
 import { encodeVersion } from './encode-record.js';
 import { FREE_VERSION_KEY, findName, isTransitioned, usesDataDir } from './meta-sys.js';
@@ -114,8 +115,4 @@ function metaSysOf(entry: XlVersionEntry): ReadonlyMap<string, Uint8Array> | und
 
 function textOf(metaSys: ReadonlyMap<string, Uint8Array>, name: string): string {
   return bufferOf(findName(metaSys, name) ?? new Uint8Array()).toString();
-}
-
-function bufferOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -1,4 +1,5 @@
 /** Inserts and removes versions of an xl.meta without decoding their records. */
+import { bufferOf } from '../msgpack/reader.js';
 import { compareHeaders } from './header.js';
 import { decodeVersion } from './decode-record.js';
 import { isPurged, PURGE_STATUS_KEY } from './meta-sys.js';
@@ -31,6 +32,5 @@ export function removeVersion(meta: XlMeta, versionId: string): XlMeta {
 export function isHidden({ header, record }: XlVersionEntry): boolean {
   if (header.isFreeVersion) return true;
   // Few records have that status, so a byte search avoids decoding the rest.
-  const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
-  return bytes.includes(PURGE_STATUS_KEY) && isPurged(decodeVersion({ record }).metaSys);
+  return bufferOf(record).includes(PURGE_STATUS_KEY) && isPurged(decodeVersion({ record }).metaSys);
 }
