@@ -10,7 +10,7 @@ import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffs
 import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
 import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
 import { CHECKS, shell, type Check, type Finding, type Severity } from './finding.js';
-import { IncompleteCheck, probe } from './requests.js';
+import { IncompleteCheck, orNone, probe } from './requests.js';
 
 export interface ExamineOptions {
   readonly timeoutMs: number;
@@ -141,11 +141,8 @@ class Examination {
   /** MinIO and older versions of mts lack this call. */
   async #tiers(): Promise<Finding[]> {
     const calls = new (await loadTiers()).TierCalls(this.admin.s3);
-    const unavailable = await calls.unavailable(this.options.timeoutMs / 2, this.#signal).catch((error: unknown) => {
-      if (isS3Error(error) && (error.status === 426 || error.status === 501)) return [];
-      throw error;
-    });
-    return checkTiers(unavailable, this.#alias);
+    const unavailable = await orNone(calls.unavailable(this.options.timeoutMs / 2, this.#signal));
+    return checkTiers(unavailable ?? [], this.#alias);
   }
 
   /** A finding if the server is up but cannot describe the cluster. */

@@ -1,7 +1,7 @@
 /** Requests that the checks share. */
 import { TLSSocket } from 'node:tls';
 import { errorMessage, mapParallel } from '../base/index.js';
-import type { S3 } from '../client/index.js';
+import { isS3Error, type S3 } from '../client/index.js';
 import type { Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
@@ -80,4 +80,12 @@ export async function probe({ alias, transport }: S3, signal: AbortSignal): Prom
     certificateExpiresMs: validTo === undefined ? undefined : Date.parse(validTo),
     isStarting: headers['x-minio-server-status'] !== undefined,
   };
+}
+
+/** A release that lacks the call lacks the feature. */
+export function orNone<T>(response: Promise<T>): Promise<T | null> {
+  return response.catch((error: unknown) => {
+    if (isS3Error(error) && (error.status === 426 || error.status === 501)) return null;
+    throw error;
+  });
 }

@@ -12,7 +12,7 @@ export type { FormatReport } from './format/findings.js';
 export { inspectFormats } from './format/report.js';
 export { inspectMetadata, type MetadataReport } from './inspect/metadata-report.js';
 export { inspectObject, type ObjectSummary, type ObjectReport, type VersionReport } from './inspect/object-report.js';
-export { inspectLocations } from './format/sources.js';
+export { inspectLocations, type SourceAccess } from './format/sources.js';
 export { applyRebuild, prepareRebuild } from './rebuild/rebuild.js';
 export { candidateText, slotText } from './rebuild/slots.js';
 export type { DriveSlot, RebuildPlan, SlotCandidate } from './rebuild/types.js';

@@ -9,7 +9,7 @@ import { Heals } from './heals.js';
 import { followTrace } from './live-trace.js';
 import { reduce, type Action, type Effect } from './reducer.js';
 import { Screen } from './screen.js';
-import { initialState, type State } from './state.js';
+import { initialState, type Size, type State } from './state.js';
 
 /** As often as `cluster status --watch`. */
 const POLL_MS = 2000;
@@ -175,10 +175,7 @@ class DashboardRun {
   }
 }
 
-function sizeOf({ columns, rows }: { readonly columns: number; readonly rows: number }): {
-  readonly columns: number;
-  readonly rows: number;
-} {
+function sizeOf({ columns, rows }: Size): Size {
   return { columns: columns || 80, rows: rows || 24 };
 }
 

@@ -36,10 +36,3 @@ export const HEALTH_TONES: Readonly<Record<SetHealth, Tone>> = {
   'no-writes': 'bad',
   'no-reads': 'bad',
 };
-
-export const HEALTH_LABELS: Readonly<Record<SetHealth, string>> = {
-  healthy: 'healthy',
-  degraded: 'degraded',
-  'no-writes': 'below write quorum',
-  'no-reads': 'below read quorum',
-};

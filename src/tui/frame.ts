@@ -2,11 +2,12 @@
 import {
   drivesSentence,
   formatRoughDuration,
+  HEALTH_LABELS,
   replicationSentence,
-  usageSentence,
   toleranceSentence,
+  usageSentence,
 } from '../view/index.js';
-import { HEALTH_TONES, HEALTH_LABELS } from './drive-marks.js';
+import { HEALTH_TONES } from './drive-marks.js';
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';

@@ -21,9 +21,8 @@ export class Heals {
     const tally = new HealTally();
     const startedMs = Date.now();
     const report = (end: HealJob['end']): void => {
-      const { objects, objectsHealed: healed, failed, bytes, current } = tally;
-      if (!this.#closed.signal.aborted)
-        this.onChange({ target, startedMs, objects, healed, failed, bytes, current, end });
+      const { objects, objectsHealed: healed, failed, bytes } = tally;
+      if (!this.#closed.signal.aborted) this.onChange({ target, startedMs, objects, healed, failed, bytes, end });
     };
     report(undefined);
     try {

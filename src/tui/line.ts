@@ -74,12 +74,6 @@ function cutText(text: string, width: number): string {
   return cut;
 }
 
-/** Truncates the start of a text whose end is the distinctive part: `…/export1`. */
-export function endOf(text: string, width: number): string {
-  const characters = [...text];
-  return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
-}
-
 /** The left part, and the right part at the end of the line if both fit. */
 export function spread(left: Line, right: Line, width: number): Line {
   const room = width - lineWidth(right);

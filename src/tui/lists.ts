@@ -1,5 +1,5 @@
 /** The dashboard's lists: their filtered items and selection. */
-import type { BucketSize, DashboardValue, DriveView, NodeView, SeenRequest, SetView } from '../operations/index.js';
+import type { BucketSize, DriveView, NodeView, SeenRequest, SetView } from '../operations/index.js';
 import type { ListName, State } from './state.js';
 
 export interface DriveGroup {
@@ -65,13 +65,7 @@ export interface RequestItem {
 }
 
 /** Errors and slow requests, newest first; a request that is both appears once. */
-export function requestItems({
-  value,
-  filters,
-}: {
-  readonly value: Pick<DashboardValue, 'errors' | 'slow'>;
-  readonly filters: Pick<State['filters'], 'requests'>;
-}): RequestItem[] {
+export function requestItems({ value, filters }: Pick<State, 'value' | 'filters'>): RequestItem[] {
   const slow = new Set(value.slow.map(requestId));
   const errors = new Set(value.errors.map(requestId));
   return [...value.errors, ...value.slow.filter((request) => !errors.has(requestId(request)))]

@@ -27,8 +27,6 @@ export interface HealJob {
   readonly healed: number;
   readonly failed: number;
   readonly bytes: number;
-  /** The item that was checked last. */
-  readonly current: string;
   /** undefined while it runs. `failure` is empty if it completed. */
   readonly end: { readonly atMs: number; readonly failure: string } | undefined;
 }
@@ -61,11 +59,9 @@ export interface State {
   readonly notice: string;
 }
 
-export function initialState(
-  alias: string,
-  size: { readonly columns: number; readonly rows: number },
-  value: DashboardValue,
-): State {
+export type Size = Pick<State, 'columns' | 'rows'>;
+
+export function initialState(alias: string, size: Size, value: DashboardValue): State {
   const none = { drives: '', nodes: '', buckets: '', requests: '', trace: '' };
   return {
     alias,

@@ -31,7 +31,6 @@ const job = (more: Partial<HealJob> = {}): HealJob => ({
   healed: 3,
   failed: 0,
   bytes: 10 * 1024 * 1024,
-  current: 'photos/a',
   end: undefined,
   ...more,
 });

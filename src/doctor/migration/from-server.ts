@@ -1,8 +1,9 @@
 /** The inventory of a running server, by read-only admin calls. */
-import { isS3Error, loadConfiguration, loadIdentities, readText, type Admin } from '../../client/index.js';
+import { loadConfiguration, loadIdentities, readText, type Admin } from '../../client/index.js';
 import { MAIN_TARGET, settingNamed, subsystemNamed, withValues, type StoredSettings } from '../../config/index.js';
 import { isNoPolicy } from '../../iam/index.js';
 import { readZip } from '../../zip/index.js';
+import { orNone } from '../requests.js';
 import { Gaps, type BucketInventory, type Inventory } from './inventory.js';
 
 /** The files of a bucket metadata export. */
@@ -85,14 +86,6 @@ async function keyPoliciesIn(archive: Uint8Array): Promise<ReadonlyMap<string, u
       isNoPolicy(sessionPolicy) ? [] : [[name, sessionPolicy] as const],
     ),
   );
-}
-
-/** A release that lacks the call lacks the feature. */
-function orNone<T>(response: Promise<T>): Promise<T | null> {
-  return response.catch((error: unknown) => {
-    if (isS3Error(error) && (error.status === 426 || error.status === 501)) return null;
-    throw error;
-  });
 }
 
 async function settingsOf({ s3 }: Admin): Promise<StoredSettings> {

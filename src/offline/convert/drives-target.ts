@@ -1,5 +1,5 @@
 /** Copies versions to drives, preserving their IDs, times, parts, metadata and ETags. */
-import { digestOf, isStorageError, StorageError } from '../../base/index.js';
+import { digestOf, isStorageError, orUndefined, StorageError } from '../../base/index.js';
 import type { BucketSettings } from '../../bucket/index.js';
 import { isTransformed } from '../../content/index.js';
 import { findName } from '../../format/index.js';
@@ -31,9 +31,7 @@ export function drivesTarget(source: SourceStore, target: Store): ConvertTarget 
 
 /** An import replaces all settings at once, so a bucket that has any is left unchanged. */
 async function importBucket(target: Store, bucket: string, settings: BucketSettings): Promise<SettingNote[]> {
-  const there = await target.bucketSettings(bucket).catch((error: unknown) => {
-    if (!isStorageError(error, 'bucket-not-found')) throw error;
-  });
+  const there = await orUndefined(target.bucketSettings(bucket), 'bucket-not-found');
   if (there === undefined || there.documents.size === 0) {
     await target.importBucket(bucket, settings);
     return [];

@@ -5,7 +5,8 @@
  * configures the old server.
  */
 import { createHash } from 'node:crypto';
-import { isStorageError } from '../../base/index.js';
+import { Readable } from 'node:stream';
+import { orUndefined } from '../../base/index.js';
 import { openDocument, sealOf } from '../../content/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { Store } from '../../store/index.js';
@@ -48,17 +49,13 @@ export async function copyIam(
       );
       continue;
     }
-    const there = await bytesOf(target, path);
+    const there = await orUndefined(readSystemObject(target, path), 'object-not-found');
     if (there === undefined) {
-      const stream = (async function* () {
-        await Promise.resolve();
-        yield bytes;
-      })();
       const etag = createHash('md5').update(bytes).digest('hex');
       await target.put(
         SYSTEM_VOLUME,
         path,
-        { size: bytes.length, stream, digests: [] },
+        { size: bytes.length, stream: Readable.from([bytes]), digests: [] },
         {
           origin: { modTimeNs },
           metaUser: new Map([['content-type', 'application/octet-stream']]),
@@ -66,7 +63,7 @@ export async function copyIam(
         },
       );
     }
-    const back = there ?? (await bytesOf(target, path));
+    const back = there ?? (await orUndefined(readSystemObject(target, path), 'object-not-found'));
     if (back === undefined || !Buffer.from(bytes).equals(back))
       skip(
         path,
@@ -78,15 +75,11 @@ export async function copyIam(
   return notes;
 }
 
-async function bytesOf(store: Pick<Store, 'open'>, path: string): Promise<Buffer | undefined> {
-  try {
-    const chunks: Uint8Array[] = [];
-    for await (const chunk of (await store.open(SYSTEM_VOLUME, path, {})).read()) chunks.push(Uint8Array.from(chunk));
-    return Buffer.concat(chunks);
-  } catch (error) {
-    if (isStorageError(error, 'object-not-found')) return undefined;
-    throw error;
-  }
+/** Throws object-not-found. */
+export async function readSystemObject(store: Pick<Store, 'open'>, path: string): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of (await store.open(SYSTEM_VOLUME, path, {})).read()) chunks.push(Uint8Array.from(chunk));
+  return Buffer.concat(chunks);
 }
 
 /** Returns plaintext, or KMS-encrypted bytes unchanged; undefined without the root credentials that encrypted it. */

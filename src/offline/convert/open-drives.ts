@@ -15,7 +15,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 import { systemHosts } from '../../net/index.js';
 import { createStore, fsFormatOf, FsStore, readPoolList, type ObjectStore, type Store } from '../../store/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
-import type { SystemFiles } from './iam.js';
+import { readSystemObject, type SystemFiles } from './iam.js';
 
 /** The read operations that a conversion needs. */
 export interface SourceStore extends Pick<ObjectStore, 'listBuckets' | 'bucketSettings' | 'open' | 'listVersions'> {
@@ -132,21 +132,16 @@ function systemObjects(store: Store): SystemFiles {
         after = page.nextKey;
       }
     },
-    async read(path) {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of (await store.open(SYSTEM_VOLUME, path, {})).read()) chunks.push(Uint8Array.from(chunk));
-      return Buffer.concat(chunks);
-    },
+    read: (path) => readSystemObject(store, path),
   };
 }
 
+const parsePaths = (paths: readonly string[], setDriveCount?: string): ReturnType<typeof parseDriveArguments> =>
+  parseDriveArguments(paths, { listen: { host: '127.0.0.1', port: 0 }, hosts: systemHosts, setDriveCount });
+
 /** Expands target arguments to directories. Throws a UsageError. */
 export async function pathsOf(paths: readonly string[]): Promise<string[]> {
-  const { pools } = await parseDriveArguments(paths, {
-    listen: { host: '127.0.0.1', port: 0 },
-    hosts: systemHosts,
-    setDriveCount: undefined,
-  });
+  const { pools } = await parsePaths(paths);
   return pools.flatMap((pool) => pool.drives.map(({ path }) => path));
 }
 
@@ -165,11 +160,7 @@ async function openDrives(
   log: Log,
   setDriveCount?: string,
 ): Promise<OpenedDrives> {
-  const { pools, nodes } = await parseDriveArguments(paths, {
-    listen: { host: '127.0.0.1', port: 0 },
-    hosts: systemHosts,
-    setDriveCount,
-  });
+  const { pools, nodes } = await parsePaths(paths, setDriveCount);
   if (nodes.length > 0)
     throw new UsageError(
       'drives on other machines cannot be converted remotely',

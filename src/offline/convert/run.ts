@@ -5,7 +5,7 @@
  */
 import type { BucketSettings } from '../../bucket/index.js';
 import { createHash } from 'node:crypto';
-import { errorMessage, forEachParallel, StorageError } from '../../base/index.js';
+import { errorMessage, forEachParallel, isStorageError, StorageError } from '../../base/index.js';
 import { ConnectionError } from '../../client/index.js';
 import { withoutTier } from '../../format/index.js';
 import type { VersionInfo } from '../../store/index.js';
@@ -31,10 +31,7 @@ export interface ConvertFailure {
   readonly reason: string;
 }
 
-export interface ConvertDifference {
-  readonly bucket: string;
-  readonly key: string;
-  readonly versionId: string;
+export interface ConvertDifference extends Omit<ConvertFailure, 'reason'> {
   readonly what: readonly Difference[];
 }
 
@@ -44,10 +41,6 @@ export interface ConvertListener {
   onFailure(failure: ConvertFailure): void;
   /** Called if the target has a version but could not preserve all its attributes. */
   onDifference(difference: ConvertDifference): void;
-}
-
-function noTotals(): ConvertTotals {
-  return { bucketCount: 0, versionCount: 0, sizeBytes: 0, doneCount: 0, doneBytes: 0, foundCount: 0 };
 }
 
 const KEYS_AT_ONCE = 4;
@@ -61,7 +54,7 @@ interface Counted {
 
 /** Counts the buckets, versions and bytes to copy. */
 export async function countSource(source: SourceStore, signal: AbortSignal): Promise<Counted> {
-  const totals = noTotals();
+  const totals = { bucketCount: 0, versionCount: 0, sizeBytes: 0, doneCount: 0, doneBytes: 0, foundCount: 0 };
   const hash = createHash('sha256');
   for (const { name } of await source.listBuckets()) {
     totals.bucketCount++;
@@ -124,14 +117,6 @@ async function convertKey(
   versions: readonly VersionInfo[],
   { target, bucket, settings, totals, listener, outcome }: KeyWork,
 ): Promise<void> {
-  const fail = (version: VersionInfo, error: unknown): void => {
-    const endsAll = error instanceof ConnectionError || (error instanceof StorageError && error.code === 'aborted');
-    if (endsAll) throw error;
-    const reason = errorMessage(error);
-    const failure = { bucket, key: version.key, versionId: version.versionId, reason };
-    outcome.failures.push(failure);
-    listener.onFailure(failure);
-  };
   const keyTarget = await target.key(bucket, settings, versions);
   for (const version of [...versions].reverse()) {
     listener.onVersion(`${bucket}/${version.key}`, totals);
@@ -145,7 +130,10 @@ async function convertKey(
       for (const difference of differences)
         outcome.differences.set(difference, (outcome.differences.get(difference) ?? 0) + 1);
     } catch (error) {
-      fail(version, error);
+      if (error instanceof ConnectionError || isStorageError(error, 'aborted')) throw error;
+      const failure = { bucket, key: version.key, versionId: version.versionId, reason: errorMessage(error) };
+      outcome.failures.push(failure);
+      listener.onFailure(failure);
     }
   }
 }

@@ -7,7 +7,7 @@
 import type { BucketSettings } from '../../bucket/index.js';
 import { setMaxListeners } from 'node:events';
 import { digestOf, StorageError } from '../../base/index.js';
-import { isS3Error, type Marker, type ObjectHead, type S3, type VersionEntry } from '../../client/index.js';
+import { isS3Error, type Marker, type S3, type VersionEntry } from '../../client/index.js';
 import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { loadTransfer } from '../../replication/index.js';
@@ -93,10 +93,7 @@ class NamedVersions implements KeyTarget {
     const isFound = there !== undefined;
     if (isFound && !(await isSame(this.work, version, versionId))) throw occupied(this.work);
     if (!isFound) await writeChecked(this.work, version, versionId);
-    return {
-      isFound,
-      differences: await differencesOf(this.work, version, await s3.head(bucket, key, { versionId, signal })),
-    };
+    return { isFound, differences: await differencesOf(this.work, version, versionId) };
   }
 }
 
@@ -122,10 +119,7 @@ class OrderedVersions implements KeyTarget {
     if (found !== undefined && (found.isDeleteMarker || !(await isSame(this.work, version, found.versionId))))
       throw occupied(this.work);
     const versionId = found?.versionId ?? (await writeChecked(this.work, version, undefined));
-    return {
-      isFound: found !== undefined,
-      differences: await differencesOf(this.work, version, await s3.head(bucket, key, { versionId, signal })),
-    };
+    return { isFound: found !== undefined, differences: await differencesOf(this.work, version, versionId) };
   }
 }
 
@@ -186,10 +180,11 @@ async function isSame(work: Work, version: ObjectInfo, versionId: string | undef
 }
 
 async function differencesOf(
-  { source, s3, bucket, key, isExact, keysFor }: Work,
+  { source, s3, bucket, key, isExact, keysFor, signal }: Work,
   version: ObjectInfo,
-  there: ObjectHead,
+  versionId: string | undefined,
 ): Promise<Difference[]> {
+  const there = await s3.head(bucket, key, { versionId, signal });
   const wanted = keptHeaders(version);
   const tags = wanted['x-amz-tagging'];
   const isOther = async ([name, value]: [string, string]): Promise<boolean> => {

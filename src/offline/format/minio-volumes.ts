@@ -28,11 +28,9 @@ export function volumesIn(text: string): string[] | undefined {
 
 /** Drives only: flags with their values, and variables, are left out. */
 function words(text: string): string[] | undefined {
-  const drives: string[] = [];
-  const all = text
+  const drives = text
     .replace(/["']/g, ' ')
     .split(/\s+/)
-    .filter((word) => word !== '');
-  for (const word of all) if (/^(https?:\/\/|\/)/.test(word)) drives.push(word);
+    .filter((word) => /^(https?:\/\/|\/)/.test(word));
   return drives.length === 0 ? undefined : drives;
 }

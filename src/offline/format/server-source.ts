@@ -1,4 +1,5 @@
 /** Fetches the format.json of all drives of a deployment through one server's admin API. */
+import { errorMessage } from '../../base/index.js';
 import { isS3Error, loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../client/index.js';
 import type { Session } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -44,11 +45,7 @@ export async function seeServer(
       layout: layoutOf(drives),
     };
   } catch (error) {
-    const reason = limit.aborted
-      ? `no response within ${timeoutMs / 1000} s`
-      : error instanceof Error
-        ? error.message
-        : String(error);
+    const reason = limit.aborted ? `no response within ${timeoutMs / 1000} s` : errorMessage(error);
     const hint = isS3Error(error, 'XMinioServerNotInitialized')
       ? 'it is still starting: use the credentials of its root user, or read its drives over SSH'
       : 'credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';

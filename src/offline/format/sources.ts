@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { errorMessage, UsageError } from '../../base/index.js';
+import { errorMessage, getOrInsert, UsageError } from '../../base/index.js';
 import type { Alias } from '../../client/index.js';
 import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../operations/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -66,9 +66,7 @@ class Logins {
 
   async open(login: string): Promise<SshFiles> {
     const { openSsh, parseSshTarget } = await loadSsh();
-    const opened = this.#opened.get(login) ?? openSsh(parseSshTarget(login), this.options);
-    this.#opened.set(login, opened);
-    return opened;
+    return getOrInsert(this.#opened, login, () => openSsh(parseSshTarget(login), this.options));
   }
 
   async close(): Promise<void> {

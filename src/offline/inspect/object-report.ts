@@ -2,10 +2,10 @@
  * `mts inspect` for an object on one drive: decodes its xl.meta, verifies inline data against the bitrot hashes, and
  * checks the sizes of its part files.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, type Stats } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { isErrno, StorageError } from '../../base/index.js';
+import { isErrno, StorageError, unlessStorageError } from '../../base/index.js';
 import { clientSize, isTransformed, transformations } from '../../content/index.js';
 import { framedFileSize, shardFileSize, shardSize } from '../../erasure/index.js';
 import {
@@ -101,7 +101,7 @@ export interface ObjectReport {
  * decoded at all, file-not-found if it does not exist.
  */
 export async function inspectObject(path: string): Promise<ObjectReport> {
-  const file = (await isFolder(path)) ? await metaFileIn(path) : path;
+  const file = (await statIfThere(path))?.isDirectory() === true ? await metaFileIn(path) : path;
   const bytes = await readIfThere(file, XL_META_SIZE_MAX);
   if (bytes === undefined) throw notThere(path, file);
   const meta = parseXlMeta(bytes);
@@ -246,13 +246,7 @@ function checkInline({ size, erasure }: ObjectVersion, inline: Uint8Array | unde
 /** The object's checksums; empty if they are encrypted or corrupted. */
 function checksumsOf(metaSys: ReadonlyMap<string, Uint8Array>): readonly ChecksumRecord[] {
   const record = findName(metaSys, CHECKSUM_RECORD_KEY);
-  if (record === undefined) return [];
-  try {
-    return decodeChecksumRecords(record);
-  } catch (error) {
-    if (!(error instanceof StorageError)) throw error;
-    return [];
-  }
+  return (record && unlessStorageError(() => decodeChecksumRecords(record))) ?? [];
 }
 
 async function strangers(folder: string, versions: readonly VersionReport[]): Promise<string[]> {
@@ -280,21 +274,15 @@ function notThere(path: string, file: string): StorageError {
   return new StorageError('file-not-found', `${file} does not exist; ${hint}`);
 }
 
-async function isFolder(path: string): Promise<boolean> {
+/** Undefined if nothing is at the path. */
+async function statIfThere(path: string): Promise<Stats | undefined> {
   try {
-    return (await stat(path)).isDirectory();
+    return await stat(path);
   } catch (error) {
-    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return false;
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;
     throw error;
   }
 }
 
 /** Bytes of a file; -1 where there is none. */
-async function sizeOf(path: string): Promise<number> {
-  try {
-    return (await stat(path)).size;
-  } catch (error) {
-    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return -1;
-    throw error;
-  }
-}
+const sizeOf = async (path: string): Promise<number> => (await statIfThere(path))?.size ?? -1;

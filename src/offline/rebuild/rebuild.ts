@@ -1,6 +1,6 @@
 /** Restores the identity of lost drives: inspects, plans and writes. */
 import { realpath } from 'node:fs/promises';
-import { StorageError, UsageError } from '../../base/index.js';
+import { orUndefined, UsageError } from '../../base/index.js';
 import { slotEvidence, type SlotEvidence } from '../../cluster/index.js';
 import { LocalDrive } from '../../drive/index.js';
 import { encodeHealingTracker, msToNs, newHealingTracker, type FormatJson } from '../../format/index.js';
@@ -11,7 +11,7 @@ import { planRebuild } from './plan.js';
 import { openSlotError, parseSlot } from './slots.js';
 import type { DriveSlot, LostDrive, RebuildPlan, RebuildRequest, RebuiltDrive, SlotCandidate } from './types.js';
 import { eachOnce, expandLocations, lookAt, type FormatObservation } from '../format/observation.js';
-import { refuseIfChanged, refuseRunningServer, writeIdentity } from './write-identity.js';
+import { refuseRunningServer, writeIdentities, type WrittenIdentity } from './write-identity.js';
 
 export interface RebuildOptions {
   readonly drives: readonly string[];
@@ -97,19 +97,15 @@ async function planWith(choose: RebuildOptions['choose'], request: RebuildReques
 }
 
 /** Writes each drive's healing tracker and then its identity, each atomically. Returns the backup paths. */
-export async function applyRebuild(
-  plan: RebuildPlan,
-  nowMs: number,
-): Promise<readonly { readonly path: string; readonly backup: string | undefined }[]> {
-  const unwritten = plan.drives.filter(({ isDone }) => !isDone);
-  for (const drive of unwritten) await refuseIfChanged(drive);
-  const done: { path: string; backup: string | undefined }[] = [];
-  for (const drive of unwritten) done.push({ path: drive.path, backup: await rebuildOne(drive, nowMs) });
-  return done;
+export function applyRebuild(plan: RebuildPlan, nowMs: number): Promise<WrittenIdentity[]> {
+  const drives = plan.drives.map((drive) => ({
+    ...drive,
+    tracker: drive.hasTracker ? trackerOf(drive, nowMs) : undefined,
+  }));
+  return writeIdentities(drives, nowMs);
 }
 
-async function rebuildOne(drive: RebuiltDrive, nowMs: number): Promise<string | undefined> {
-  const { driveId, pool, set, slot, path } = drive;
+function trackerOf({ driveId, pool, set, slot, path }: RebuiltDrive, nowMs: number): Uint8Array {
   const tracker = newHealingTracker({
     driveId,
     poolIndex: pool,
@@ -119,17 +115,14 @@ async function rebuildOne(drive: RebuiltDrive, nowMs: number): Promise<string | 
     endpoint: path,
     startedNs: msToNs(nowMs),
   });
-  return writeIdentity({ ...drive, tracker: drive.hasTracker ? encodeHealingTracker(tracker) : undefined }, nowMs);
+  return encodeHealingTracker(tracker);
 }
 
 /** Derives a drive's slot from its objects; undefined if they are inconclusive or unreadable. */
 async function evidenceOn(path: string, table: FormatJson): Promise<SlotEvidence | undefined> {
   const drive = new LocalDrive(path, { isReadOnly: true });
   try {
-    return await slotEvidence(drive, table);
-  } catch (error) {
-    if (error instanceof StorageError) return undefined;
-    throw error;
+    return await orUndefined(slotEvidence(drive, table));
   } finally {
     await drive.close();
   }

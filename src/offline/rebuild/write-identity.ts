@@ -6,23 +6,33 @@ import { silentLog, UsageError } from '../../base/index.js';
 import { DriveClaims, LocalDrive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
+import type { RebuiltDrive } from './types.js';
 
-export interface NewIdentity {
-  readonly path: string;
-  readonly driveId: string;
-  /** The new format.json. */
-  readonly bytes: Uint8Array;
-  /** The previous content; undefined if there was no file. */
-  readonly replaces: Uint8Array | undefined;
+interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
   /** A healing tracker to be written too, before the identity. */
   readonly tracker?: Uint8Array | undefined;
+}
+
+export interface WrittenIdentity {
+  readonly path: string;
+  /** The path of the replaced file's backup. */
+  readonly backup: string | undefined;
+}
+
+/** Writes the identities that are not done, and none if a drive has changed since it was inspected. */
+export async function writeIdentities(drives: readonly NewIdentity[], nowMs: number): Promise<WrittenIdentity[]> {
+  const unwritten = drives.filter(({ isDone }) => !isDone);
+  for (const drive of unwritten) await refuseIfChanged(drive);
+  const written: WrittenIdentity[] = [];
+  for (const drive of unwritten) written.push({ path: drive.path, backup: await writeIdentity(drive, nowMs) });
+  return written;
 }
 
 /**
  * Locks the drive while writing. Returns the backup path of the replaced file. Throws a UsageError if a server is using
  * the drive.
  */
-export async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
+async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
   const drive = new LocalDrive(identity.path);
   const claims = new DriveClaims(silentLog);
   try {
@@ -104,7 +114,7 @@ async function syncFolder(path: string): Promise<void> {
 }
 
 /** Throws a UsageError if format.json has changed. */
-export async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'path' | 'replaces'>): Promise<void> {
+async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'path' | 'replaces'>): Promise<void> {
   const now = await lookAt(path);
   if (now.failure?.condition === 'unreadable' && now.bytes === undefined)
     throw new UsageError(

@@ -1,5 +1,5 @@
 /** Reads a version's original content and verifies its MD5 against the ETag. */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { isStorageError, orUndefined, StorageError } from '../../base/index.js';
 import { Content, isTransformed } from '../../content/index.js';
 import {
   EtagCheck,
@@ -71,21 +71,19 @@ export async function readChecked(
 
 /**
  * Retries without one drive, then without two, until the content verifies: a drive with another drive's shards has
- * valid hashes. If all shards are consistent, the ETag is not an MD5, as with MinIO's --no-compat. Undefined if the
- * content is corrupted.
+ * valid hashes. If all shards are consistent, the ETag is not an MD5, as with MinIO's --no-compat. Throws
+ * checksum-mismatch if the content is corrupted.
  */
-export async function readAround(read: RescueRead, signal?: AbortSignal): Promise<RescueRead | undefined> {
+export async function readAround(read: RescueRead, signal?: AbortSignal): Promise<RescueRead> {
   for (const shards of alternativeShards(read)) {
-    try {
-      if (await readChecked({ ...read, shards }, () => undefined, signal)) return { ...read, shards };
-    } catch (error) {
-      if (!(error instanceof StorageError) || error.code !== 'read-quorum') throw error;
-    }
+    const reading = readChecked({ ...read, shards }, () => undefined, signal);
+    if ((await orUndefined(reading, 'read-quorum')) === true) return { ...read, shards };
   }
-  return (await areStripesProven(read)) ? read : undefined;
+  if (await areStripesProven(read)) return read;
+  throw wrongBytes(read);
 }
 
-export function wrongBytes({ volume, path, version, content }: RescueRead): StorageError {
+function wrongBytes({ volume, path, version, content }: RescueRead): StorageError {
   const why =
     content === undefined ? `do not match its ETag ${etagOf(version)}` : 'cannot be decoded because they are corrupted';
   return new StorageError(

@@ -1,5 +1,5 @@
 /** Copies objects from drives: the best readable version of each key, or all versions. */
-import { isStorageError, mapInOrder, StorageError } from '../../base/index.js';
+import { isStorageError, mapInOrder, orUndefined, StorageError } from '../../base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../content/index.js';
 import { etagOf, lostCopyError, whereOnTier, type SalvagedVersion, type StoredVersion } from '../../store/index.js';
@@ -123,7 +123,7 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
               outcome: 'older',
               why:
                 `the version from ${timeOf(newest.salvaged).toISOString()} is lost ` +
-                `(${explainDamage(newest.keyInSet.set, newest.salvaged)}); this is the previous version`,
+                `(${damageOf(newest)}); this is the previous version`,
             },
       ];
     }
@@ -179,16 +179,13 @@ async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<Co
     (options.allVersions ? objects.reverse() : objects.slice(0, 1)).map(async (candidate) =>
       candidate.salvaged.good < candidate.salvaged.needed
         ? lost(candidate, options)
-        : {
-            ...(await infoOf(candidate, options)),
-            outcome: 'failed',
-            target: '',
-            holes: [],
-            why:
-              `the object is on ${candidate.keyInSet.set.drives.map(({ path }) => path).join(', ')}, from a ` +
+        : unsaved(
+            await infoOf(candidate, options),
+            'failed',
+            `the object is on ${candidate.keyInSet.set.drives.map(({ path }) => path).join(', ')}, from a ` +
               'different deployment than the majority of the drives, which have an object with the same name; ' +
               'copy it separately to another directory',
-          },
+          ),
     ),
   );
 }
@@ -197,7 +194,7 @@ async function copyOne(candidate: Candidate, isLatest: boolean, options: CopyOpt
   const info = await infoOf(candidate, options);
   const version = candidate.salvaged.version as ObjectVersion;
   const obstacle = whereOnTier(version);
-  if (obstacle !== undefined) return { ...info, outcome: 'failed', target: '', holes: [], why: obstacle };
+  if (obstacle !== undefined) return unsaved(info, 'failed', obstacle);
   try {
     const { target, isPresent } = await options.sink.write(await jobOf(candidate, isLatest, options));
     return { ...info, outcome: isPresent ? 'present' : 'copied', target, holes: [], why: '' };
@@ -212,20 +209,12 @@ async function copyPartial(candidate: Candidate, isLatest: boolean, options: Cop
   if (options.sink.writePartial === undefined || obstacle !== undefined)
     return {
       ...(await lost(candidate, options)),
-      ...(obstacle !== undefined && {
-        why: `${explainDamage(candidate.keyInSet.set, candidate.salvaged)}; ${obstacle}`,
-      }),
+      ...(obstacle !== undefined && { why: `${damageOf(candidate)}; ${obstacle}` }),
     };
   const info = await infoOf(candidate, options);
   try {
     const { target, holes } = await options.sink.writePartial(await jobOf(candidate, isLatest, options));
-    return {
-      ...info,
-      outcome: 'partial',
-      target,
-      holes,
-      why: explainDamage(candidate.keyInSet.set, candidate.salvaged),
-    };
+    return { ...info, outcome: 'partial', target, holes, why: damageOf(candidate) };
   } catch (error) {
     return failed(info, error);
   }
@@ -233,20 +222,21 @@ async function copyPartial(candidate: Candidate, isLatest: boolean, options: Cop
 
 type CopyInfo = Omit<CopyResult, 'outcome' | 'target' | 'holes' | 'why'>;
 
+/** The result for a version of which nothing was written. */
+function unsaved(info: CopyInfo, outcome: 'lost' | 'failed', why: string): CopyResult {
+  return { ...info, outcome, target: '', holes: [], why };
+}
+
+const damageOf = ({ keyInSet, salvaged }: Candidate): string => explainDamage(keyInSet.set, salvaged);
+
 function failed(info: CopyInfo, error: unknown): CopyResult {
   if (!(error instanceof Error) || (error instanceof StorageError && error.code === 'aborted')) throw error;
   const isLost = error instanceof StorageError && (error.code === 'read-quorum' || error.code === 'checksum-mismatch');
-  return { ...info, outcome: isLost ? 'lost' : 'failed', target: '', holes: [], why: error.message };
+  return unsaved(info, isLost ? 'lost' : 'failed', error.message);
 }
 
 async function lost(candidate: Candidate, options: CopyOptions): Promise<CopyResult> {
-  return {
-    ...(await infoOf(candidate, options)),
-    outcome: 'lost',
-    target: '',
-    holes: [],
-    why: explainDamage(candidate.keyInSet.set, candidate.salvaged),
-  };
+  return unsaved(await infoOf(candidate, options), 'lost', damageOf(candidate));
 }
 
 /** A key whose metadata no drive can read. */
@@ -257,21 +247,16 @@ function unreadable({ bucket, key, copies }: RescuedKey): CopyResult[] {
       : all.flatMap((fault, i) => (fault === undefined ? [] : [`${set.drives[i]?.path}: ${fault}`])),
   );
   if (faults.length === 0 || copies.some(({ versions }) => versions.length > 0)) return [];
-  return [
-    {
-      bucket,
-      key,
-      versionId: '',
-      outcome: 'lost',
-      size: 0,
-      modTime: new Date(0),
-      etag: '',
-      metaUser: new Map(),
-      target: '',
-      holes: [],
-      why: `no drive has readable metadata: ${faults.join('; ')}`,
-    },
-  ];
+  const info = {
+    bucket,
+    key,
+    versionId: '',
+    size: 0,
+    modTime: new Date(0),
+    etag: '',
+    metaUser: new Map<string, string>(),
+  };
+  return [unsaved(info, 'lost', `no drive has readable metadata: ${faults.join('; ')}`)];
 }
 
 function readOf({ keyInSet: { bucket, path }, salvaged }: Candidate): StoredVersion {
@@ -316,11 +301,7 @@ async function etagFor(
   name: { readonly bucket: string; readonly key: string },
   keysFor: KeysFor,
 ): Promise<string> {
-  try {
-    return await clientEtag(version, name, keysFor(version, name));
-  } catch (error) {
-    // Invalid metadata is reported when the content is read.
-    if (isStorageError(error, 'content-unknown')) return etagOf(version);
-    throw error;
-  }
+  const read = async (): Promise<string> => clientEtag(version, name, keysFor(version, name));
+  // Invalid metadata is reported when the content is read.
+  return (await orUndefined(read(), 'content-unknown')) ?? etagOf(version);
 }

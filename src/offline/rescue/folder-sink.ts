@@ -7,7 +7,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 import { refuseCaseCollision } from '../../operations/index.js';
 import { salvagedRanges } from '../../store/index.js';
 import { driveFinder } from '../drive-finder.js';
-import { readAround, readChecked, wrongBytes } from './content.js';
+import { readAround, readChecked } from './content.js';
 import { writeOpened } from './partial-content.js';
 import type { CopyJob, CopySink, Hole } from './copy.js';
 
@@ -143,7 +143,6 @@ async function writeAtomically(path: string, job: CopyJob): Promise<void> {
     const put = (bytes: Uint8Array): Promise<void> => writeAll(file, bytes);
     if (await readChecked(read, put, signal)) return;
     const right = await readAround(read, signal);
-    if (right === undefined) throw wrongBytes(read);
     await file.truncate(0);
     let at = 0;
     await readChecked(
@@ -172,9 +171,7 @@ export async function smallContent({ read, signal }: CopyJob): Promise<Uint8Arra
   };
   const first = await collect(read);
   if (first.isFine) return first.bytes;
-  const right = await readAround(read, signal);
-  if (right === undefined) throw wrongBytes(read);
-  return (await collect(right)).bytes;
+  return (await collect(await readAround(read, signal))).bytes;
 }
 
 /** A sparse file: holes read as zeros, and are listed. */

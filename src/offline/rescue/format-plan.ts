@@ -18,14 +18,7 @@ import { tableKey } from '../format/observation.js';
 import type { RebuiltDrive } from '../rebuild/types.js';
 import type { IdentifiedDrive, IdentifiedSet } from './identify.js';
 
-export interface FormattedDrive extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
-  /** From 0. */
-  readonly pool: number;
-  readonly set: number;
-  readonly slot: number;
-  /** How its slot is known, as a clause. */
-  readonly because: string;
-}
+export type FormattedDrive = Omit<RebuiltDrive, 'hasTracker'>;
 
 export interface FormatPlan {
   readonly deploymentId: string;
@@ -87,7 +80,7 @@ export function planFormats({ sets, deploymentId: remembered, knownId }: FormatP
   const paths = pools.map((key) => {
     const { table } = [...tables.values()].find((one) => tableKey(one.table) === key) ?? {};
     return {
-      isNew: unknown.some((one) => tableKey(tables.get(one)?.table ?? NO_TABLE) === key),
+      isNew: [...tables].some(([one, own]) => unknown.includes(one) && tableKey(own.table) === key),
       sets: (table?.sets ?? []).map((ids) => ids.map((): string | undefined => undefined)),
     };
   });
@@ -109,15 +102,6 @@ export function planFormats({ sets, deploymentId: remembered, knownId }: FormatP
   }
   return { deploymentId, isNewDeployment: known.length === 0, pools: paths, drives, notes };
 }
-
-const NO_TABLE: FormatJson = {
-  generation: 'xl 3',
-  isSingle: false,
-  deploymentId: '',
-  driveId: '',
-  sets: [],
-  algorithm: 'CRCMOD',
-};
 
 function identityOf(
   { path, observation, agreeing, sampled }: IdentifiedDrive,

@@ -1,6 +1,6 @@
 /** Restores a missing or wrong format.json. This is the only part of rescue that writes to a drive. */
 import { realpath } from 'node:fs/promises';
-import { refuseIfChanged, refuseRunningServer, writeIdentity } from '../rebuild/write-identity.js';
+import { refuseRunningServer, writeIdentities, type WrittenIdentity } from '../rebuild/write-identity.js';
 import { planFormats, type FormatPlan } from './format-plan.js';
 import { openRescue } from './open.js';
 
@@ -18,13 +18,5 @@ export async function prepareFormats(locations: readonly string[], knownId: stri
 }
 
 /** Applies the plan and returns the backup paths of the replaced files. */
-export async function applyFormats(
-  plan: FormatPlan,
-  nowMs: number,
-): Promise<readonly { readonly path: string; readonly backup: string | undefined }[]> {
-  const unwritten = plan.drives.filter(({ isDone }) => !isDone);
-  for (const drive of unwritten) await refuseIfChanged(drive);
-  const done: { path: string; backup: string | undefined }[] = [];
-  for (const drive of unwritten) done.push({ path: drive.path, backup: await writeIdentity(drive, nowMs) });
-  return done;
-}
+export const applyFormats = (plan: FormatPlan, nowMs: number): Promise<WrittenIdentity[]> =>
+  writeIdentities(plan.drives, nowMs);

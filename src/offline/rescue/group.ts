@@ -1,6 +1,6 @@
 /** Groups drives into erasure sets: drives of one set have shards of the same versions. */
+import { groupBy, orUndefined } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
-import { outcomeOf } from './outcome.js';
 import { samplesOf, type Samples } from './samples.js';
 
 export interface SampledDrive {
@@ -51,8 +51,8 @@ async function probe(
   const chosen = [...holder.samples].filter((_, i) => i % step === 0).slice(0, PROBES);
   let shared = 0;
   for (const [fingerprint, { volume, path }] of chosen) {
-    const answer = await outcomeOf(asked.drive.readXlMeta(volume, path, { inline: false }));
-    if (answer.ok && samplesOf(volume, path, answer.value).has(fingerprint)) shared++;
+    const meta = await orUndefined(asked.drive.readXlMeta(volume, path, { inline: false }));
+    if (meta !== undefined && samplesOf(volume, path, meta).has(fingerprint)) shared++;
   }
   return [shared, chosen.length];
 }
@@ -80,8 +80,6 @@ class Groups {
   }
 
   list(): number[][] {
-    const byGroup = new Map<number, number[]>();
-    for (const [i, group] of this.#of.entries()) byGroup.set(group, [...(byGroup.get(group) ?? []), i]);
-    return [...byGroup.values()];
+    return [...groupBy([...this.#of.keys()], (i) => String(this.#of[i])).values()];
   }
 }

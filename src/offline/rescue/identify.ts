@@ -48,17 +48,11 @@ export interface Identified {
   readonly deploymentId: string;
 }
 
-interface Looked {
-  readonly path: string;
-  readonly drive: Drive;
-  readonly observation: FormatObservation;
-  readonly samples: Samples;
-}
+type GivenDrive = Pick<IdentifiedDrive, 'path' | 'drive' | 'observation'>;
+type Looked = GivenDrive & { readonly samples: Samples };
 
 /** Reads the first objects of every drive. Rejects for bugs only. */
-export async function identify(
-  drives: readonly { readonly path: string; readonly drive: Drive; readonly observation: FormatObservation }[],
-): Promise<Identified> {
+export async function identify(drives: readonly GivenDrive[]): Promise<Identified> {
   const looked = await Promise.all(
     drives.map(async (one): Promise<Looked> => ({ ...one, samples: await sampleDrive(one.drive) })),
   );
@@ -136,11 +130,7 @@ function joinByFormat(groups: number[][], looked: readonly Looked[], tables: rea
   return joined;
 }
 
-interface SetPosition {
-  readonly table: FormatJson | undefined;
-  readonly pool: number | undefined;
-  readonly set: number | undefined;
-}
+type SetPosition = Pick<IdentifiedSet, 'table' | 'pool' | 'set'>;
 
 const NO_POSITION: SetPosition = { table: undefined, pool: undefined, set: undefined };
 

@@ -1,8 +1,7 @@
 /** Lists a bucket's keys in order across all sets, with their surviving versions, by merging the sets' listings. */
-import { compareKeys } from '../../base/index.js';
+import { compareKeys, orUndefined } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { salvagedKeys, type SalvagedKey, type SalvagedVersion } from '../../store/index.js';
-import { outcomeOf } from './outcome.js';
 import type { Rescue, RescueSet } from './open.js';
 
 export interface KeysOptions {
@@ -34,8 +33,7 @@ export async function bucketsOf({ sets }: Rescue): Promise<string[]> {
   const names = new Set<string>();
   for (const { drives } of sets) {
     for (const { drive } of drives) {
-      const volumes = await outcomeOf(drive.listVolumes());
-      if (volumes.ok) for (const { name } of volumes.value) names.add(name);
+      for (const { name } of (await orUndefined(drive.listVolumes())) ?? []) names.add(name);
     }
   }
   return [...names].sort(compareKeys);

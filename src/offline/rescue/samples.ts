@@ -2,7 +2,7 @@
  * Samples the first objects on a drive. Their shard indexes and distributions give the drive's slot; versions shared
  * with other drives show which drives form a set.
  */
-import { isStorageError, StorageError } from '../../base/index.js';
+import { StorageError, unlessStorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
   decodeVersion,
@@ -76,11 +76,9 @@ async function sampleVolume(
 /** Returns the versions in an xl.meta that indicate a slot. */
 export function samplesOf(volume: string, path: string, meta: Uint8Array): Map<string, Sample> {
   const found = new Map<string, Sample>();
-  try {
+  unlessStorageError(() => {
     for (const entry of parseXlMetaIndex(meta).versions) addSample(found, volume, path, entry);
-  } catch (error) {
-    if (!isStorageError(error, 'metadata-corrupt')) throw error;
-  }
+  }, 'metadata-corrupt');
   return found;
 }
 

@@ -1,4 +1,5 @@
 /** Saves objects to a server with their metadata, and in their original parts to preserve their ETags. */
+import { getOrInsert } from '../../base/index.js';
 import { withLock } from '../../bucket/index.js';
 import type { S3 } from '../../client/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
@@ -6,7 +7,7 @@ import type { RemoteLocation } from '../../operations/index.js';
 import { etagOf, type ByteRange } from '../../store/index.js';
 import { ensureBucket } from '../content/bucket.js';
 import { sendPlain } from '../content/send.js';
-import { clientBytes, readAround, readChecked, wrongBytes, type RescueRead } from './content.js';
+import { clientBytes, readAround, readChecked, type RescueRead } from './content.js';
 import type { CopyJob, CopySink } from './copy.js';
 import { smallContent } from './folder-sink.js';
 
@@ -24,13 +25,8 @@ export function serverSink(target: RemoteLocation, { keepsVersions = false } = {
     needsVersioning: boolean,
   ): Promise<{ readonly bucket: string; readonly key: string; readonly name: string }> => {
     const into = target.bucket === '' ? bucket : target.bucket;
-    const ready = buckets.get(into) ?? ensureBucket(target.s3, into);
-    buckets.set(into, ready);
-    const isNew = await ready;
-    if (needsVersioning) {
-      if (!versioned.has(into)) versioned.set(into, requireVersioning(target, into, isNew));
-      await versioned.get(into);
-    }
+    const isNew = await getOrInsert(buckets, into, () => ensureBucket(target.s3, into));
+    if (needsVersioning) await getOrInsert(versioned, into, () => requireVersioning(target, into, isNew));
     const prefix = target.key === '' || target.key.endsWith('/') ? target.key : `${target.key}/`;
     return { bucket: into, key: prefix + key, name: `${target.alias}/${into}/${prefix}${key}` };
   };
@@ -81,8 +77,5 @@ async function send(
 
 /** Verifies the content before it is sent: a server must never receive corrupted data under a valid key. */
 async function checked({ read, signal }: CopyJob): Promise<RescueRead> {
-  if (await readChecked(read, () => undefined, signal)) return read;
-  const right = await readAround(read, signal);
-  if (right === undefined) throw wrongBytes(read);
-  return right;
+  return (await readChecked(read, () => undefined, signal)) ? read : readAround(read, signal);
 }

@@ -55,12 +55,7 @@ export async function verifyDrives(rescue: Rescue, options: VerifyOptions): Prom
   for (const bucket of options.bucket === undefined
     ? [...(await bucketsOf(rescue)), SYSTEM_VOLUME]
     : [options.bucket]) {
-    for await (const { copies } of rescuedKeys(rescue, bucket, {
-      prefix: options.prefix,
-      scan: 'normal',
-      signal: options.signal,
-      onFailure: options.onFailure,
-    })) {
+    for await (const { copies } of rescuedKeys(rescue, bucket, { ...options, scan: 'normal' })) {
       for (const keyInSet of copies) {
         for (const salvaged of keyInSet.versions) {
           const found = await verifyVersion(keyInSet, salvaged);

@@ -1,12 +1,12 @@
 /** Pools, sets and drives: a line or a cell of the map for each drive. */
 import { plural } from '../../base/index.js';
-import { formatCallTime, formatPercent, formatSize } from '../../view/index.js';
+import { endOf, formatCallTime, formatPercent, formatSize, HEALTH_LABELS } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
-import { DRIVE_MARKS, HEALTH_TONES, HEALTH_LABELS } from '../drive-marks.js';
+import { DRIVE_MARKS, HEALTH_TONES } from '../drive-marks.js';
 import { DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type PanelBox } from '../layout.js';
-import { endOf, fit, span, type Line, type Span } from '../line.js';
+import { fit, span, type Line, type Span } from '../line.js';
 import { chosenId, driveGroups, type DriveGroup } from '../lists.js';
 import type { State } from '../state.js';
 import { emptyList, listTitle, type PanelContent } from './panel.js';

@@ -12,12 +12,9 @@ import type { PanelContent } from './panel.js';
 const BAR_COLUMNS = 8;
 
 export function healingPanel(state: State, { width, height }: PanelBox): PanelContent {
-  const drives = (state.value.cluster?.sets ?? [])
-    .flatMap((set) => set.drives)
-    .filter(({ state: is }) => is === 'healing');
-  const missed = (state.value.cluster?.sets ?? [])
-    .flatMap((set) => set.drives)
-    .reduce((sum, { missedChanges }) => sum + missedChanges, 0);
+  const all = (state.value.cluster?.sets ?? []).flatMap((set) => set.drives);
+  const drives = all.filter((drive) => drive.state === 'healing');
+  const missed = all.reduce((sum, { missedChanges }) => sum + missedChanges, 0);
   const { itemsHealed, bytesHealed, itemsFailed, queued } = state.value.healing;
   const passing = [
     `Background: ${plural(itemsHealed, 'version')}, ${formatTightSize(bytesHealed)}`,

@@ -2,7 +2,14 @@
 import stringWidth from 'string-width';
 import { plural, sanitize } from '../../base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
-import { drivesSentence, formatPercent, usageSentence, toleranceSentence } from './cluster-summary.js';
+import {
+  drivesSentence,
+  endOf,
+  formatPercent,
+  HEALTH_LABELS,
+  toleranceSentence,
+  usageSentence,
+} from './cluster-summary.js';
 import { formatCallTime, formatRemaining, formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
@@ -87,13 +94,6 @@ function clockText({ clockOffsetMs }: NodeView, paint: Palette): string {
   return Math.abs(clockOffsetMs) >= CLOCK_WARNING_MS ? paint.bad(text) : text;
 }
 
-const HEALTH_WORDS: Readonly<Record<SetHealth, string>> = {
-  healthy: 'healthy',
-  degraded: 'degraded',
-  'no-writes': 'below write quorum',
-  'no-reads': 'below read quorum',
-};
-
 function setLines(set: SetView, width: number, paint: Palette): string[] {
   const { size, parity, online, healing, readQuorum, writeQuorum, readFailuresLeft, writeFailuresLeft } = set;
   const info = [
@@ -103,7 +103,7 @@ function setLines(set: SetView, width: number, paint: Palette): string[] {
     `tolerates ${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes`,
   ];
   return [
-    `Pool ${set.pool + 1}, set ${set.set + 1}: ${healthPaint(set.health, paint)(HEALTH_WORDS[set.health])}`,
+    `Pool ${set.pool + 1}, set ${set.set + 1}: ${healthPaint(set.health, paint)(HEALTH_LABELS[set.health])}`,
     ...wrap(info, width - 2).map((line) => `  ${line}`),
     ...driveLines(set.drives, width, paint),
   ];
@@ -114,7 +114,7 @@ function driveLines(drives: readonly DriveView[], width: number, paint: Palette)
   const rows = drives.map((drive) => [
     dot(drive.state, paint),
     drive.slot < 0 ? '-' : String(drive.slot + 1),
-    shorten(drive.endpoint === '' ? '(none)' : drive.endpoint, isWide ? 60 : 34),
+    endOf(drive.endpoint === '' ? '(none)' : drive.endpoint, isWide ? 60 : 34),
     statePaint(drive.state, paint)(stateText(drive)),
     drive.totalBytes === undefined
       ? ''
@@ -208,12 +208,6 @@ function cut(line: string, width: number): string {
   const characters = [...line];
   while (characters.length > 0 && stringWidth(characters.join('')) > width - 1) characters.pop();
   return `${characters.join('')}…`;
-}
-
-/** Keeps the end, which tells drives apart. */
-function shorten(text: string, width: number): string {
-  const characters = [...text];
-  return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
 }
 
 /** Joins the parts into as few lines as possible. */

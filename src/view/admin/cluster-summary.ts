@@ -1,6 +1,6 @@
 /** The summary lines at the top of every cluster view. */
 import { plural } from '../../base/index.js';
-import type { ClusterState } from '../../operations/index.js';
+import type { ClusterState, SetHealth } from '../../operations/index.js';
 import { formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 
@@ -56,4 +56,17 @@ export function replicationSentence({ replication = [] }: ClusterState): string 
 /** `25%`. */
 export function formatPercent(part: number, whole: number): string {
   return `${whole === 0 ? 0 : Math.round((part * 100) / whole)}%`;
+}
+
+export const HEALTH_LABELS: Readonly<Record<SetHealth, string>> = {
+  healthy: 'healthy',
+  degraded: 'degraded',
+  'no-writes': 'below write quorum',
+  'no-reads': 'below read quorum',
+};
+
+/** Truncates the start of a text whose end is the distinctive part, as that of a drive's path: `…/export1`. */
+export function endOf(text: string, width: number): string {
+  const characters = [...text];
+  return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
 }

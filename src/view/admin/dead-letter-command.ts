@@ -3,7 +3,7 @@ import { Flags, type Command } from '@oclif/core';
 
 import { plural, sanitize, UsageError } from '../../base/index.js';
 import type { DeadLetterEntry, DeadLetterPage, NodeFailure } from '../../client/index.js';
-import { argument } from '../cli/command.js';
+import { argument, type FlagValues } from '../cli/command.js';
 import { Failure, failWith } from '../cli/failure.js';
 import { formatTime } from '../output/time.js';
 import { AdminCommand, type AdminTarget } from './admin-command.js';
@@ -17,11 +17,6 @@ export const deadLetterFlags = {
   id: Flags.string({ description: 'ID of an event; can be repeated', multiple: true, multipleNonGreedy: true }),
   all: Flags.boolean({ description: 'select all events' }),
 };
-
-interface Selection {
-  readonly id?: readonly string[] | undefined;
-  readonly all: boolean;
-}
 
 export abstract class DeadLetterCommand<T extends typeof Command> extends AdminCommand<T> {
   protected async list(): Promise<void> {
@@ -42,7 +37,10 @@ export abstract class DeadLetterCommand<T extends typeof Command> extends AdminC
     if (count === 0 && !this.flags.json) this.print('There are no dead letters.');
   }
 
-  protected async change(action: 'replay' | 'remove', { id: ids, all }: Selection): Promise<void> {
+  protected async change(
+    action: 'replay' | 'remove',
+    { id: ids, all }: FlagValues<typeof deadLetterFlags>,
+  ): Promise<void> {
     if (all === (ids !== undefined))
       throw new UsageError('Specify either --id or --all.', '`mts event dead-letter list` shows the IDs.');
     const { admin, arn } = await this.#server();

@@ -12,7 +12,7 @@ export type HealColour = 'green' | 'yellow' | 'red' | 'grey';
 /** Green: all drives have the item. Yellow: enough have it. Red: too few have it. Grey: unknown. */
 export function healColour(item: HealResultItem, drives: readonly HealResultDrive[]): HealColour {
   if (drives.length === 0) return 'grey';
-  const good = drives.filter(({ state }) => state === 'ok').length;
+  const good = goodOf(drives);
   if (good === drives.length) return 'green';
   return good >= Math.max(1, item.type === 'object' ? (item.dataBlocks ?? 1) : 1) ? 'yellow' : 'red';
 }

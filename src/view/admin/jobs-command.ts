@@ -1,13 +1,11 @@
 /** The base of the commands about background jobs. */
-import { Args, type Command } from '@oclif/core';
+import type { Command } from '@oclif/core';
 import { loadAdmin, type JobsClient } from '../../client/index.js';
+import { argument } from '../cli/command.js';
 import { AdminCommand } from './admin-command.js';
 import type * as view from './jobs.js';
 
-export const jobArguments = {
-  target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-  id: Args.string({ description: 'job ID from `admin jobs list`', ignoreStdin: true }),
-};
+export const jobArguments = { target: argument('ALIAS'), id: argument('job ID from `admin jobs list`') };
 
 export abstract class JobsCommand<T extends typeof Command> extends AdminCommand<T> {
   protected async jobs(alias: string): Promise<JobsClient> {

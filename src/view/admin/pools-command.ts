@@ -1,17 +1,15 @@
 /** The base of the decommission and rebalance commands. */
-import { Args, Flags, type Command } from '@oclif/core';
+import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { isS3Error, loadAdmin, type JobDetails, type MovePlan, type PoolsClient } from '../../client/index.js';
-import { Failure } from '../cli/failure.js';
+import { argument } from '../cli/command.js';
+import { Failure, failWith } from '../cli/failure.js';
 import { AdminCommand } from './admin-command.js';
 import type * as PoolsView from './pools.js';
 
 export const poolArguments = {
-  target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-  pool: Args.string({
-    description: "the pool's drive argument, exactly as the server was given it",
-    ignoreStdin: true,
-  }),
+  target: argument('ALIAS'),
+  pool: argument("the pool's drive argument, exactly as the server was given it"),
 };
 
 export const dryRunFlag = {
@@ -24,9 +22,7 @@ export abstract class PoolsCommand<T extends typeof Command> extends AdminComman
     const { admin, alias: name, path } = await this.target(alias);
     if (path !== '')
       throw new UsageError(`Pools hold all buckets, so \`${path}\` cannot be selected.`, `Specify only \`${name}\`.`);
-    return call(new (await loadAdmin()).PoolsClient(admin.s3)).catch((error: unknown) => {
-      throw new Failure(failure, error);
-    });
+    return call(new (await loadAdmin()).PoolsClient(admin.s3)).catch(failWith(failure));
   }
 
   /** The details of the job behind a status. Undefined on MinIO, and without the permission to see them. */

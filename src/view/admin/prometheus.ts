@@ -1,8 +1,9 @@
 /** What `admin prometheus` prints: a scrape configuration, and metrics as JSON. */
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { metricsPath, type MetricKind, type MetricsEndpoint } from '../../client/index.js';
 import type { MetricFamily } from '../../operations/index.js';
+import { argument } from '../cli/command.js';
 
 const V2_TYPES: readonly MetricKind[] = ['cluster', 'node', 'bucket', 'resource'];
 const V3_TYPES = 'api audit cluster debug ilm logger notification replication scanner system'.split(' ');
@@ -10,11 +11,8 @@ const V3_BUCKET_TYPES = ['api', 'replication'];
 
 /** The alias and the metrics type. */
 export const metricArguments = {
-  target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-  kind: Args.string({
-    description: `v2: cluster (default), node, bucket or resource; v3: ${V3_TYPES.join(', ')} (default: all)`,
-    ignoreStdin: true,
-  }),
+  target: argument('ALIAS'),
+  kind: argument(`v2: cluster (default), node, bucket or resource; v3: ${V3_TYPES.join(', ')} (default: all)`),
 };
 
 export const metricFlags = {

@@ -9,7 +9,7 @@ import {
   type RemoteLocation,
 } from '../../operations/index.js';
 import { asBucket } from './anonymous.js';
-import { argument, MtsCommand } from '../cli/command.js';
+import { argument, MtsCommand, type FlagValues } from '../cli/command.js';
 
 export const versionFlags = {
   recursive: Flags.boolean({ char: 'r', description: 'apply to all objects under a prefix' }),
@@ -24,12 +24,7 @@ export const versionFlags = {
 export const bypassFlag = Flags.boolean({ description: 'bypass governance-mode retention' });
 export const objectArgument = argument('ALIAS/BUCKET/OBJECT');
 
-export interface VersionFlags {
-  readonly recursive: boolean;
-  readonly 'version-id'?: string | undefined;
-  readonly rewind?: string | undefined;
-  readonly versions: boolean;
-}
+export type VersionFlags = FlagValues<typeof versionFlags>;
 
 export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T> {
   /** Runs `work` for each selected version. Reports failures and continues. */

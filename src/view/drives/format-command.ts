@@ -1,8 +1,8 @@
 /** The base of commands that inspect drives locally, through a server, or over SSH. */
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
-import type { Session, SshOptions } from '../../operations/index.js';
-import { MtsCommand } from '../cli/command.js';
+import type { SourceAccess } from '../../offline/index.js';
+import { MtsCommand, type FlagValues } from '../cli/command.js';
 
 export const formatFlags = {
   'ssh-key': Flags.string({
@@ -19,24 +19,9 @@ export const formatFlags = {
   timeout: Flags.integer({ description: 'seconds to wait for a host to respond', default: 10, min: 1, max: 600 }),
 };
 
-interface LocationAccess {
-  readonly session: Session;
-  readonly ssh: SshOptions;
-  readonly credentials: { readonly accessKey: string; readonly secretKey: string };
-  readonly layout: readonly string[];
-  readonly signal: AbortSignal;
-}
-
-type FormatFlags = {
-  readonly 'ssh-key'?: string[] | undefined;
-  readonly 'ssh-jump'?: string | undefined;
-  readonly 'ssh-known-hosts'?: string | undefined;
-  readonly timeout: number;
-};
-
 export abstract class FormatCommand<T extends typeof Command> extends MtsCommand<T> {
   /** Options for accessing remote drives. Throws a UsageError if only one of the root user and password is set. */
-  protected access(flags: FormatFlags, layout: readonly string[] = []): LocationAccess {
+  protected access(flags: FlagValues<typeof formatFlags>, layout: readonly string[] = []): SourceAccess {
     const {
       MINIO_ROOT_USER: user,
       MINIO_ROOT_PASSWORD: secret,

@@ -1,5 +1,6 @@
 /** The report of `rescue scan` as a self-contained HTML page: the counts, and a chart of drives x objects. */
 import type { DamageMapColumn } from '../../offline/index.js';
+import { NO_COLOURS } from '../output/terminal.js';
 import { rescueSentence, type ShownProblem, type ShownScan } from './rescue.js';
 import { formatSize } from '../output/size.js';
 import { formatTime } from '../output/time.js';
@@ -21,21 +22,6 @@ const GOOD = '#2e8b57';
 const LOST = '#b3261e';
 const NONE = '#e3e7ea';
 
-const PLAIN = (text: string): string => text;
-const NO_PAINT = {
-  time: PLAIN,
-  size: PLAIN,
-  storageClass: PLAIN,
-  folder: PLAIN,
-  version: PLAIN,
-  deleted: PLAIN,
-  good: PLAIN,
-  bad: PLAIN,
-  strong: PLAIN,
-  itemError: PLAIN,
-  fatalError: PLAIN,
-};
-
 export function rescuePage(page: RescuePage): string {
   const { report, sets, strays, problems, problemCount, createdAt } = page;
   const buckets = [...report.buckets, ['system objects', report.system] as const].map(
@@ -51,7 +37,7 @@ export function rescuePage(page: RescuePage): string {
       ? `<p>${problemCount - problems.length} more are not shown; <code>mts rescue scan --json</code> lists all.</p>`
       : '';
   return `<!doctype html><html lang="en"><head><meta charset="utf-8"><title>Drive recovery report</title><style>${STYLE}</style></head><body>
-<h1>Drive recovery report</h1><p>${escape(rescueSentence(report, NO_PAINT))} Scanned at ${escape(formatTime(createdAt))}.</p>
+<h1>Drive recovery report</h1><p>${escape(rescueSentence(report, NO_COLOURS))} Scanned at ${escape(formatTime(createdAt))}.</p>
 <h2>Drives and objects</h2>${damageMap(page)}
 <p class="key"><span style="background:${GOOD}"></span>all shards present<span style="background:${mixed(0.5)}"></span>shards of half of the objects<span style="background:${LOST}"></span>no shards<span style="background:${NONE}"></span>not in this erasure set. In the bottom row, red marks lost objects and yellow marks degraded objects (readable, but missing from some drives).</p>
 <h2>Drives</h2><table><tr><th>Drive</th><th>Position</th><th>Note</th></tr>${sets.flatMap((set) => set.drives.map(({ path, slot, remark }) => `<tr><td>${escape(path)}</td><td>${escape(set.name)}, ${slot === undefined ? 'position unknown' : `drive ${slot + 1} of ${set.size}`}</td><td>${escape(remark)}</td></tr>`)).join('')}${strays.map(({ path, remark }) => `<tr><td>${escape(path)}</td><td class="bad">unknown</td><td>${escape(remark)}</td></tr>`).join('')}</table>

@@ -39,25 +39,13 @@ const together = (names: readonly string[]): string[] =>
 const section = (blanks: number, heading: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [...indented(blanks, [heading]), ...indented(blanks + 2, names)];
 
+const entityFlag = (char: 'u' | 'g' | 'p', description: string) =>
+  Flags.string({ char, multiple: true, multipleNonGreedy: true, description });
+
 export const entityFlags = {
-  user: Flags.string({
-    char: 'u',
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'list the policies of this user',
-  }),
-  group: Flags.string({
-    char: 'g',
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'list the policies of this group',
-  }),
-  policy: Flags.string({
-    char: 'p',
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'list the users and groups that have this policy',
-  }),
+  user: entityFlag('u', 'list the policies of this user'),
+  group: entityFlag('g', 'list the policies of this group'),
+  policy: entityFlag('p', 'list the users and groups that have this policy'),
 };
 
 export function entitiesText(entities: PolicyEntities): string {

@@ -4,14 +4,8 @@ import { plural } from '../../base/index.js';
 /** `3 days`, `5 hours`, `40 seconds`: the largest unit alone, as mc shows an uptime. */
 export function formatRoughDuration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
-  for (const [unit, size] of [
-    ['day', 86_400],
-    ['hour', 3600],
-    ['minute', 60],
-  ] as const) {
-    if (seconds >= size) return plural(Math.floor(seconds / size), unit);
-  }
-  return plural(seconds, 'second');
+  const [unit, size] = CALENDAR.find(([, size]) => size <= 86_400 && seconds >= size) ?? ['second', 1];
+  return plural(Math.floor(seconds / size), unit);
 }
 
 /** `7 months from now`, `2 days ago`: the largest unit alone. */

@@ -32,7 +32,7 @@ export interface Palette {
 }
 
 const plain: Paint = (text) => text;
-const NO_COLOURS: Palette = {
+export const NO_COLOURS: Palette = {
   time: plain,
   size: plain,
   storageClass: plain,

@@ -1,4 +1,5 @@
 /** Times as mc shows them. */
+import { plural } from '../../base/index.js';
 import { zoneName as nameOfZone } from '../../operations/index.js';
 
 const two = (value: number): string => String(value).padStart(2, '0');
@@ -29,12 +30,11 @@ export function formatJsonTime(date: Date): string {
 /** `7 days 0 hours 0 minutes 0 seconds`. */
 export function formatLongDuration(ms: number): string {
   const seconds = Math.floor(ms / 1000);
-  const count = (value: number, word: string): string => `${value} ${word}${value === 1 ? '' : 's'}`;
   const all = [
-    count(Math.floor(seconds / 86_400), 'day'),
-    count(Math.floor(seconds / 3600) % 24, 'hour'),
-    count(Math.floor(seconds / 60) % 60, 'minute'),
-    count(seconds % 60, 'second'),
+    plural(Math.floor(seconds / 86_400), 'day'),
+    plural(Math.floor(seconds / 3600) % 24, 'hour'),
+    plural(Math.floor(seconds / 60) % 60, 'minute'),
+    plural(seconds % 60, 'second'),
   ];
   return all.slice(all.findIndex((text) => !text.startsWith('0 '))).join(' ') || '0 seconds';
 }
