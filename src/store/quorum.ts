@@ -1,7 +1,14 @@
 /**
  * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
  */
-import { isStorageError, StorageError, unlessStorageError, type StorageErrorCode } from '../base/index.js';
+import {
+  getOrInsert,
+  groupBy,
+  isStorageError,
+  StorageError,
+  unlessStorageError,
+  type StorageErrorCode,
+} from '../base/index.js';
 import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../cluster/index.js';
 import {
   NULL_VERSION_ID,
@@ -274,12 +281,14 @@ function quorumsOf(
  * on the fields that reads depend on, and the most frequent metadata wins.
  */
 function agreeOnRecord(holders: readonly Holder[], quorum: number): AgreedVersion | undefined {
-  const first = holders[0];
-  if (first === undefined) return undefined;
-  if (holders.every(({ entry }) => sameBytes(entry.header.signature, first.entry.header.signature)))
-    return representative(holders);
+  if (haveOneSignature(holders)) return representative(holders);
   const group = sameContent(holders).find(({ length }) => length >= quorum);
   return group && mostFrequentRecord(group);
+}
+
+function haveOneSignature(holders: readonly Pick<Holder, 'entry'>[]): boolean {
+  const first = holders[0]?.entry.header.signature;
+  return first === undefined || holders.every(({ entry }) => sameBytes(entry.header.signature, first));
 }
 
 /** Holders with decodable records, grouped by the fields that reads depend on. */
@@ -287,11 +296,7 @@ function sameContent(holders: readonly Holder[]): Holder[][] {
   const byContent = new Map<string, Holder[]>();
   for (const holder of holders) {
     const version = decodeOrUndefined(holder.entry);
-    if (version === undefined) continue;
-    const content = contentOf(version);
-    const known = byContent.get(content);
-    if (known === undefined) byContent.set(content, [holder]);
-    else known.push(holder);
+    if (version !== undefined) getOrInsert(byContent, contentOf(version), () => []).push(holder);
   }
   return [...byContent.values()];
 }
@@ -305,19 +310,8 @@ function mostFrequentRecord(group: readonly Holder[]): AgreedVersion | undefined
  * The largest group of a version's holders with identical records: metadata can be stale, and xl.json has no checksum.
  */
 export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders: readonly T[]): readonly T[] {
-  const [first] = holders;
-  if (
-    first === undefined ||
-    holders.every(({ entry }) => sameBytes(entry.header.signature, first.entry.header.signature))
-  )
-    return holders;
-  const byIdentity = new Map<string, T[]>();
-  for (const holder of holders) {
-    const identity = entryIdentity(holder.entry).join();
-    const alike = byIdentity.get(identity);
-    if (alike === undefined) byIdentity.set(identity, [holder]);
-    else alike.push(holder);
-  }
+  if (haveOneSignature(holders)) return holders;
+  const byIdentity = groupBy(holders, ({ entry }) => entryIdentity(entry).join());
   const [most = holders] = [...byIdentity.values()].sort((a, b) => b.length - a.length);
   return most;
 }
@@ -328,11 +322,7 @@ export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders:
  */
 export function heldVersions(responses: readonly DriveVersions[]): AgreedVersion[] {
   return [...groupVersions(responses, undefined)].flatMap(({ holders }) => {
-    const [first] = holders;
-    const isSame =
-      first !== undefined &&
-      holders.every(({ entry }) => sameBytes(entry.header.signature, first.entry.header.signature));
-    if (isSame) return representative(holders) ?? [];
+    if (haveOneSignature(holders)) return representative(holders) ?? [];
     const groups = sameContent(holders).sort((a, b) => b.length - a.length);
     return groups.flatMap((group) => mostFrequentRecord(group) ?? []);
   });

@@ -33,8 +33,8 @@ import type { ScanHook } from './scan/hooks.js';
 import { openVisitors } from './scan/visitors.js';
 import { DEFAULT_SPEEDS } from './speeds.js';
 import { systemObjects } from './system-objects.js';
-import { StoreTiering } from './tier/tiering.js';
-import type { TierEvent, Tiering } from './tier/types.js';
+import { StoreTiering, type TieringOptions } from './tier/tiering.js';
+import type { Tiering } from './tier/types.js';
 import { importVersion, type ImportOptions } from './transfer/import-version.js';
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
@@ -45,6 +45,7 @@ import { recover, type RecoveryReport } from './write/recovery.js';
 export interface StoreOptions
   extends
     Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'>,
+    Pick<TieringOptions, 'onTierEvent' | 'forwardTierWork'>,
     Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'> {
   /** Notifies other servers on the same drives that a bucket changed. Resolves when all reachable ones know. */
   readonly announceBucket?: (bucket: string) => Promise<void>;
@@ -66,9 +67,6 @@ export interface StoreOptions
   readonly onRecorded?: RecorderOptions['onRecorded'];
   /** Reads tiered objects, which are unreadable without it. */
   readonly tiers?: Tiers | undefined;
-  readonly onTierEvent?: ((event: TierEvent) => Promise<void>) | undefined;
-  /** In a request worker: passes tier work on to the node's process. */
-  readonly forwardTierWork?: Tiering['notify'];
   /** In a request worker: the quota ledgers of its node. */
   readonly quotas?: QuotaLedgers;
 }
@@ -219,7 +217,11 @@ export function createStore(options: StoreOptions): Store {
       if (options?.abandonedMs === undefined) await healing.prepare();
       return report;
     },
-    forgetBucket: (bucket) => forgetBucket(bucket, checked, settings, quotas),
+    forgetBucket(bucket) {
+      checked.forget(bucket);
+      settings.forget(bucket);
+      void quotas.bucketChanged(bucket);
+    },
     reported: {
       changed: () => activity.change(),
       damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
@@ -231,12 +233,6 @@ export function createStore(options: StoreOptions): Store {
       for (const pool of deployment.pools) for (const set of pool.sets) await context.driveQueues.idle(set.drives);
     },
   };
-}
-
-function forgetBucket(bucket: string, checked: RecentlyChecked, settings: BucketSettingsFile, quotas: Quotas): void {
-  checked.forget(bucket);
-  settings.forget(bucket);
-  void quotas.bucketChanged(bucket);
 }
 
 function listingsOf(
@@ -279,7 +275,6 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
     lockTime: new LockTime(options.clock),
     leavingPools: () => poolStates.current(),
     inUse: () => poolStates.inUse(),
-    lifecycleDayMs: options.lifecycleDayMs,
   };
 }
 

@@ -42,13 +42,7 @@ export async function requestFormat(drive: Drive): Promise<FormatResponse> {
 }
 
 async function hasRustFsData(drive: Drive): Promise<boolean> {
-  try {
-    await drive.statVolume(RUSTFS_VOLUME);
-    return true;
-  } catch (error) {
-    if (isStorageError(error, 'volume-not-found')) return false;
-    throw error;
-  }
+  return (await orUndefined(drive.statVolume(RUSTFS_VOLUME), 'volume-not-found')) !== undefined;
 }
 
 /** Interprets a drive's format.json, which does not show whether the drive is empty. */

@@ -1,4 +1,5 @@
 /** Checks that all nodes of a cluster were started with the same drives in the same order. */
+import { plural } from '../../base/index.js';
 import type { NamedLayout } from '../identity/pool-format.js';
 import type { ClusterLayout } from './endpoints.js';
 
@@ -17,13 +18,13 @@ export function layoutDifference(layout: ClusterLayout, node: string, facts: unk
   const us = `node ${layout.nodes.find(({ isThisNode }) => isThisNode)?.name ?? ''}`;
   const others = Array.isArray(facts) ? (facts as Partial<NamedLayout>[]) : [];
   if (others.length !== own.length)
-    return `node ${node} was started with ${count(others.length, 'pool')}, ${us} with ${count(own.length, 'pool')}; start all nodes with the same arguments`;
+    return `node ${node} was started with ${plural(others.length, 'pool')}, ${us} with ${plural(own.length, 'pool')}; start all nodes with the same arguments`;
   for (const [index, pool] of own.entries()) {
     const other = others[index];
     const drives = Array.isArray(other?.drives) ? other.drives : [];
     const which = own.length === 1 ? '' : ` for pool ${index + 1}`;
     if (drives.length !== pool.drives.length)
-      return `node ${node} was started with ${count(drives.length, 'drive')}${which}, ${us} with ${count(pool.drives.length, 'drive')}; start all nodes with the same arguments`;
+      return `node ${node} was started with ${plural(drives.length, 'drive')}${which}, ${us} with ${plural(pool.drives.length, 'drive')}; start all nodes with the same arguments`;
     const position = pool.drives.findIndex((drive, slot) => drive !== drives[slot]);
     if (position >= 0) {
       return `node ${node} has ${String(drives[position])} as drive ${position + 1}${which}, ${us} has ${pool.drives[position] ?? ''}; start all nodes with the same arguments in the same order`;
@@ -36,8 +37,4 @@ export function layoutDifference(layout: ClusterLayout, node: string, facts: unk
     }
   }
   return undefined;
-}
-
-function count(number: number, noun: string): string {
-  return `${number} ${noun}${number === 1 ? '' : 's'}`;
 }

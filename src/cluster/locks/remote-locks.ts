@@ -1,4 +1,5 @@
 /** RPC client and handlers for the nodes' lock tables. Votes use the control connection, which never waits behind data. */
+import { isRecord } from '../../base/index.js';
 import { PeerError, type Caller, type Peer, type PeerService } from '../../net/index.js';
 import type { LockClaim, LockOwner, LockTable, LockVote, LockVoter } from './lock-table.js';
 
@@ -73,9 +74,7 @@ function waitIn(payload: unknown): number {
 }
 
 function field(value: unknown, name: string): unknown {
-  return typeof value === 'object' && value !== null && name in value
-    ? (value as Record<string, unknown>)[name]
-    : undefined;
+  return isRecord(value) ? value[name] : undefined;
 }
 
 function malformed(node: string): PeerError {

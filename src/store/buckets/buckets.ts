@@ -30,33 +30,29 @@ export interface BucketsOptions {
 type MakeOptions = Parameters<ObjectStore['makeBucket']>[1];
 
 export class Buckets {
-  readonly #options: BucketsOptions;
-
-  constructor(options: BucketsOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly options: BucketsOptions) {}
 
   /** The sets that decide which buckets exist. */
   async #sets(): Promise<ErasureSet[]> {
-    const { context } = this.#options;
+    const { context } = this.options;
     await context.leavingPools();
     return allSets(inUse(context));
   }
 
   /** MinIO still reads the directories in decommissioned pools, so those that are online follow each change. */
   async #inEmptiedPools(sets: readonly ErasureSet[], call: (drive: Drive) => Promise<void>): Promise<void> {
-    const others = allSets(this.#options.context.deployment).filter((set) => !sets.includes(set));
+    const others = allSets(this.options.context.deployment).filter((set) => !sets.includes(set));
     await Promise.all(others.map((set) => onMostDrives(set, call)));
   }
 
   /** Throws bucket-exists, bucket-name-invalid, write-quorum, storage-full. */
   async make(bucket: string, options: MakeOptions): Promise<void> {
     checkNewBucketName(bucket);
-    return this.#options.exclusively(bucket, () => this.#make(bucket, options));
+    return this.options.exclusively(bucket, () => this.#make(bucket, options));
   }
 
   async #make(bucket: string, options: MakeOptions): Promise<void> {
-    const { context, settings } = this.#options;
+    const { context, settings } = this.options;
     const sets = await this.#sets();
     if (await this.#exists(sets, bucket)) {
       // An interrupted creation may have reached only some of the sets.
@@ -94,7 +90,7 @@ export class Buckets {
       isDoubtful ||= present > 0 && set.size - absent >= halfOf(set.size);
     }
     // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
-    return isDoubtful && this.#options.settings.isThere(bucket);
+    return isDoubtful && this.options.settings.isThere(bucket);
   }
 
   async #removeSettings(sets: readonly ErasureSet[], bucket: string): Promise<void> {
@@ -105,7 +101,7 @@ export class Buckets {
   /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
   async import(bucket: string, settings: BucketSettings): Promise<void> {
     await orUndefined(this.make(bucket, {}), 'bucket-exists');
-    await this.#options.settings.restore(bucket, settings);
+    await this.options.settings.restore(bucket, settings);
   }
 
   /** Buckets by name; a directory that only a few drives have is a leftover. Throws read-quorum. */
@@ -131,11 +127,11 @@ export class Buckets {
         else if (presence === 'unknown') doubtful.add(name);
       }
     }
-    for (const name of doubtful) if (!names.has(name) && (await this.#options.settings.isThere(name))) names.add(name);
+    for (const name of doubtful) if (!names.has(name) && (await this.options.settings.isThere(name))) names.add(name);
     return Promise.all(
       [...names].sort().map(async (name): Promise<BucketInfo> => ({
         name,
-        createdMs: (await this.#options.settings.read(name)).createdMs,
+        createdMs: (await this.options.settings.read(name)).createdMs,
       })),
     );
   }
@@ -167,22 +163,22 @@ export class Buckets {
         throw quorumError('read-quorum', 'Looking up the bucket', bucket, set, outcomes);
       isDoubtful ||= presence === 'unknown';
     }
-    if (isDoubtful && (await this.#options.settings.isThere(bucket))) return;
+    if (isDoubtful && (await this.options.settings.isThere(bucket))) return;
     throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
   }
 
   /** Throws bucket-not-found, bucket-not-empty, bucket-locked, write-quorum. */
   remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
-    return this.#options.exclusively(bucket, () => this.#remove(bucket, options));
+    return this.options.exclusively(bucket, () => this.#remove(bucket, options));
   }
 
   async #remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
-    const { context } = this.#options;
+    const { context } = this.options;
     await this.check(bucket);
     if (options.force) await this.#refuseLocked(bucket);
     else if (!(await isEmpty(context, bucket)))
       throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
-    if (!options.force) await settleTombstones(context, bucket, await this.#options.settings.read(bucket));
+    if (!options.force) await settleTombstones(context, bucket, await this.options.settings.read(bucket));
     const isJournaled = await journalRemoteObjects(context, bucket);
     if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
     const sets = await this.#sets();
@@ -217,7 +213,7 @@ export class Buckets {
     }
     await this.#inEmptiedPools(sets, (drive) => drive.deleteVolume(bucket, options));
     await this.#removeSettings(allSets(context.deployment), bucket);
-    await this.#options.settings.remove(bucket);
+    await this.options.settings.remove(bucket);
     await removeUploads(context, bucket).catch((error: unknown) => {
       if (!isStorageError(error)) throw error;
       context.log.warn('the multipart uploads of a deleted bucket remain until they expire', {
@@ -228,7 +224,7 @@ export class Buckets {
   }
 
   async #refuseLocked(bucket: string): Promise<void> {
-    if (!(await this.#options.settings.read(bucket)).objectLockEnabled) return;
+    if (!(await this.options.settings.read(bucket)).objectLockEnabled) return;
     throw new StorageError(
       'bucket-locked',
       `The bucket ${bucket} has object lock enabled and can be deleted only when it is empty.`,

@@ -5,7 +5,7 @@
 import { settingsOf, type BucketSettings } from '../../bucket/index.js';
 import { open, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isStorageError, StorageError, unlessStorageError } from '../../base/index.js';
+import { orUndefined, StorageError, unlessStorageError } from '../../base/index.js';
 import {
   NULL_VERSION_ID,
   SYSTEM_VOLUME,
@@ -124,7 +124,7 @@ export class FsStore implements FsReads {
         return { objects, prefixes, isTruncated: true, ...(next !== undefined && { next }) };
       if (rolledUp !== undefined) prefixes.push(rolledUp);
       else {
-        const info = await this.stat(bucket, key, {}).catch(ifGone);
+        const info = await orUndefined(this.stat(bucket, key, {}), 'object-not-found');
         if (info === undefined) continue;
         objects.push(info);
       }
@@ -237,9 +237,4 @@ async function* readRange(
   } finally {
     await handle.close().catch(() => undefined);
   }
-}
-
-function ifGone(error: unknown): undefined {
-  if (isStorageError(error, 'object-not-found')) return undefined;
-  throw error;
 }

@@ -6,9 +6,7 @@ import { outcomeOf } from '../outcomes.js';
 
 export interface DriveCapacity {
   readonly hasBytes: number;
-  readonly freeBytes: number;
   readonly hasFiles: number;
-  readonly freeFiles: number;
   /** The lowest usage among the other drives, whose file systems may also hold unrelated files. 0 if unknown. */
   readonly needsBytes: number;
   readonly needsFiles: number;
@@ -25,12 +23,10 @@ export async function capacityOf(set: ErasureSet, drive: Drive): Promise<DriveCa
   );
   const infos = others.flatMap((info) => (info.ok ? [info.value] : []));
   const least = (of: (info: DriveInfo) => number): number => (infos.length === 0 ? 0 : Math.min(...infos.map(of)));
-  const { usedBytes, freeBytes, totalInodes, freeInodes } = own.value;
+  const { usedBytes, freeBytes, totalInodes } = own.value;
   return {
     hasBytes: usedBytes + freeBytes,
-    freeBytes,
     hasFiles: totalInodes,
-    freeFiles: freeInodes,
     needsBytes: least((info) => info.usedBytes),
     needsFiles: least((info) => info.totalInodes - info.freeInodes),
   };

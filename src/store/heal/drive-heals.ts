@@ -1,4 +1,5 @@
 /** Finds drives that need a rebuild and rebuilds the local ones, one per set at a time. Keeps all healing trackers. */
+import { getOrInsert } from '../../base/index.js';
 import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import type { HealingTracker } from '../../format/index.js';
@@ -52,8 +53,7 @@ export class DriveHeals {
 
   /** Blocked rebuilds are retried with backoff, and immediately when the drive's free space changes. */
   async #nextRound(set: ErasureSet): Promise<Retries> {
-    const retries = this.#retries.get(set) ?? new Retries();
-    this.#retries.set(set, retries);
+    const retries = getOrInsert(this.#retries, set, () => new Retries());
     const rooms = set.drives.map(async (drive) => {
       if (drive === undefined || !this.options.problems.isBlocked(drive)) return '';
       const info = await outcomeOf(drive.info());

@@ -7,7 +7,7 @@
  *
  * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
  */
-import { StorageError, type Clock, type Log } from '../../base/index.js';
+import { orUndefined, StorageError, type Clock, type Log } from '../../base/index.js';
 import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -138,14 +138,8 @@ function pathOf(slot: number): string {
 }
 
 async function read(drive: Drive, slot: number): Promise<number> {
-  const outcome = await outcomeOf(drive.readFile(SYSTEM_VOLUME, pathOf(slot)));
-  if (outcome.ok) return Number.parseInt(Buffer.from(outcome.value).toString('latin1'), 10) || 0;
-  if (
-    outcome.error instanceof StorageError &&
-    (outcome.error.code === 'file-not-found' || outcome.error.code === 'volume-not-found')
-  )
-    return 0;
-  throw outcome.error;
+  const bytes = await orUndefined(drive.readFile(SYSTEM_VOLUME, pathOf(slot)), 'file-not-found', 'volume-not-found');
+  return Number.parseInt(Buffer.from(bytes ?? []).toString('latin1'), 10) || 0;
 }
 
 function write(drive: Drive, slot: number, generation: number): Promise<void> {

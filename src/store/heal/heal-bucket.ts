@@ -4,7 +4,7 @@ import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { inUse, withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
-import { failureReason } from './heal-items.js';
+import { failureReason, NO_VERSION } from './heal-items.js';
 import { makeMissingFolder, type OnLostBucket } from './lost-buckets.js';
 import type { HealDrive, HealDriveState, HealItem, HealOptions } from './types.js';
 
@@ -77,11 +77,7 @@ async function lookAtBucket(context: BucketContext, bucket: string, options: Buc
     type: 'bucket',
     bucket,
     object: '',
-    versionId: '',
-    isDeleteMarker: false,
-    size: 0,
-    dataShards: 0,
-    parityShards: 0,
+    ...NO_VERSION,
     drives,
     ...(isUndecided ? UNDECIDED : bucketOutcome(drives, exists, options)),
   };

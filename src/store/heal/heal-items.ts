@@ -60,6 +60,9 @@ export function healItems(
   });
 }
 
+/** The item fields for a bucket, or for an object whose versions are unknown. */
+export const NO_VERSION = { versionId: '', isDeleteMarker: false, size: 0, dataShards: 0, parityShards: 0 } as const;
+
 /** The item fields that describe a drive's failure. */
 export function failureReason(error: unknown): { readonly reason: string; readonly code?: StorageErrorCode } {
   const reason = errorMessage(error);
@@ -84,19 +87,7 @@ function unreadableItem(
     };
   });
   const { outcome, reason } = result ?? { outcome: 'failed', reason: 'no drive has readable metadata for it' };
-  return [
-    {
-      ...named(subject),
-      versionId: '',
-      isDeleteMarker: false,
-      size: 0,
-      dataShards: 0,
-      parityShards: 0,
-      drives,
-      outcome,
-      reason,
-    },
-  ];
+  return [{ ...named(subject), ...NO_VERSION, drives, outcome, reason }];
 }
 
 function isNowhere({ answers }: Survey): boolean {

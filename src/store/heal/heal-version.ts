@@ -1,5 +1,5 @@
 /** Writes a version that the set agrees on to the drives where it is missing, outdated or corrupted. */
-import { StorageError } from '../../base/index.js';
+import { isStorageError, StorageError } from '../../base/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { SYSTEM_VOLUME, withShardIndex } from '../../format/index.js';
@@ -106,12 +106,7 @@ async function replace(
   const stage = (): Promise<Outcome<StageResult>> =>
     outcomeOf(stageOver(drive, transaction, volume, path, change, () => lock.signal.aborted));
   let staged = await stage();
-  if (
-    !staged.ok &&
-    staged.error instanceof StorageError &&
-    staged.error.code === 'volume-not-found' &&
-    volume !== SYSTEM_VOLUME
-  ) {
+  if (!staged.ok && isStorageError(staged.error, 'volume-not-found') && volume !== SYSTEM_VOLUME) {
     // The object has a quorum, so its bucket exists.
     await outcomeOf(makeMissingFolder(set, set.drives.indexOf(drive), volume, onLostBucket));
     staged = await stage();

@@ -3,7 +3,7 @@
  * that took the change (transaction.ts). When the drive is back, each listed object or bucket is healed, and its entry
  * is removed once the drive is up to date. Each server does this for its own drives.
  */
-import { isStorageError, mapInOrder, StorageError, type Log } from '../../base/index.js';
+import { getOrInsert, isStorageError, mapInOrder, StorageError, type Log } from '../../base/index.js';
 import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet, type Locker } from '../../cluster/index.js';
 import type { ChangedName, Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -118,9 +118,7 @@ export class Journal {
   }
 
   #retriesOf(set: ErasureSet): Retries {
-    const retries = this.#retries.get(set) ?? new Retries();
-    this.#retries.set(set, retries);
-    return retries;
+    return getOrInsert(this.#retries, set, () => new Retries());
   }
 
   async #healAll(set: ErasureSet, slot: number): Promise<void> {

@@ -2,13 +2,13 @@
  * Pages of a bucket's listing (S3: ListObjects, ListObjectsV2, ListObjectVersions): the sets of all pools merged by key,
  * rolled up at the delimiter, cut at the limit.
  */
-import { compareKeys, keyAfter, keyAfterPrefix } from '../../base/index.js';
+import { keyAfter, keyAfterPrefix } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
 import { decodeVersion, isBrief, isHidden, readBrief, type Version, type XlVersionEntry } from '../../format/index.js';
 import { unitedVersions } from '../same-version.js';
 import type { ListOptions, ObjectInfo, ObjectListing, ObjectSinks, VersionInfo, VersionListing } from '../types.js';
 import { orderedListing, type Listing } from './ordered-listing.js';
-import { SetListing, type SetEntry } from './set-listing.js';
+import { compareEntries, SetListing, type SetEntry } from './set-listing.js';
 
 /** Entries skipped under one common prefix before the walk is reopened past it, which costs a descent on each drive. */
 const SKIP_MAX = 256;
@@ -64,10 +64,7 @@ class DeploymentListing implements Listing {
     let smallest: SetEntry | undefined;
     for (const { entry } of this.#listings) {
       if (entry === undefined) continue;
-      const order =
-        smallest === undefined
-          ? -1
-          : compareKeys(entry.key, smallest.key) || Number(entry.isPrefix) - Number(smallest.isPrefix);
+      const order = smallest === undefined ? -1 : compareEntries(entry, smallest);
       if (order < 0) smallest = entry;
       else if (order === 0 && smallest !== undefined) smallest = unite(smallest, entry);
     }

@@ -1,5 +1,5 @@
 /** Moves the staged files of a part into its upload's directory. */
-import { StorageError } from '../../base/index.js';
+import { isStorageError, StorageError } from '../../base/index.js';
 import { writeQuorum } from '../../cluster/index.js';
 import { encodePartMeta, type PartMeta } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
@@ -40,9 +40,7 @@ export async function commitPart(
   const outcomes = (await context.driveQueues.outcomes(set.drives, votes, quorum)).map(
     (outcome): Outcome<void> => outcome ?? { ok: false, error: late },
   );
-  const gone = outcomes.filter(
-    (outcome) => !outcome.ok && outcome.error instanceof StorageError && outcome.error.code === 'file-not-found',
-  ).length;
+  const gone = outcomes.filter((outcome) => !outcome.ok && isStorageError(outcome.error, 'file-not-found')).length;
   if (set.size - gone < quorum) {
     throw new StorageError(
       'upload-not-found',

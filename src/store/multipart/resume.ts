@@ -87,15 +87,10 @@ export async function partsAfter(
 /** The current-format upload that continues an old one, if any. Throws read-quorum. */
 export async function findSuccessor(context: StoreContext, upload: Upload): Promise<Upload | undefined> {
   const { ref, set, info } = upload;
-  const found = await findFolder(context, upload, successorFolder(upload));
-  if (found?.version.kind !== 'object') return undefined;
-  return {
-    ref,
-    set,
-    folder: successorFolder(upload),
-    version: found.version,
-    info: uploadInfoOf(ref.key, info.uploadId, found.version),
-  };
+  const folder = successorFolder(upload);
+  const version = (await findFolder(context, upload, folder))?.version;
+  if (version?.kind !== 'object') return undefined;
+  return { ref, set, folder, version, info: uploadInfoOf(ref.key, info.uploadId, version) };
 }
 
 /**

@@ -2,7 +2,7 @@
  * An upload in progress: a directory in the object's set, `.minio.sys/multipart/<SHA-256 of bucket/key>/<name>`, whose
  * xl.meta is the future object (without parts) and whose data dir holds the parts. MinIO uses the same layout.
  */
-import { StorageError } from '../../base/index.js';
+import { isStorageError, StorageError } from '../../base/index.js';
 import { isReplica, type Versioning } from '../../bucket/index.js';
 import { deleteQuorum, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -252,9 +252,7 @@ export async function removeUpload(
     const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, folder));
     if (folder.startsWith(oldUploadsFolder(ref.bucket, '')))
       await removeOldList(drive, folder.slice(0, folder.lastIndexOf('/')));
-    return removed.ok || (removed.error instanceof StorageError && removed.error.code === 'file-not-found')
-      ? { ok: true, value: undefined }
-      : removed;
+    return removed.ok || isStorageError(removed.error, 'file-not-found') ? { ok: true, value: undefined } : removed;
   });
   const quorum = deleteQuorum(set.size);
   const outcomes = await gather(votes, quorum, { ...SHORT_GRACE, isWaitedFor: () => true });

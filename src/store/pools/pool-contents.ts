@@ -1,5 +1,5 @@
 /** Everything in an erasure set that a decommission has to move. */
-import { isStorageError } from '../../base/index.js';
+import { sum, unlessStorageError } from '../../base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { MULTIPART_FOLDER, SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
@@ -48,28 +48,21 @@ export function isToBeMoved(bucket: string, key: string): boolean {
   return !NOT_WALKED.some((name) => key === name || key.startsWith(`${name}/`));
 }
 
-/** Every key that a drive of the set has. Throws read-quorum, aborted. */
+/** Every key that a drive of the set has. Throws read-quorum. */
 export async function* keysToMove(
   set: ErasureSet,
   ranges: readonly WalkRange[],
-  signal?: AbortSignal,
 ): AsyncGenerator<SetKey & { readonly bucket: string }, void> {
   for (const { bucket, prefix = '' } of ranges) {
     const drives = set.drives.flatMap((drive) => (drive?.state === 'online' && !set.isHealing(drive) ? [drive] : []));
-    const options = { prefix, from: '', drives, drivesMin: halfOf(set.size), signal };
+    const options = { prefix, from: '', drives, drivesMin: halfOf(set.size) };
     for await (const key of keysOfSet(set, bucket, options)) if (isToBeMoved(bucket, key.key)) yield { ...key, bucket };
   }
 }
 
 /** The stored bytes of a key's versions. A record that cannot be decoded counts as empty. */
 export function listedBytes(versions: readonly XlVersionEntry[]): number {
-  let bytes = 0;
-  for (const entry of versions) {
-    try {
-      bytes += storedBytes(decodeVersion(entry));
-    } catch (error) {
-      if (!isStorageError(error, 'metadata-corrupt')) throw error;
-    }
-  }
-  return bytes;
+  return sum(
+    versions.map((entry) => unlessStorageError(() => storedBytes(decodeVersion(entry)), 'metadata-corrupt') ?? 0),
+  );
 }

@@ -2,7 +2,7 @@
  * MinIO's records of the pools. `.minio.sys/pool.bin` has the drive arguments and the decommission state of each pool,
  * and every pool has a copy. `.minio.sys/rebalance.bin` is in the first pool only.
  */
-import { assert, isStorageError } from '../../base/index.js';
+import { assert, isStorageError, orUndefined } from '../../base/index.js';
 import { LocalLocker, type Pool, type PoolList } from '../../cluster/index.js';
 import {
   SYSTEM_VOLUME,
@@ -38,7 +38,7 @@ export async function readPoolList(
     notices: { damaged: () => undefined },
     lockTime: new LockTime(tools.clock),
   };
-  return readCopy(withPool(context, pool)).catch(ifUnreadable);
+  return orUndefined(readCopy(withPool(context, pool)));
 }
 
 /** Records the current arguments in each pool. A single pool needs no list, unless it is the last of several. */
@@ -46,7 +46,7 @@ export async function rememberPools(context: StoreContext): Promise<void> {
   const { pools } = context.deployment;
   const names = JSON.stringify(pools.map(({ commandLine }) => commandLine));
   const readAll = (): Promise<(PoolList | undefined)[]> =>
-    Promise.all(pools.map((pool) => readCopy(withPool(context, pool)).catch(ifUnreadable)));
+    Promise.all(pools.map((pool) => orUndefined(readCopy(withPool(context, pool)))));
   const isCurrent = (copy: PoolList | undefined): boolean =>
     JSON.stringify(copy?.pools.map(({ commandLine }) => commandLine)) === names;
   const warn = ({ commandLine, index }: Pool, error: unknown): void => {
@@ -115,10 +115,7 @@ export function updateRebalance(
   change: (current: Rebalance | undefined) => Rebalance | undefined,
 ): Promise<Rebalance | undefined> {
   return withLock(context, `${SYSTEM_VOLUME}/${REBALANCE_PATH}.lock`, async (lock) => {
-    const current = await readRebalance(context).catch((error: unknown) => {
-      if (!isStorageError(error, 'metadata-corrupt')) throw error;
-      return undefined;
-    });
+    const current = await orUndefined(readRebalance(context), 'metadata-corrupt');
     const next = change(current);
     await lock.check();
     if (next !== undefined && next !== current)
@@ -145,11 +142,6 @@ async function readCopy(context: StoreContext): Promise<PoolList | undefined> {
 
 function writeCopy(context: StoreContext, pool: Pool, bytes: Uint8Array): Promise<void> {
   return systemObjects(withPool(context, pool)).write(POOL_LIST_PATH, bytes);
-}
-
-function ifUnreadable(error: unknown): undefined {
-  if (isStorageError(error)) return undefined;
-  throw error;
 }
 
 function firstPool(context: StoreContext): StoreContext {

@@ -2,7 +2,7 @@
  * Which pools objects are being moved out of, as this process knows it. Reads and writes depend on it, so a job moves
  * nothing until every process has confirmed the state or its cached copy has expired.
  */
-import { isStorageError } from '../../base/index.js';
+import { orUndefined } from '../../base/index.js';
 import type { Deployment } from '../../cluster/index.js';
 import { isDecommissioning, rebalancingPools } from '../../format/index.js';
 import { movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
@@ -77,14 +77,10 @@ export class PoolStates {
 }
 
 async function readStates(context: StoreContext, before: LeavingPools): Promise<LeavingPools | undefined> {
-  const ifUnreadable = (error: unknown): undefined => {
-    if (!isStorageError(error)) throw error;
-    return undefined;
-  };
   const [list, rebalancing = [...before.keys()].filter((index) => before.get(index) === 'rebalancing')] =
     await Promise.all([
-      readNewestPoolList(context).catch(ifUnreadable),
-      readRebalance(context).then(rebalancingPools, ifUnreadable),
+      orUndefined(readNewestPoolList(context)),
+      orUndefined(readRebalance(context).then(rebalancingPools)),
     ]);
   if (list === undefined) return undefined;
   const states = new Map<number, LeavingState>();

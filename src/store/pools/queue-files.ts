@@ -3,7 +3,7 @@
  * when a decommission ends belongs to a node that is offline or is being retired; it is copied to a drive that stays,
  * whose node delivers it after its next start.
  */
-import { isStorageError } from '../../base/index.js';
+import { orUndefined } from '../../base/index.js';
 import type { Pool } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -23,11 +23,11 @@ export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[])
 }
 
 async function copyFolder(source: Drive, target: Drive, folder: string): Promise<void> {
-  for (const name of (await source.listDir(SYSTEM_VOLUME, folder).catch(ifMissing)) ?? []) {
+  for (const name of (await orUndefined(source.listDir(SYSTEM_VOLUME, folder), 'file-not-found')) ?? []) {
     const path = `${folder}/${name.replace(/\/$/, '')}`;
     if (name.endsWith('/')) await copyFolder(source, target, path);
     else {
-      const bytes = await source.readFile(SYSTEM_VOLUME, path).catch(ifMissing);
+      const bytes = await orUndefined(source.readFile(SYSTEM_VOLUME, path), 'file-not-found');
       if (bytes !== undefined) await target.writeFile(SYSTEM_VOLUME, path, bytes);
     }
   }
@@ -35,9 +35,4 @@ async function copyFolder(source: Drive, target: Drive, folder: string): Promise
 
 function hostOf({ endpoint }: Drive): string {
   return /^https?:\/\/([^/]+)/.exec(endpoint)?.[1] ?? '';
-}
-
-function ifMissing(error: unknown): undefined {
-  if (!isStorageError(error, 'file-not-found')) throw error;
-  return undefined;
 }

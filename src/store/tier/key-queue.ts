@@ -1,5 +1,5 @@
 /** The keys that wait for tier work on this node. It is held in memory; the scanner finds what it loses. */
-import type { Schedule } from '../../base/index.js';
+import { getOrInsert, type Schedule } from '../../base/index.js';
 
 const KEYS_MAX = 100_000;
 /** Keys that are processed concurrently for one tier. Each may hold one part of an upload in memory. */
@@ -45,9 +45,9 @@ export class KeyQueue {
 
   postpone(bucket: string, key: string, obstacle: Obstacle): void {
     if (this.#isClosed || this.#isFull()) return;
-    const group = this.#waiting.get(obstacle.name) ?? { obstacle, items: new Set() };
-    this.#waiting.set(obstacle.name, group);
-    group.items.add(`${bucket}/${key}`);
+    getOrInsert(this.#waiting, obstacle.name, () => ({ obstacle, items: new Set<string>() })).items.add(
+      `${bucket}/${key}`,
+    );
     this.#cancelRetry ??= this.options.schedule(() => this.#retry(), RETRY_MS);
   }
 
@@ -72,9 +72,7 @@ export class KeyQueue {
   }
 
   #tierQueue(tier: string | undefined): TierQueue {
-    const tierQueue = this.#tierQueues.get(tier) ?? { ready: new Set(), running: 0 };
-    this.#tierQueues.set(tier, tierQueue);
-    return tierQueue;
+    return getOrInsert(this.#tierQueues, tier, () => ({ ready: new Set<string>(), running: 0 }));
   }
 
   #next(): void {

@@ -25,7 +25,7 @@ const SWEEP_IDLE_MS = 60_000;
 const SWEEP_REST_FACTOR = 4;
 const WARNING_PAUSE_MS = 10_000;
 
-interface TieringOptions extends Omit<TierContext, 'journal'> {
+export interface TieringOptions extends Omit<TierContext, 'journal'> {
   readonly schedule: Schedule;
   /** Makes the scanner run another cycle. */
   readonly rescan: () => void;
