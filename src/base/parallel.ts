@@ -85,3 +85,16 @@ export async function* mapInOrder<T, R>(
     await Promise.allSettled(underWay.map(({ result }) => result));
   }
 }
+
+/** Runs `work` once the lock is acquired, and releases the lock afterwards. */
+export async function whileHeld<Lock extends { release(): void }, T>(
+  acquiring: Promise<Lock>,
+  work: (lock: Lock) => Promise<T>,
+): Promise<T> {
+  const lock = await acquiring;
+  try {
+    return await work(lock);
+  } finally {
+    lock.release();
+  }
+}

@@ -47,3 +47,9 @@ export function getOrInsert<K, V>(
   if (value === undefined) map.set(key, (value = create()));
   return value;
 }
+
+/** The origin of an HTTP or HTTPS URL that has no credentials, path or query; undefined for any other text. */
+export function httpOrigin(text: string): string | undefined {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  return url && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/` ? url.origin : undefined;
+}
