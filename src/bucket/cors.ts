@@ -2,8 +2,9 @@
  * CORSConfiguration: the cross-origin requests that a bucket allows. Rules and limits follow AWS; MinIO has no
  * per-bucket CORS.
  */
-import { matchesWildcard, shortened, suggestion } from '../base/index.js';
+import { getOrInsert, matchesWildcard, shortened, suggestion } from '../base/index.js';
 import {
+  childrenNamed,
   childText,
   contradictory,
   element,
@@ -64,8 +65,7 @@ export function parseCors(bytes: Uint8Array, source: DocumentSource = 'new'): re
 }
 
 function parseRule(rule: XmlElement): CorsRule {
-  const texts = (name: string): string[] =>
-    rule.children.filter((one) => one.name === name).map(({ text }) => text.trim());
+  const texts = (name: string): string[] => childrenNamed(rule, name).map(({ text }) => text.trim());
   const [origins, methods] = [texts('AllowedOrigin'), texts('AllowedMethod')];
   const [headers, exposedHeaders] = [texts('AllowedHeader'), texts('ExposeHeader')];
   if (origins.length === 0 || methods.length === 0)
@@ -129,7 +129,5 @@ const known = new WeakMap<Uint8Array, readonly CorsRule[]>();
 export function bucketCors({ documents }: Pick<BucketSettings, 'documents'>): readonly CorsRule[] | undefined {
   const bytes = documents.get('CorsConfigXML');
   if (bytes === undefined || bytes.length === 0) return undefined;
-  let found = known.get(bytes);
-  if (found === undefined) known.set(bytes, (found = parseCors(bytes, 'stored')));
-  return found;
+  return getOrInsert(known, bytes, () => parseCors(bytes, 'stored'));
 }

@@ -1,8 +1,9 @@
 /** Reads a LifecycleConfiguration from XML: strictly from a client, and tolerantly from a drive. */
-import { StorageError } from '../base/index.js';
+import { getOrInsert, StorageError } from '../base/index.js';
 import {
   checkChildren,
   child,
+  childrenNamed,
   childText,
   contradictory,
   parseDocument,
@@ -67,7 +68,9 @@ export function parseLifecycle(bytes: Uint8Array, source: DocumentSource = 'new'
   const root = parseDocument(bytes, SCHEMA, source);
   const read = source === 'new' ? newRule : storedRule;
   return {
-    rules: named(root, 'Rule').map((rule, index) => inRule(index, childText(rule, 'ID') ?? '', () => read(rule))),
+    rules: childrenNamed(root, 'Rule').map((rule, index) =>
+      inRule(index, childText(rule, 'ID') ?? '', () => read(rule)),
+    ),
     expiryUpdatedAt: childText(root, 'ExpiryUpdatedAt'),
   };
 }
@@ -122,8 +125,8 @@ function ruleOf(rule: XmlElement, parts: FilterParts): LifecycleRule {
       newerVersions: count(noncurrent, 'NewerNoncurrentVersions') || count(noncurrent, 'MaxNoncurrentVersions'),
     },
     abortUploadDays: count(child(rule, 'AbortIncompleteMultipartUpload'), 'DaysAfterInitiation'),
-    transitions: named(rule, 'Transition').map((entry) => ({ ...termOf(entry), tier: tierOf(entry) })),
-    noncurrentTransitions: named(rule, 'NoncurrentVersionTransition').map((entry) => ({
+    transitions: childrenNamed(rule, 'Transition').map((entry) => ({ ...termOf(entry), tier: tierOf(entry) })),
+    noncurrentTransitions: childrenNamed(rule, 'NoncurrentVersionTransition').map((entry) => ({
       days: count(entry, 'NoncurrentDays'),
       newerVersions: count(entry, 'NewerNoncurrentVersions'),
       tier: tierOf(entry),
@@ -134,7 +137,7 @@ function ruleOf(rule: XmlElement, parts: FilterParts): LifecycleRule {
 function filterParts(rule: XmlElement, source: DocumentSource = 'new'): FilterParts {
   const conditionsOf = (parent: XmlElement): LifecycleFilter => ({
     prefix: childText(parent, 'Prefix'),
-    tags: named(parent, 'Tag')
+    tags: childrenNamed(parent, 'Tag')
       // `<Tag/>` beside a prefix is an unset field, as `"Tag": {}` is in JSON.
       .filter((tag) => tag.children.length > 0 || !childText(parent, 'Prefix'))
       .map((tag): Tag => [childText(tag, 'Key') ?? '', childText(tag, 'Value') ?? ''])
@@ -150,10 +153,6 @@ function filterParts(rule: XmlElement, source: DocumentSource = 'new'): FilterPa
     filter: filter && conditionsOf(filter),
     and: and && conditionsOf(and),
   };
-}
-
-function named(parent: XmlElement, name: string): XmlElement[] {
-  return parent.children.filter((element) => element.name === name);
 }
 
 function termOf(parent: XmlElement): { days: number | undefined; dateMs: number | undefined } {
@@ -185,7 +184,5 @@ const parsed = new WeakMap<Uint8Array, Lifecycle>();
 export function bucketLifecycle({ documents }: Pick<BucketSettings, 'documents'>): Lifecycle | undefined {
   const bytes = documents.get('LifecycleConfigXML');
   if (bytes === undefined || bytes.length === 0) return undefined;
-  let found = parsed.get(bytes);
-  if (found === undefined) parsed.set(bytes, (found = parseLifecycle(bytes, 'stored')));
-  return found;
+  return getOrInsert(parsed, bytes, () => parseLifecycle(bytes, 'stored'));
 }

@@ -1,5 +1,5 @@
 /** NotificationConfiguration: which events of a bucket are sent to which targets. */
-import { matchesWildcard, unlessStorageError } from '../base/index.js';
+import { getOrInsert, matchesWildcard, unlessStorageError } from '../base/index.js';
 import {
   checkChildren,
   child,
@@ -133,9 +133,7 @@ const known = new WeakMap<Uint8Array, readonly NotificationRule[]>();
 export function notificationRules({ documents }: Pick<BucketSettings, 'documents'>): readonly NotificationRule[] {
   const bytes = documents.get('NotificationConfigXML');
   if (bytes === undefined) return [];
-  let found = known.get(bytes);
-  if (found === undefined) known.set(bytes, (found = readStored(bytes)));
-  return found;
+  return getOrInsert(known, bytes, () => readStored(bytes));
 }
 
 function readStored(bytes: Uint8Array): readonly NotificationRule[] {

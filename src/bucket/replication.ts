@@ -1,7 +1,8 @@
 /** ReplicationConfiguration: which changes of a bucket are sent to which remote targets. */
-import { shortened, StorageError } from '../base/index.js';
+import { getOrInsert, shortened, unlessStorageError } from '../base/index.js';
 import {
   child,
+  childrenNamed,
   childText,
   contradictory,
   element,
@@ -73,7 +74,7 @@ const SCHEMA: XmlSchema = {
 export function parseReplication(bytes: Uint8Array, source: DocumentSource = 'new'): readonly ReplicationRule[] {
   const root = parseDocument(bytes, SCHEMA, source);
   const role = childText(root, 'Role')?.trim() ?? '';
-  const rules = named(root, 'Rule').map((rule) => ruleOf(rule, source));
+  const rules = childrenNamed(root, 'Rule').map((rule) => ruleOf(rule, source));
   // Releases before 2021-09 had one target and named it in Role.
   if (!role.startsWith('arn:minio:')) return rules;
   if (source === 'new' && rules.some(({ arn }) => arn.startsWith('arn:minio:') && arn !== role))
@@ -109,13 +110,12 @@ function ruleOf(rule: XmlElement, source: DocumentSource): ReplicationRule {
 }
 
 function conditionsOf(parent: XmlElement): Pick<ReplicationRule, 'prefix' | 'tags'> {
-  const tags = named(parent, 'Tag').map((tag): Tag => [childText(tag, 'Key') ?? '', childText(tag, 'Value') ?? '']);
+  const tags = childrenNamed(parent, 'Tag').map((tag): Tag => [
+    childText(tag, 'Key') ?? '',
+    childText(tag, 'Value') ?? '',
+  ]);
   // mc sends an empty Tag for no condition.
   return { prefix: childText(parent, 'Prefix') ?? '', tags: tags.filter(([key, value]) => key + value !== '') };
-}
-
-function named(parent: XmlElement, name: string): XmlElement[] {
-  return parent.children.filter((entry) => entry.name === name);
 }
 
 /** Throws document-contradictory, and what `checkTags` throws. */
@@ -178,14 +178,5 @@ const NO_RULES: readonly ReplicationRule[] = [];
 export function replicationRules({ documents }: Pick<BucketSettings, 'documents'>): readonly ReplicationRule[] {
   const bytes = documents.get('ReplicationConfigXML');
   if (bytes === undefined || bytes.length === 0) return NO_RULES;
-  let rules = parsed.get(bytes);
-  if (rules !== undefined) return rules;
-  try {
-    rules = parseReplication(bytes, 'stored');
-  } catch (error) {
-    if (!(error instanceof StorageError)) throw error;
-    rules = NO_RULES;
-  }
-  parsed.set(bytes, rules);
-  return rules;
+  return getOrInsert(parsed, bytes, () => unlessStorageError(() => parseReplication(bytes, 'stored')) ?? NO_RULES);
 }

@@ -1,5 +1,5 @@
 /** What site replication knows of a bucket beyond its name: which bucket it is, and whether this copy is complete. */
-import { isStorageError } from '../base/index.js';
+import { getOrInsert, isStorageError } from '../base/index.js';
 import { storedDocument } from '../schema/index.js';
 import { replicationRules } from './replication.js';
 import type { BucketSettings } from './settings.js';
@@ -45,9 +45,7 @@ export function bucketSiteState(bucket: string, { documents, createdMs }: Bucket
   // MinIO takes a bucket without a creation time for a missing one.
   const originMs = Math.max(createdMs, 1);
   if (bytes === undefined) return { originMs, replacedMs: 0, liveMs: originMs, awaited: [], isPartlyLinked: false };
-  const state = known.get(bytes) ?? stored.decode(bytes, `buckets/${bucket}/.metadata.bin`);
-  known.set(bytes, state);
-  return state;
+  return getOrInsert(known, bytes, () => stored.decode(bytes, `buckets/${bucket}/.metadata.bin`));
 }
 
 export function siteStateDocuments(state: BucketSiteState): BucketSettings['documents'] {

@@ -4,6 +4,7 @@
  */
 import { getOrInsert, matchesWildcard, StorageError } from '../base/index.js';
 import {
+  childrenNamed,
   childText,
   element,
   malformed,
@@ -56,9 +57,7 @@ export function parseVersioning(bytes: Uint8Array, source: DocumentSource = 'new
   if (status !== 'Enabled' && status !== 'Suspended') throw malformed('Status must be Enabled or Suspended.');
   if (childText(root, 'MFADelete')?.trim() === 'Enabled' || childText(root, 'MfaDelete')?.trim() === 'Enabled')
     throw new StorageError('document-unserved', 'MFA delete is not implemented.');
-  const excludedPrefixes = root.children
-    .filter(({ name }) => name === 'ExcludedPrefixes')
-    .map((entry) => childText(entry, 'Prefix') ?? '');
+  const excludedPrefixes = childrenNamed(root, 'ExcludedPrefixes').map((entry) => childText(entry, 'Prefix') ?? '');
   if (source === 'new' && excludedPrefixes.includes(''))
     throw malformed('ExcludedPrefixes requires a Prefix: an empty prefix would disable versioning for every key.');
   if (excludedPrefixes.length > PREFIXES_MAX) throw malformed(`At most ${PREFIXES_MAX} prefixes can be excluded.`);

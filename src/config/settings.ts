@@ -39,10 +39,8 @@ export class Settings {
 
   /** One message per invalid value among the settings that this server applies. */
   faults(): string[] {
-    return SUBSYSTEMS.flatMap(({ name }) => {
-      const subsystem = subsystemNamed(name);
-      if (subsystem === undefined) return [];
-      return this.targets(name).flatMap((target) =>
+    return SUBSYSTEMS.flatMap((subsystem: Subsystem) =>
+      this.targets(subsystem.name).flatMap((target) =>
         subsystem.settings.flatMap((setting) => {
           const rawValue = this.#said(subsystem, setting, target);
           if (setting.isIdle === true || normalizedValue(setting.type, rawValue) !== undefined) return [];
@@ -50,8 +48,8 @@ export class Settings {
             this.variable(subsystem, setting, target)?.name ?? `${nameOf({ subsystem, target })} ${setting.key}`;
           return [`${where} is ${shown(setting, rawValue)}; it must be ${expectedValues(setting.type)}`];
         }),
-      );
-    });
+      ),
+    );
   }
 
   #said(subsystem: Subsystem, setting: Setting, target: string): string {

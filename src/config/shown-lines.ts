@@ -2,7 +2,8 @@
 import { nameOf, type ConfigTarget } from './config-target.js';
 import type { Settings } from './settings.js';
 import { isInUse, MAIN_TARGET, storedValue } from './stored.js';
-import { COMMENT, subsystemNamed, SUBSYSTEMS } from './table/index.js';
+import { COMMENT, SUBSYSTEMS } from './table/index.js';
+import type { Subsystem } from './table/setting.js';
 
 /** One target's stored settings without secrets, preceded by the environment variables that override them. */
 export const shownTarget = (settings: Settings, configTarget: ConfigTarget): string =>
@@ -14,10 +15,9 @@ export const exportedTarget = (settings: Settings, configTarget: ConfigTarget): 
 
 /** Exports all stored settings. */
 export function exportedLines(settings: Settings): string {
-  return SUBSYSTEMS.flatMap(({ name }) => {
-    const subsystem = subsystemNamed(name);
-    if (subsystem === undefined || (subsystem.isFormer === true && !isStored(settings, name))) return [];
-    return settings.targets(name).map((target) => exportedTarget(settings, { subsystem, target }));
+  return SUBSYSTEMS.flatMap((subsystem: Subsystem) => {
+    if (subsystem.isFormer === true && !isStored(settings, subsystem.name)) return [];
+    return settings.targets(subsystem.name).map((target) => exportedTarget(settings, { subsystem, target }));
   }).join('');
 }
 

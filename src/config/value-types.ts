@@ -1,6 +1,8 @@
 /** Validates setting values. A type with a bar is a choice (`on|off`); a type with dots is a range (`1..500`). */
 import { parseGoDurationMs, switchOf } from '../base/index.js';
 
+const matching = (pattern: RegExp, wanted: string) => ({ isRight: (text: string) => pattern.test(text), wanted });
+
 const TYPES = {
   string: { isRight: () => true, wanted: '' },
   sentence: { isRight: () => true, wanted: '' },
@@ -9,8 +11,8 @@ const TYPES = {
     isRight: (text: string) => text.split(',').every((item) => item.trim() !== ''),
     wanted: 'a comma-separated list without empty items',
   },
-  number: { isRight: (text: string) => /^\d{1,19}$/.test(text), wanted: 'a whole number of 0 or more' },
-  count: { isRight: (text: string) => /^0*[1-9]\d{0,18}$/.test(text), wanted: 'a whole number of 1 or more' },
+  number: matching(/^\d{1,19}$/, 'a whole number of 0 or more'),
+  count: matching(/^0*[1-9]\d{0,18}$/, 'a whole number of 1 or more'),
   duration: {
     isRight: (text: string) => parseGoDurationMs(text) !== undefined,
     wanted: 'a duration such as 30s, 10m or 1h30m',
@@ -20,26 +22,11 @@ const TYPES = {
     wanted: 'a URL that begins with http:// or https://',
   },
   uri: { isRight: (text: string) => isUrl(text, /^[a-z][a-z0-9+.-]*:$/), wanted: 'an address such as tcp://HOST:PORT' },
-  address: {
-    isRight: (text: string) => /^(\[[\da-fA-F:.]+\]|[^\s:/?#@[\]]+)(:\d{1,5})?$/.test(text),
-    wanted: 'HOST:PORT',
-  },
-  parity: {
-    isRight: (text: string) => /^EC:\d{1,2}$/.test(text),
-    wanted: 'EC: followed by a number of drives, such as EC:2',
-  },
-  region: {
-    isRight: (text: string) => /^[a-zA-Z][a-zA-Z0-9_-]+$/.test(text),
-    wanted: 'a letter followed by letters, digits, hyphens and underscores',
-  },
-  'site name': {
-    isRight: (text: string) => /^[a-z][a-z0-9-]+$/.test(text),
-    wanted: 'a lowercase letter followed by lowercase letters, digits and hyphens',
-  },
-  'on|off|months': {
-    isRight: (text: string) => /^(on|off|0*[1-9]\d{0,3}m)$/.test(text),
-    wanted: 'on, off or a number of months such as 6m',
-  },
+  address: matching(/^(\[[\da-fA-F:.]+\]|[^\s:/?#@[\]]+)(:\d{1,5})?$/, 'HOST:PORT'),
+  parity: matching(/^EC:\d{1,2}$/, 'EC: followed by a number of drives, such as EC:2'),
+  region: matching(/^[a-zA-Z][a-zA-Z0-9_-]+$/, 'a letter followed by letters, digits, hyphens and underscores'),
+  'site name': matching(/^[a-z][a-z0-9-]+$/, 'a lowercase letter followed by lowercase letters, digits and hyphens'),
+  'on|off|months': matching(/^(on|off|0*[1-9]\d{0,3}m)$/, 'on, off or a number of months such as 6m'),
 } as const;
 
 export type ValueType = keyof typeof TYPES | `${string}|${string}` | `${number}..${number}`;

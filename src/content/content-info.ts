@@ -1,5 +1,5 @@
 /** Derives an object's encoding and original size from its metadata, without any key. */
-import { StorageError } from '../base/index.js';
+import { StorageError, unlessStorageError } from '../base/index.js';
 import { findName, type ObjectVersion } from '../format/index.js';
 import { openedSize } from './dare.js';
 import { encryptionKind, type EncryptionKind } from './object-key.js';
@@ -30,13 +30,8 @@ export function isCompressed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolea
 
 /** The size that clients see; the stored size if the metadata is invalid. */
 export function clientSize(stored: StoredObject): number {
-  if (!isTransformed(stored)) return recordedActualSize(stored) ?? stored.size;
-  try {
-    return clientParts(stored).reduce((sum, { size }) => sum + size, 0);
-  } catch (error) {
-    if (error instanceof StorageError) return recordedActualSize(stored) ?? stored.size;
-    throw error;
-  }
+  const parts = isTransformed(stored) ? unlessStorageError(() => clientParts(stored)) : undefined;
+  return parts?.reduce((sum, { size }) => sum + size, 0) ?? recordedActualSize(stored) ?? stored.size;
 }
 
 export interface ClientPart {

@@ -8,7 +8,14 @@ export { clientSize, isCompressed, isTransformed, transformations } from './cont
 export { NO_COUNTS, plainKeyName, requireKms, type Kms, type KmsContext, type KmsCounts } from './kms/kms.js';
 export { parseKmsKeys } from './kms/own-keys.js';
 export { kmsSettings, openKms, type KmsSettings } from './kms/settings.js';
-export { encryptionKind, kmsContextText, kmsKeyName, type ContentKeys } from './object-key.js';
+export {
+  encryptionKind,
+  kmsContextText,
+  kmsKeyName,
+  parseKmsContext,
+  storedKmsContext,
+  type ContentKeys,
+} from './object-key.js';
 export { openDocument, sealDocument, sealOf, type DocumentKeys } from './system-document.js';
 export { Content } from './read/content.js';
 export { clientEtag, etagOpener } from './read/etag.js';

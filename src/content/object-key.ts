@@ -10,7 +10,7 @@
  * | `Context`                                                   | base64 JSON of what the client bound the data key to |
  */
 import { createHash, createHmac } from 'node:crypto';
-import { StorageError } from '../base/index.js';
+import { isRecord, StorageError, tryParseJson } from '../base/index.js';
 import { findName } from '../format/index.js';
 import { openSealed } from './dare.js';
 import { keyMissing, plainKeyName, type Kms, type KmsContext } from './kms/kms.js';
@@ -177,4 +177,16 @@ function bytesOf(metaSys: Metadata, name: string): Uint8Array {
   if (text === undefined)
     throw new StorageError('content-corrupt', `The metadata of an encrypted object is missing ${name}`);
   return Buffer.from(text, 'base64');
+}
+
+/** Parses a KMS context as clients send it: a base64-encoded JSON object with string values. */
+export function parseKmsContext(text: string): KmsContext | undefined {
+  const value = tryParseJson(Buffer.from(text, 'base64').toString());
+  const isValid = isRecord(value) && Object.values(value).every((one) => typeof one === 'string');
+  return isValid ? (value as KmsContext) : undefined;
+}
+
+export function storedKmsContext(metaSys: Metadata): KmsContext | undefined {
+  const text = kmsContextText(metaSys);
+  return text === undefined ? undefined : (JSON.parse(Buffer.from(text, 'base64').toString()) as KmsContext);
 }

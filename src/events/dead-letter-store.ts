@@ -1,10 +1,10 @@
 /** The events that one target rejected: a directory with one file per event, limited in number. */
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { isErrno, type Log } from '../base/index.js';
-import { QueueHome } from './queue-home.js';
+import { QueueHome, sync } from './queue-home.js';
 import { reasonOf } from './receiver.js';
 
 const FILE_NAME = /^(\d{15}-[0-9a-f]{8})\.json$/;
@@ -148,14 +148,3 @@ export class DeadLetterStore {
 }
 
 const fileOf = (folder: string, id: string): string => join(folder, `${id}.json`);
-
-/** Flushes a directory, or creates and flushes a file. */
-async function sync(path: string, text?: string): Promise<void> {
-  const handle = await open(path, text === undefined ? 'r' : 'wx', 0o600);
-  try {
-    if (text !== undefined) await handle.writeFile(text);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}

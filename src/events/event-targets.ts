@@ -16,7 +16,7 @@ import { TARGET_KINDS } from './targets/index.js';
 /** The default of `queue_limit`. */
 const WAITING_MAX = 100_000;
 
-interface Options {
+export interface TargetOptions {
   /** The directory for the queues of targets without `queue_dir`; undefined keeps them in memory. */
   readonly folder: string | undefined;
   /** Lets `folder` move to another drive. */
@@ -30,7 +30,7 @@ export class EventTargets {
   private constructor(private readonly deliveries: ReadonlyMap<string, Delivery<SentEvent>>) {}
 
   /** Does not wait for connections, so the server starts even if targets are offline. */
-  static async open(settings: Settings, options: Options): Promise<EventTargets> {
+  static async open(settings: Settings, options: TargetOptions): Promise<EventTargets> {
     const deliveries = await Promise.all(
       targetsIn(settings).map(({ kind, target }) => openDelivery(kind, target, settings, options)),
     );
@@ -81,7 +81,7 @@ async function openDelivery(
   kind: TargetKind,
   target: string,
   settings: Settings,
-  { folder, home, authorities, clock, log }: Options,
+  { folder, home, authorities, clock, log }: TargetOptions,
 ): Promise<Delivery<SentEvent>> {
   const name = nameOf(kind, target);
   const parent = settings.text(`${kind.subsystem}.queue_dir`, target) || folder;

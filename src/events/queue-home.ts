@@ -73,9 +73,9 @@ export async function moveQueueFiles(from: string, to: string): Promise<void> {
     await mkdir(target, { recursive: true });
     for (const name of names) {
       const isCopied = await copyFile(join(source, name), join(target, name)).then(() => true, ifMissing);
-      if (isCopied === true) await flush(join(target, name)).catch(ifMissing);
+      if (isCopied === true) await sync(join(target, name)).catch(ifMissing);
     }
-    for (const directory of [target, to, dirname(to)]) await flush(directory);
+    for (const directory of [target, to, dirname(to)]) await sync(directory);
     // An event that was delivered meanwhile must not come back.
     for (const name of names)
       if ((await unlink(join(source, name)).then(() => true, ifMissing)) !== true)
@@ -88,12 +88,18 @@ async function entriesOf(directory: string | undefined, areDirectories: boolean)
   return (entries ?? []).filter((entry) => entry.isDirectory() === areDirectories);
 }
 
-async function flush(path: string): Promise<void> {
-  const handle = await open(path, 'r');
-  await handle.sync().finally(() => handle.close());
-}
-
 function ifMissing(error: unknown): undefined {
   if (!isErrno(error, 'ENOENT')) throw error;
   return undefined;
+}
+
+/** Flushes a directory, or creates and flushes a file. */
+export async function sync(path: string, text?: string): Promise<void> {
+  const handle = await open(path, text === undefined ? 'r' : 'wx', 0o600);
+  try {
+    if (text !== undefined) await handle.writeFile(text);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
 }

@@ -1,12 +1,12 @@
 /** The targets of the audit log and the server log. Changes to their settings take effect immediately. */
 import { join } from 'node:path';
 
-import { redactedUrl, type Clock, type Log } from '../base/index.js';
+import { redactedUrl } from '../base/index.js';
 import { settingNamed, subsystemNamed, type SettingName, type Settings } from '../config/index.js';
 import { DeadLetterStore } from './dead-letter-store.js';
 import type { DeadLetterSource } from './dead-letters.js';
 import { Delivery, type DeliveryState } from './delivery.js';
-import type { QueueHome } from './queue-home.js';
+import type { TargetOptions } from './event-targets.js';
 import { EventQueue, type QueueRecord } from './event-queue.js';
 import { reasonOf, type Receiver } from './receiver.js';
 import { openTopic } from './targets/kafka.js';
@@ -34,15 +34,9 @@ const KINDS: readonly { readonly subsystem: Subsystem; readonly takes: Subject; 
   { subsystem: 'logger_webhook', takes: 'log', open: toWebhook },
 ];
 
-interface Options {
-  /** For the dead letters of targets without `queue_dir`; undefined keeps them in memory. */
-  readonly folder: string | undefined;
-  /** Lets `folder` move to another drive. */
-  readonly home?: QueueHome;
+/** Here `folder` holds only the dead letters of targets without `queue_dir`; undefined keeps them in memory. */
+interface Options extends TargetOptions {
   readonly deploymentId: string;
-  readonly authorities: readonly string[];
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 interface OpenTarget {

@@ -179,9 +179,19 @@ export class Authority {
     return this.root.policyRules ?? 'aws';
   }
 
-  /** The policies of a user who is not suspended, without a session policy. */
+  /**
+   * The policies of a user who is not suspended, without a session policy.
+   * A role has only its own policies. Otherwise attached policies apply or, if none, those named in the claims.
+   */
   policiesOf({ user, groups, claims }: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly Policy[] {
-    return this.#policiesOf(user, groups, claims);
+    const directory = this.identities.directory();
+    const role = claims['roleArn'];
+    if (typeof role === 'string') {
+      const provider = this.sources().providerOf(role);
+      return directory.policies(provider?.roleArn === role ? provider.rolePolicies : []);
+    }
+    const attached = directory.attachedTo(user, groups);
+    return directory.policies(attached.length > 0 ? attached : namesIn(claims[this.#policyClaim]));
   }
 
   /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
@@ -196,7 +206,7 @@ export class Authority {
     if (session !== undefined && decide([session], options, this.policyRules) !== 'allowed') return 'denied';
     if (isRoot) return 'allowed';
     if (this.identities.directory().isSuspended(user)) return 'denied';
-    const own = this.#policiesOf(user, groups, claims);
+    const own = this.policiesOf({ user, groups, claims });
     return own.length === 0 ? withoutPolicy : decide(own, options, this.policyRules);
   }
 
@@ -234,13 +244,13 @@ export class Authority {
    * duration-invalid, policy-invalid.
    */
   async issueExternal(who: ExternalIdentity, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
-    const { user, groups, action } = who;
+    const { user, action } = who;
     await this.identities.learn([pathOf.attachedToOutsider(user)]);
     const directory = this.identities.directory();
     if (user === this.root.accessKey || directory.account(user) !== undefined)
       refuseExternalUser(`The name ${JSON.stringify(user)} of this identity belongs to a built-in account`);
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);
-    const policies = names === undefined ? this.#policiesOf(user, groups, who.claims) : directory.policies(names);
+    const policies = names === undefined ? this.policiesOf(who) : directory.policies(names);
     if (policies.length === 0)
       refuseExternalUser(
         `This identity has no policy that exists on this server: ${who.policies?.join(', ') || 'none is attached'}`,
@@ -285,18 +295,6 @@ export class Authority {
     );
     await this.identities.keep(pathOf.temporary(credentials.accessKey), temporaryDocument(credentials, bearer, nowMs));
     return credentials;
-  }
-
-  /** A role has only its own policies. Otherwise attached policies apply or, if none, those named in the claims. */
-  #policiesOf(user: string, groups: readonly string[], claims: Claims): readonly Policy[] {
-    const directory = this.identities.directory();
-    const role = claims['roleArn'];
-    if (typeof role === 'string') {
-      const provider = this.sources().providerOf(role);
-      return directory.policies(provider?.roleArn === role ? provider.rolePolicies : []);
-    }
-    const attached = directory.attachedTo(user, groups);
-    return directory.policies(attached.length > 0 ? attached : namesIn(claims[this.#policyClaim]));
   }
 
   #isExpired({ expiresMs }: Account): boolean {

@@ -16,6 +16,7 @@ export {
   pathOf,
   policyDocumentOf,
   SITE_ACCESS_KEY,
+  isOff,
   type Account,
   type Attachment,
   type Document,

@@ -1,5 +1,5 @@
 /** The services that jobs run on. */
-import { isStorageError, type Clock, type Log, type Schedule } from '../base/index.js';
+import { isStorageError, orUndefined, type Clock, type Log, type Schedule } from '../base/index.js';
 import type { Deployment, LockHandle, Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import type { StoredDocument } from '../schema/index.js';
@@ -33,24 +33,16 @@ export async function readStored<T>(
   path: string,
   document: StoredDocument<T>,
 ): Promise<T | undefined> {
-  try {
-    return document.decode(await objects.read(path), path);
-  } catch (error) {
-    if (isStorageError(error, 'object-not-found')) return undefined;
-    throw error;
-  }
+  const bytes = await orUndefined(objects.read(path), 'object-not-found');
+  return bytes && document.decode(bytes, path);
 }
 
 const LEASE_WAIT_MS = 1000;
 
 /** A cluster-wide lock that ends with its holder's process. Undefined if another has it, or without a lock quorum. */
 export async function tryLease(locker: Locker, name: string, signal?: AbortSignal): Promise<LockHandle | undefined> {
-  try {
-    return await locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs: LEASE_WAIT_MS, signal });
-  } catch (error) {
-    if (isStorageError(error, 'timed-out', 'write-quorum')) return undefined;
-    throw error;
-  }
+  const acquiring = locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs: LEASE_WAIT_MS, signal });
+  return orUndefined(acquiring, 'timed-out', 'write-quorum');
 }
 
 /** True for errors that end when drives or nodes return. */

@@ -1,4 +1,5 @@
 /** The list of a deployment's jobs: one document, changed under a cluster-wide lock. */
+import { whileHeld } from '../base/index.js';
 import type { Deployment } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import { JOBS_PREFIX, readStored, type JobContext } from './context.js';
@@ -25,10 +26,8 @@ export async function changeIndex(
   context: JobContext,
   change: (entries: readonly JobEntry[]) => JobEntry | Promise<JobEntry>,
 ): Promise<JobEntry> {
-  const lock = await context.locker.acquire([`${SYSTEM_VOLUME}/${INDEX_PATH}.lock`], 'write', {
-    timeoutMs: LOCK_WAIT_MS,
-  });
-  try {
+  const name = `${SYSTEM_VOLUME}/${INDEX_PATH}.lock`;
+  return whileHeld(context.locker.acquire([name], 'write', { timeoutMs: LOCK_WAIT_MS }), async (lock) => {
     const before = await readIndex(context);
     const entry = await change(before);
     if (before.includes(entry)) return entry;
@@ -40,9 +39,7 @@ export async function changeIndex(
     for (const dropped of before.filter(({ run }) => !jobs.some((kept) => kept.run === run)))
       await removeDocuments(context, dropped);
     return entry;
-  } finally {
-    lock.release();
-  }
+  });
 }
 
 async function removeDocuments({ objects }: JobContext, { run, sets }: JobEntry): Promise<void> {

@@ -1,5 +1,5 @@
 /** Changes of a bucket's remote targets and rules. Each is checked against the target before it is stored. */
-import { shortened, type Random } from '../base/index.js';
+import { shortened, whileHeld, type Random } from '../base/index.js';
 import {
   checkReplication,
   replicationDocument,
@@ -138,12 +138,7 @@ export class ReplicationConfiguration {
 
   async #exclusively(bucket: string, work: () => Promise<void>): Promise<void> {
     const name = `${SYSTEM_VOLUME}/replication-configuration/${bucket}`;
-    const lock = await this.options.locker.acquire([name], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
-    try {
-      await work();
-    } finally {
-      lock.release();
-    }
+    await whileHeld(this.options.locker.acquire([name], 'write', { timeoutMs: LOCK_TIMEOUT_MS }), work);
     await this.options.onChange(bucket);
   }
 

@@ -76,11 +76,7 @@ export class TargetProxy {
   /** The version, or the key's current object, on each target to which its deletion would replicate. Never rejects. */
   async copiesOf(
     settings: BucketSettings,
-    {
-      bucket,
-      key,
-      versionId,
-    }: { readonly bucket: string; readonly key: string; readonly versionId?: string | undefined },
+    { bucket, key, versionId }: Pick<ProxiedRequest, 'bucket' | 'key'> & Pick<TargetCopy, 'versionId'>,
   ): Promise<TargetCopy[]> {
     const request = { operation: 'head', bucket, key, query: { versionId }, headers: {} } as const;
     const deletes = (rule: ReplicationRule): boolean => (versionId === undefined ? rule.deleteMarkers : rule.deletes);

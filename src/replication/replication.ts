@@ -1,5 +1,5 @@
 /** Bucket replication in a node's main process. */
-import { isStorageError, withLimit } from '../base/index.js';
+import { getOrInsert, isStorageError, withLimit } from '../base/index.js';
 import { replicationRules } from '../bucket/index.js';
 import type { VerifyLine, VerifyOptions } from '../client/index.js';
 import type { Version } from '../format/index.js';
@@ -160,14 +160,6 @@ export class Replication {
       }
   }
 
-  /** True if any target lacks a version, a change or a deletion. Lists the drives. Throws read-quorum. */
-  async hasUnreplicated(bucket: string): Promise<boolean> {
-    const pending = this.pending(bucket);
-    const { done } = await pending.next();
-    await pending.return();
-    return done !== true;
-  }
-
   /** Compares the bucket with a target, version by version. Throws what listing either side throws. */
   async *verify(
     bucket: string,
@@ -199,9 +191,7 @@ export class Replication {
   }
 
   #countsOf(bucket: string): Counts {
-    let counts = this.#counts.get(bucket);
-    if (counts === undefined) this.#counts.set(bucket, (counts = { received: { count: 0, bytes: 0 }, proxied: {} }));
-    return counts;
+    return getOrInsert(this.#counts, bucket, noCounts);
   }
 
   #ownStatus(bucket: string | undefined): ReplicationStatus {
@@ -217,14 +207,15 @@ export class Replication {
 function sumCounts(all: readonly BucketCounts[]): BucketCounts[] {
   const sums = new Map<string, Counts>();
   for (const { bucket, received, proxied } of all) {
-    const sum = sums.get(bucket) ?? { received: { count: 0, bytes: 0 }, proxied: {} };
+    const sum = getOrInsert(sums, bucket, noCounts);
     sum.received.count += received.count;
     sum.received.bytes += received.bytes;
     for (const [operation, { total, failed }] of Object.entries(proxied)) {
       const before = sum.proxied[operation] ?? { total: 0, failed: 0 };
       sum.proxied[operation] = { total: before.total + total, failed: before.failed + failed };
     }
-    sums.set(bucket, sum);
   }
   return [...sums].map(([bucket, counts]) => ({ bucket, ...counts }));
 }
+
+const noCounts = (): Counts => ({ received: { count: 0, bytes: 0 }, proxied: {} });

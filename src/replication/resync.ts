@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
-import { isStorageError, pause, StorageError, type Clock, type Random } from '../base/index.js';
+import { pause, StorageError, unlessStorageError, whileHeld, type Clock, type Random } from '../base/index.js';
 import { replicationRules } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import {
@@ -202,12 +202,7 @@ export class Resync {
 
   async #records(bucket: string): Promise<Map<string, ResyncRecord>> {
     const bytes = await this.options.documents.read(resyncPath(bucket));
-    try {
-      return bytes === undefined ? new Map() : decodeResyncBin(bytes);
-    } catch (error) {
-      if (isStorageError(error, 'metadata-corrupt')) return new Map();
-      throw error;
-    }
+    return (bytes && unlessStorageError(() => decodeResyncBin(bytes), 'metadata-corrupt')) ?? new Map();
   }
 
   async #record(
@@ -216,15 +211,12 @@ export class Resync {
   ): Promise<void> {
     const { locker, documents, clock } = this.options;
     const name = `${SYSTEM_VOLUME}/replication-resync/${bucket}`;
-    const lock = await locker.acquire([name], 'write', { timeoutMs: 30_000 });
-    try {
+    await whileHeld(locker.acquire([name], 'write', { timeoutMs: 30_000 }), async () => {
       const records = await this.#records(bucket);
       const record = await change(records.get(arn));
       if (record === undefined) return;
       await documents.write(resyncPath(bucket), encodeResyncBin(records.set(arn, record), msToNs(clock.now())));
-    } finally {
-      lock.release();
-    }
+    });
   }
 }
 

@@ -2,7 +2,7 @@
  * Decides which node sends for a bucket, and passes messages to that node. It is the one that holds the bucket's
  * replication lock; a node that takes the lock lists the bucket, so nothing depends on the memory of the previous one.
  */
-import { errorMessage, isStorageError, scheduleByTimers } from '../base/index.js';
+import { errorMessage, isStorageError, orUndefined, scheduleByTimers } from '../base/index.js';
 import { replicationRules } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
@@ -231,10 +231,7 @@ export class Senders {
 
   async #apply(bucket: string): Promise<void> {
     const { store, kms, locker, clock } = this.options;
-    const settings = await store.bucketSettings(bucket).catch((error: unknown) => {
-      if (isStorageError(error, 'bucket-not-found')) return undefined;
-      throw error;
-    });
+    const settings = await orUndefined(store.bucketSettings(bucket), 'bucket-not-found');
     const rules = settings === undefined ? [] : replicationRules(settings);
     if (settings === undefined || !rules.some(({ isEnabled }) => isEnabled)) {
       this.#replicated.delete(bucket);
@@ -248,10 +245,7 @@ export class Senders {
     if (this.#replicated.get(bucket) !== undefined) return;
     const { BucketSender } = await import('./send/bucket-sender.js');
     const name = `${SYSTEM_VOLUME}/replication-sender/${bucket}`;
-    const lock = await locker.acquire([name], 'write', { timeoutMs: LOCK_WAIT_MS }).catch((error: unknown) => {
-      if (isStorageError(error, 'timed-out')) return undefined;
-      throw error;
-    });
+    const lock = await orUndefined(locker.acquire([name], 'write', { timeoutMs: LOCK_WAIT_MS }), 'timed-out');
     if (lock === undefined) return;
     const onPending = (arn: string, key: string): void =>
       void sender.targets.get(arn)?.add(key, { count: 1, bytes: 0 });

@@ -4,7 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import type * as Valibot from 'valibot';
-import { shortened, suggestion } from '../base/index.js';
+import { isRecord, shortened, suggestion } from '../base/index.js';
 
 const load = createRequire(import.meta.url);
 
@@ -13,6 +13,9 @@ export function valibot(): typeof Valibot {
 }
 
 export type Schema<Output> = Valibot.GenericSchema<unknown, Output>;
+type ObjectOf<Entries extends Valibot.ObjectEntries> = Schema<
+  Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>
+>;
 type Members = Record<string, unknown>;
 
 interface NameOptions {
@@ -30,10 +33,7 @@ export function schemaBuilders(): SchemaBuilders {
 }
 
 /** An object with only these fields. An unknown field is reported before a missing one, since it is often that one. */
-function fields<Entries extends Valibot.ObjectEntries>(
-  entries: Entries,
-  options: NameOptions = {},
-): Schema<Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> {
+function fields<Entries extends Valibot.ObjectEntries>(entries: Entries, options: NameOptions = {}): ObjectOf<Entries> {
   const v = valibot();
   const names = Object.keys(entries);
   const declaredNames = v.rawTransform<Members, Members>(({ dataset: { value: input }, addIssue, NEVER }) => {
@@ -50,23 +50,15 @@ function fields<Entries extends Valibot.ObjectEntries>(
     return output;
   });
   const declared: Schema<unknown> = v.pipe(plainObject(), declaredNames);
-  const object: Schema<Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> = v.object(
-    entries,
-    'required field is missing',
-  );
+  const object: ObjectOf<Entries> = v.object(entries, 'required field is missing');
   return v.pipe(declared, object);
 }
 
 /** An object with these fields. Others are kept unchecked: a later release may have added them to a stored document. */
-function openFields<Entries extends Valibot.ObjectEntries>(
-  entries: Entries,
-): Schema<Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> {
+function openFields<Entries extends Valibot.ObjectEntries>(entries: Entries): ObjectOf<Entries> {
   const v = valibot();
   const members: Schema<unknown> = plainObject();
-  const object: Schema<Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> = v.looseObject(
-    entries,
-    'required field is missing',
-  );
+  const object: ObjectOf<Entries> = v.looseObject(entries, 'required field is missing');
   return v.pipe(members, object);
 }
 
@@ -113,10 +105,7 @@ function oneOrMany<Item>(item: Valibot.GenericSchema<unknown, Item>): Schema<Ite
 }
 
 function plainObject(): Schema<Members> {
-  return valibot().custom<Members>(
-    (input) => typeof input === 'object' && input !== null && !Array.isArray(input),
-    ({ input }) => `expected an object, found ${typeName(input)}`,
-  );
+  return valibot().custom<Members>(isRecord, ({ input }) => `expected an object, found ${typeName(input)}`);
 }
 
 function findName<Name extends string>(typed: string, names: readonly Name[], options: NameOptions): Name | undefined {

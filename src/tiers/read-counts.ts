@@ -1,4 +1,5 @@
 /** Counts the reads from each tier, for metrics. */
+import { getOrInsert } from '../base/index.js';
 
 /** The upper bounds of MinIO's histogram. */
 export const TIER_READ_BOUNDS_SECONDS: readonly number[] = [0.01, 0.1, 1, 2, 5, 10, 60, 300, 900, 1800, Infinity];
@@ -39,8 +40,6 @@ export class TierReadCounter {
   }
 
   #of(tier: string): TierReadCounts {
-    const counts = this.#counts.get(tier) ?? { tier, failed: 0, within: TIER_READ_BOUNDS_SECONDS.map(() => 0) };
-    this.#counts.set(tier, counts);
-    return counts;
+    return getOrInsert(this.#counts, tier, () => ({ tier, failed: 0, within: TIER_READ_BOUNDS_SECONDS.map(() => 0) }));
   }
 }

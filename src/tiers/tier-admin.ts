@@ -1,5 +1,5 @@
 /** Adds, changes, checks and removes tiers. Methods throw TierError, and what the store throws. */
-import { shortened } from '../base/index.js';
+import { httpOrigin, shortened, whileHeld } from '../base/index.js';
 import type { Locker } from '../cluster/index.js';
 import type { Tier, TierRemote } from '../format/index.js';
 import { isBucketName, TIER_CONFIG_LOCK } from '../store/index.js';
@@ -130,12 +130,7 @@ export class TierAdmin {
   }
 
   async #locked(name: string, work: () => Promise<void>): Promise<void> {
-    const lock = await this.locker.acquire([name], 'write', { timeoutMs: LOCK_MS });
-    try {
-      await work();
-    } finally {
-      lock.release();
-    }
+    await whileHeld(this.locker.acquire([name], 'write', { timeoutMs: LOCK_MS }), work);
   }
 
   async #request<T>(
@@ -191,9 +186,8 @@ function checkKeys({ AccessKey, SecretKey }: Pick<TierRemote, 'AccessKey' | 'Sec
 function checkRemote(remote: TierRemote): void {
   const invalid = (message: string): TierError => new TierError('config-invalid', message);
   checkKeys(remote);
-  const url = URL.canParse(remote.Endpoint) ? new URL(remote.Endpoint) : undefined;
   // The text is not repeated: it may contain a password.
-  if (url === undefined || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`)
+  if (httpOrigin(remote.Endpoint) === undefined)
     throw invalid('The endpoint must be http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path.');
   if (!isBucketName(remote.Bucket)) throw invalid(`"${shortened(remote.Bucket)}" is not a valid bucket name.`);
   const segments = remote.Prefix === '' ? [] : remote.Prefix.replace(/\/$/, '').split('/');

@@ -169,6 +169,10 @@ export function childText(parent: XmlElement, name: string): string | undefined 
   return child(parent, name)?.text;
 }
 
+export function childrenNamed(parent: XmlElement, name: string): XmlElement[] {
+  return parent.children.filter((one) => one.name === name);
+}
+
 /** The root, checked to have one of the names. */
 export function parseRoot(bytes: Uint8Array, ...names: readonly string[]): XmlElement {
   const root = parseXml(bytes);

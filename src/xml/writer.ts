@@ -6,42 +6,27 @@ const S3_NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
 const NEEDS_ESCAPE = /[&<>"'\u0000-\u001f\ufffe\uffff\ud800-\udfff]/;
 /** In Unicode mode, which matches only lone surrogates. */
 const ESCAPED = new RegExp(NEEDS_ESCAPE, 'gu');
+/** XML cannot represent the other characters that `ESCAPED` matches. */
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&#34;',
+  "'": '&#39;',
+  '\t': '&#x9;',
+  '\n': '&#xA;',
+  '\r': '&#xD;',
+};
 
 /** Text as XML content. What XML 1.0 cannot carry (control characters, lone surrogates) becomes U+FFFD. */
 export function escapeXml(text: string): string {
   if (!NEEDS_ESCAPE.test(text)) return text;
-  return text.replace(ESCAPED, escapeCharacter);
+  return text.replace(ESCAPED, (character) => ENTITIES[character] ?? '\ufffd');
 }
 
 /** False if the text has a character that XML 1.0 cannot carry, so that escapeXml would change its meaning. */
 export function isXmlText(text: string): boolean {
   return !/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff\p{Surrogate}]/u.test(text);
-}
-
-function escapeCharacter(character: string): string {
-  switch (character) {
-    case '&':
-      return '&amp;';
-    case '<':
-      return '&lt;';
-    case '>':
-      return '&gt;';
-    case '"':
-      return '&#34;';
-    case "'":
-      return '&#39;';
-    case '\t':
-      return '&#x9;';
-    case '\n':
-      return '&#xA;';
-    case '\r':
-      return '&#xD;';
-    default: {
-      const code = character.codePointAt(0) ?? 0;
-      const isUnfit = code < 0x20 || (code >= 0xd800 && code <= 0xdfff) || code === 0xfffe || code === 0xffff;
-      return isUnfit ? '\ufffd' : character;
-    }
-  }
 }
 
 /** `<name>text</name>`, escaped; empty if the text is undefined. */

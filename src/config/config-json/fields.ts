@@ -31,13 +31,9 @@ const gone = (since: number, until: number, why: string, paths: readonly string[
 const NO_LOG_FILES = 'the log is written to standard output and standard error';
 
 /** A target's event queue fields. */
-const queued = (name: string): Row[] => [
-  [`notify.${name}.*.queueDir`, 'text', `notify_${name === 'postgresql' ? 'postgres' : name}.queue_dir` as SettingName],
-  [
-    `notify.${name}.*.queueLimit`,
-    'number',
-    `notify_${name === 'postgresql' ? 'postgres' : name}.queue_limit` as SettingName,
-  ],
+const queued = (name: string, subsystem = name): Row[] => [
+  [`notify.${name}.*.queueDir`, 'text', `notify_${subsystem}.queue_dir` as SettingName],
+  [`notify.${name}.*.queueLimit`, 'number', `notify_${subsystem}.queue_limit` as SettingName],
 ];
 
 export const FIELDS: readonly Field[] = [
@@ -204,7 +200,7 @@ export const FIELDS: readonly Field[] = [
     ['notify.postgresql.*.user', 'text', 'part user'],
     ['notify.postgresql.*.password', 'text', 'part password'],
     ['notify.postgresql.*.database', 'text', 'part database'],
-    ...queued('postgresql'),
+    ...queued('postgresql', 'postgres'),
     ['notify.kafka.*.enable', 'switch', 'notify_kafka.enable'],
     ['notify.kafka.*.brokers', 'texts', 'notify_kafka.brokers'],
     ['notify.kafka.*.topic', 'text', 'notify_kafka.topic'],

@@ -46,13 +46,7 @@ export const setting = <const Key extends string>(
 ): Setting<Key> => ({ key, type, default: value, meaning, ...flags });
 
 /** A setting that is stored for MinIO only. */
-export const idle = <const Key extends string>(
-  key: Key,
-  type: ValueType,
-  value: string,
-  meaning: string,
-  flags: SettingFlags = {},
-): Setting<Key> => ({ ...setting(key, type, value, meaning, flags), isIdle: true });
+export const idle: typeof setting = (...columns) => ({ ...setting(...columns), isIdle: true });
 
 /** Reuses the settings of another subsystem as stored for MinIO only. */
 export const kept = <Key extends string>(settings: readonly Setting<Key>[]): readonly Setting<Key>[] =>

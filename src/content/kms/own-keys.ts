@@ -7,7 +7,7 @@
  * 2024 write a JSON document of these, and read nothing else, so we do the same; it may name ChaCha20-Poly1305, with HChaCha20(key, iv).
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
-import { isStorageError, StorageError, UsageError } from '../../base/index.js';
+import { isStorageError, StorageError, tryParseJson, UsageError } from '../../base/index.js';
 import { openSealed } from '../dare.js';
 import { hchacha20 } from './hchacha20.js';
 import { contextText, keyMissing, NO_COUNTS, type DataKey, type KeyErrors, type Kms, type KmsContext } from './kms.js';
@@ -248,12 +248,7 @@ function parseCiphertext(ciphertext: Uint8Array): Ciphertext {
 /** Undefined if it is not the legacy JSON format; a current ciphertext may begin with any byte. */
 function parseOld(ciphertext: Uint8Array): Ciphertext | undefined {
   if (ciphertext[0] !== 0x7b || ciphertext.at(-1) !== 0x7d) return undefined;
-  let document: unknown;
-  try {
-    document = JSON.parse(Buffer.from(ciphertext).toString('utf8'));
-  } catch {
-    return undefined;
-  }
+  const document = tryParseJson(Buffer.from(ciphertext).toString('utf8')) ?? {};
   const { aead, iv, nonce, bytes } = document as Record<string, unknown>;
   const cipher = aead === AES_NAME ? 'aes-256-gcm' : aead === 'ChaCha20Poly1305' ? 'chacha20-poly1305' : undefined;
   if (cipher === undefined || typeof iv !== 'string' || typeof nonce !== 'string' || typeof bytes !== 'string')

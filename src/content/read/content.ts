@@ -2,7 +2,7 @@
  * Reads the original content of an object that is stored compressed, encrypted or both (compressed first). Each part is
  * a separate stream. Range reads fetch only the stored bytes that they need.
  */
-import { StorageError } from '../../base/index.js';
+import { StorageError, unlessStorageError } from '../../base/index.js';
 import { findName, CHECKSUM_RECORD_KEY } from '../../format/index.js';
 import { ByteFeed } from '../byte-feed.js';
 import { packagesOf } from '../dare.js';
@@ -145,15 +145,10 @@ export class Content {
 
   /** An unreadable index is ignored. */
   #find(index: Uint8Array, from: number): { readonly compressed: number; readonly uncompressed: number } | undefined {
-    try {
-      return findInIndex(
-        this.#objectKey === undefined ? index : openValue(this.#objectKey, 'compression-index', index),
-        from,
-      );
-    } catch (error) {
-      if (error instanceof StorageError) return undefined;
-      throw error;
-    }
+    const key = this.#objectKey;
+    return unlessStorageError(() =>
+      findInIndex(key === undefined ? index : openValue(key, 'compression-index', index), from),
+    );
   }
 
   /** A stream that is not the last must be read to its end, for the next part begins there. */

@@ -1,5 +1,5 @@
 /** The ETag of an encrypted object as clients see it. */
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, unlessStorageError } from '../../base/index.js';
 import { findName } from '../../format/index.js';
 import type { StoredObject } from '../content-info.js';
 import { encryptionKind, openObjectKey, openValue, type ContentKeys, type ObjectName } from '../object-key.js';
@@ -48,10 +48,6 @@ async function keyIfKnown(
 
 function openedEtag(kept: string, objectKey: Uint8Array | undefined): string | undefined {
   if (objectKey === undefined) return undefined;
-  try {
-    return Buffer.from(openValue(objectKey, 'SSE-etag', Buffer.from(kept, 'hex'))).toString('hex');
-  } catch (error) {
-    if (isStorageError(error)) return undefined;
-    throw error;
-  }
+  const opened = unlessStorageError(() => openValue(objectKey, 'SSE-etag', Buffer.from(kept, 'hex')));
+  return opened && Buffer.from(opened).toString('hex');
 }

@@ -1,4 +1,5 @@
 /** The in-memory index of a deployment's accounts, groups, policies and policy attachments. */
+import { getOrInsert } from '../../base/index.js';
 import { BUILT_IN_DOCUMENTS, builtInPolicies } from '../policy/built-in.js';
 import { parseStoredPolicy, type Policy } from '../policy/policy.js';
 import {
@@ -65,9 +66,7 @@ class Index {
   readonly #names = new Map<string, Set<string>>();
 
   add(name: string, value: string): void {
-    const values = this.#names.get(name);
-    if (values === undefined) this.#names.set(name, new Set([value]));
-    else values.add(value);
+    getOrInsert(this.#names, name, () => new Set<string>()).add(value);
   }
 
   remove(name: string, value: string): void {
@@ -109,6 +108,17 @@ export class Directory {
     this.#ofGroups,
   ];
 
+  readonly users: ReadonlyMap<string, Account> = this.#users.values;
+  /** Service accounts: valid until they are removed or expire. */
+  readonly accessKeys: ReadonlyMap<string, Account> = this.#accessKeys.values;
+  readonly temporary: ReadonlyMap<string, Account> = this.#temporary.values;
+  readonly groups: ReadonlyMap<string, Group> = this.#groups.values;
+  /** Without the built-in policies, unless a stored one replaces them. */
+  readonly storedPolicies: ReadonlyMap<string, StoredPolicy> = this.#policies.values;
+  readonly userAttachments: ReadonlyMap<string, Attachment> = this.#ofUsers.values;
+  readonly externalAttachments: ReadonlyMap<string, Attachment> = this.#ofOutsiders.values;
+  readonly groupAttachments: ReadonlyMap<string, Attachment> = this.#ofGroups.values;
+
   readonly revocations: Revocations = new Revocations(this, {
     document: (path) => void this.#put(path, undefined),
     members: (name, group) => this.#groups.set(name, group),
@@ -133,40 +143,6 @@ export class Directory {
 
   account(accessKey: string): Account | undefined {
     return this.#users.get(accessKey) ?? this.#accessKeys.get(accessKey) ?? this.#temporary.get(accessKey);
-  }
-
-  get users(): ReadonlyMap<string, Account> {
-    return this.#users.values;
-  }
-
-  /** Service accounts: valid until they are removed or expire. */
-  get accessKeys(): ReadonlyMap<string, Account> {
-    return this.#accessKeys.values;
-  }
-
-  get temporary(): ReadonlyMap<string, Account> {
-    return this.#temporary.values;
-  }
-
-  get groups(): ReadonlyMap<string, Group> {
-    return this.#groups.values;
-  }
-
-  /** Without the built-in policies, unless a stored one replaces them. */
-  get storedPolicies(): ReadonlyMap<string, StoredPolicy> {
-    return this.#policies.values;
-  }
-
-  get userAttachments(): ReadonlyMap<string, Attachment> {
-    return this.#ofUsers.values;
-  }
-
-  get externalAttachments(): ReadonlyMap<string, Attachment> {
-    return this.#ofOutsiders.values;
-  }
-
-  get groupAttachments(): ReadonlyMap<string, Attachment> {
-    return this.#ofGroups.values;
   }
 
   /** Groups that have a user as a member. */

@@ -2,7 +2,7 @@
  * Identities as stored on the drives, below `.minio.sys/config/iam/`. Unknown fields are ignored, and older releases
  * wrote fewer fields.
  */
-import { tryParseJson } from '../../base/index.js';
+import { isRecord, tryParseJson } from '../../base/index.js';
 import { isTombstone, memberGrantsOf } from './silo-records.js';
 
 export interface Account {
@@ -82,14 +82,14 @@ export function parseDocumentOrTombstone(bytes: Uint8Array): Document | undefine
 }
 
 export function objectOf(value: unknown): Document | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Document) : undefined;
+  return isRecord(value) ? value : undefined;
 }
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 const timeOf = (value: unknown): string => textOf(value) || NO_TIME;
 const textsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : [];
-const isOff = (status: unknown): boolean => status === 'off' || status === 'disabled';
+export const isOff = (status: unknown): boolean => status === 'off' || status === 'disabled';
 
 /** `identity.json`. Returns undefined if it has no credentials. */
 export function accountOf(document: Document, name: string): Account | undefined {

@@ -2,6 +2,7 @@
  * Session tokens in MinIO's format: JWTs signed with a secret key (HMAC with SHA-512; shorter hashes in older ones).
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
+import { isRecord, tryParseJson } from '../../base/index.js';
 import { isNoPolicy } from '../policy/policy.js';
 
 export type Claims = Readonly<Record<string, unknown>>;
@@ -41,10 +42,6 @@ export function signToken(claims: Claims, secret: string): string {
 const objectOf = (part: string): Claims | undefined => objectIn(Buffer.from(part, 'base64url'));
 
 function objectIn(bytes: Buffer): Claims | undefined {
-  try {
-    const value: unknown = JSON.parse(bytes.toString('utf8'));
-    return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Claims) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(bytes.toString('utf8'));
+  return isRecord(value) ? value : undefined;
 }

@@ -92,15 +92,12 @@ export async function removeAccessKey(draft: Draft, accessKey: string): Promise<
 
 /** Revokes a user's temporary credentials; a non-empty `kind` selects those with that `tokenRevokeType`. */
 export async function revokeTemporary(draft: Draft, user: string, kind: string): Promise<void> {
-  const { temporary, derivedFrom } = {
-    temporary: draft.directory.temporary,
-    derivedFrom: draft.directory.derivedFrom(user),
-  };
+  const { directory } = draft;
   const isMeant = (accessKey: string): boolean => {
-    const account = temporary.get(accessKey);
+    const account = directory.temporary.get(accessKey);
     return account !== undefined && (kind === '' || tokenClaims(account.sessionToken)['tokenRevokeType'] === kind);
   };
-  await removeDerived(draft, derivedFrom.filter(isMeant));
+  await removeDerived(draft, directory.derivedFrom(user).filter(isMeant));
 }
 
 /** Removes up to `limit` expired temporary credentials. Returns true if more may remain. */

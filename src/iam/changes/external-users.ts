@@ -1,4 +1,5 @@
 /** Keeps the credentials of LDAP users in step with the directory: removes those of users who left, updates groups. */
+import { groupBy } from '../../base/index.js';
 import { objectOf, pathOf, type Account } from '../accounts/documents.js';
 import { tokenClaims } from '../accounts/session-token.js';
 import type { LdapSource } from '../sources/ldap.js';
@@ -18,13 +19,8 @@ interface LdapSync {
 export async function syncLdapUsers(changes: Changes, ldap: LdapSource): Promise<LdapSync> {
   await ldap.checkUsersVisible();
   const { accessKeys, temporary } = await changes.latest();
-  const byUser = new Map<string, Account[]>();
-  for (const account of [...accessKeys.values(), ...temporary.values()]) {
-    if (!ldap.isUser(account.parent)) continue;
-    const accounts = byUser.get(account.parent) ?? [];
-    accounts.push(account);
-    byUser.set(account.parent, accounts);
-  }
+  const derived = [...accessKeys.values(), ...temporary.values()].filter(({ parent }) => ldap.isUser(parent));
+  const byUser = groupBy(derived, ({ parent }) => parent);
   const left: string[] = [];
   const failures: LdapSync['failures'][number][] = [];
   for (const [user, accounts] of byUser) {

@@ -42,7 +42,7 @@ async function removeOrphans(draft: Draft, name: string): Promise<void> {
   await removeDerived(draft, orphans);
 }
 
-const isExternal = (claims: Claims): boolean => ['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
+export const isExternal = (claims: Claims): boolean => ['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
 
 export async function setUserStatus(draft: Draft, name: string, isEnabled: boolean): Promise<void> {
   userOf(draft, name);

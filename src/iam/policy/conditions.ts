@@ -1,6 +1,6 @@
 /** Policy condition operators: validation of their values, and evaluation. */
 import { BlockList, isIP } from 'node:net';
-import { booleanOf, suggestion } from '../../base/index.js';
+import { booleanOf, isRecord, suggestion } from '../../base/index.js';
 import { isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
 import { conditionValueOf } from './condition-values.js';
 import { refuse, within } from './refusal.js';
@@ -228,12 +228,7 @@ function byAwsRules(test: Test, { operator, key, values: wanted, isForAll }: Giv
 /** The `Condition` of a statement. Throws policy-invalid. */
 export function parseConditions(document: unknown, isForServices = false): readonly Condition[] {
   const operators = isForServices ? SERVICE_OPERATORS : OPERATORS;
-  if (
-    typeof document !== 'object' ||
-    document === null ||
-    Array.isArray(document) ||
-    Object.keys(document).length === 0
-  )
+  if (!isRecord(document) || Object.keys(document).length === 0)
     refuse('expected an object with at least one operator');
   return Object.entries(document).flatMap(([operator, keys]: [string, unknown]) => {
     const [name = '', ...qualifiers] = operator.split(':').reverse();
@@ -242,8 +237,7 @@ export function parseConditions(document: unknown, isForServices = false): reado
     if (make === undefined) return refuse(unknownOperator(name, Object.keys(operators)), operator);
     if (qualifier !== undefined && !QUALIFIERS.includes(qualifier))
       return refuse(`unknown set operator; ${suggestion(qualifier, QUALIFIERS)}`, operator);
-    if (typeof keys !== 'object' || keys === null || Array.isArray(keys))
-      return refuse('expected an object with condition keys', operator);
+    if (!isRecord(keys)) return refuse('expected an object with condition keys', operator);
     return Object.entries(keys).map(([key, values]: [string, unknown]) =>
       within([operator, key], (): Condition => {
         const [plain = ''] = key.split('/');

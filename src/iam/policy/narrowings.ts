@@ -35,7 +35,8 @@ const NAMED_MAX = 3;
 
 /** @param document a policy as it is stored, parsed or as JSON bytes; one that cannot be parsed has no narrowings */
 export function narrowingsOf(document: unknown, isOfBucket = false): readonly Narrowing[] {
-  const statements = parseEachStatement(document instanceof Uint8Array ? parsed(document) : document, isOfBucket);
+  const value = document instanceof Uint8Array ? tryParseJson(Buffer.from(document).toString()) : document;
+  const statements = parseEachStatement(value, isOfBucket);
   const budget = { steps: Math.min(STEPS.max, STEPS.min + STEPS.perCharacter * JSON.stringify(statements).length) };
   const analysis = new Analysis(
     statements.flatMap((statement) => statement ?? []),
@@ -50,10 +51,6 @@ export function narrowingsOf(document: unknown, isOfBucket = false): readonly Na
     if (reasons.length > 0) found.push(narrowing(index, reasons.join('; '), correction.statements()));
   }
   return found;
-}
-
-function parsed(bytes: Uint8Array): unknown {
-  return tryParseJson(Buffer.from(bytes).toString());
 }
 
 function narrowing(statement: number, reason: string, corrected?: readonly object[]): Narrowing {

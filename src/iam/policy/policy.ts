@@ -1,5 +1,5 @@
 /** Parses and validates identity policies, and bucket policies, whose statements also name principals. */
-import { matchesWildcard, shortened } from '../../base/index.js';
+import { isRecord, matchesWildcard, shortened } from '../../base/index.js';
 import {
   familyOf,
   isAction,
@@ -104,8 +104,7 @@ export function parseBucketDenials(document: unknown): Policy {
 
 /** The statements of a stored policy by their positions; undefined for one that has no effect. */
 export function parseEachStatement(document: unknown, isOfBucket: boolean): readonly (Statement | undefined)[] {
-  const isObject = typeof document === 'object' && document !== null && !Array.isArray(document);
-  const statements = isObject ? fieldsOf(document)('Statement') : undefined;
+  const statements = isRecord(document) ? fieldsOf(document)('Statement') : undefined;
   return (Array.isArray(statements) ? statements : []).map((value: unknown) => {
     try {
       if (!isOfBucket) return parseStoredPolicy({ Statement: [value] }).statements[0];
@@ -152,8 +151,8 @@ export function isNoPolicy(document: unknown): boolean {
 type Fields = (name: string) => unknown;
 
 function fieldsOf(value: unknown): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return refuse('expected an object');
-  const members = new Map(Object.entries(value).map(([name, member]) => [name.toLowerCase(), member as unknown]));
+  if (!isRecord(value)) return refuse('expected an object');
+  const members = new Map(Object.entries(value).map(([name, member]) => [name.toLowerCase(), member]));
   return (name) => members.get(name.toLowerCase());
 }
 

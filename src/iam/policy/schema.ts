@@ -2,7 +2,7 @@
  * Strict validation of new policies. Stored policies are read by the lenient parser in policy.ts alone, so whatever a server
  * once accepted keeps loading. The result is the form that MinIO stores: lists for single values, no empty fields.
  */
-import { shortened, suggestion } from '../../base/index.js';
+import { isRecord, shortened, suggestion } from '../../base/index.js';
 import { defineSchema, readJson, SchemaError, validate, type SchemaOutput } from '../../schema/index.js';
 import { COMMON_KEYS, isDocumentedAction, unknownAction } from './actions.js';
 import { isOfOtherService } from './aws-actions.js';
@@ -33,9 +33,7 @@ const INPUT_BYTES_MAX = 4 * POLICY_LENGTH_MAX;
 const ANY_CASE = { ignoreCase: true };
 
 /** Serializers write `""` or `{}` for a field that has no value. */
-const isUnset = (input: unknown): boolean =>
-  input === '' ||
-  (typeof input === 'object' && input !== null && !Array.isArray(input) && Object.keys(input).length === 0);
+const isUnset = (input: unknown): boolean => input === '' || (isRecord(input) && Object.keys(input).length === 0);
 
 function isBounded(document: unknown): boolean {
   let left = ELEMENTS_MAX;

@@ -1,5 +1,5 @@
 /** An object version in the form in which it travels: decrypted and decompressed, except SSE-C, which stays ciphertext. */
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, PUT_SIZE_MAX } from '../../base/index.js';
 import {
   clientEtag,
   clientSize,
@@ -19,8 +19,6 @@ import {
 import type { ByteRange, VersionSource } from '../../store/index.js';
 import { TransferRefusal } from './destination.js';
 
-/** S3's limit for one request. MinIO accepts more, so larger objects of one part exist. */
-const PUT_BYTES_MAX = 5 * 1024 ** 3;
 const SPLIT_BYTES = 1024 ** 3;
 
 export interface OutgoingPart extends ByteRange {
@@ -62,7 +60,8 @@ export async function openOutgoing(
   const length = content?.size ?? version.size;
   const own = content?.parts ?? version.parts;
   const isMultipart = own.length > 1 || (own.length === 1 && /-\d+$/.test(etag));
-  const isSplit = !isMultipart && !isSealed && length > PUT_BYTES_MAX;
+  // S3's limit for one request. MinIO accepts more, so larger objects of one part exist.
+  const isSplit = !isMultipart && !isSealed && length > PUT_SIZE_MAX;
   return {
     key,
     version,
@@ -70,27 +69,15 @@ export async function openOutgoing(
     etag,
     size: clientSize(version),
     length,
-    parts: isMultipart ? laidOut(own) : isSplit ? laidOut(split(length)) : undefined,
+    parts: isMultipart ? laidOut(own) : isSplit ? evenParts(length) : undefined,
     checksum: isSealed || isSplit ? undefined : checksumOf(version, content),
     read: content === undefined ? source.read : (range) => content.read(source.read, range),
   };
 }
 
-interface SizedPart {
-  readonly number: number;
-  readonly size: number;
-}
-
-function laidOut(parts: readonly SizedPart[]): OutgoingPart[] {
+function laidOut(parts: readonly { readonly number: number; readonly size: number }[]): OutgoingPart[] {
   let end = 0;
   return parts.map(({ number, size }) => ({ number, start: (end += size) - size, length: size }));
-}
-
-function split(length: number): SizedPart[] {
-  return Array.from({ length: Math.ceil(length / SPLIT_BYTES) }, (_, index) => ({
-    number: index + 1,
-    size: Math.min(SPLIT_BYTES, length - index * SPLIT_BYTES),
-  }));
 }
 
 /** A record that cannot be read is left out, as in responses to clients. */
@@ -102,4 +89,12 @@ function checksumOf(version: ObjectVersion, content: Content | undefined): Check
     if (isStorageError(error, 'metadata-corrupt', 'content-corrupt')) return undefined;
     throw error;
   }
+}
+
+export function evenParts(length: number): OutgoingPart[] {
+  return Array.from({ length: Math.ceil(length / SPLIT_BYTES) }, (_, index) => ({
+    number: index + 1,
+    start: index * SPLIT_BYTES,
+    length: Math.min(SPLIT_BYTES, length - index * SPLIT_BYTES),
+  }));
 }

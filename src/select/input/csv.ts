@@ -1,4 +1,5 @@
 /** Reads CSV: finds the header, resolves column names once, and hands out fields by position. */
+import { getOrInsert } from '../../base/index.js';
 import { invalidData, quoted, SelectError } from '../errors.js';
 import type { CsvInput, CsvSyntax, ScanRange } from '../request.js';
 import type { Path } from '../sql/expression.js';
@@ -140,10 +141,7 @@ export class CsvReader implements RecordReader {
     this.#scanner.isPadded = isPadded(names);
     if (this.#delimiterProblem === undefined) this.#headerProblem = misplacedHeader(this.#sample);
     for (const [index, name] of names.entries()) {
-      const key = normalized(name).toLowerCase();
-      const indexes = this.#columns.get(key);
-      if (indexes === undefined) this.#columns.set(key, [index]);
-      else indexes.push(index);
+      getOrInsert(this.#columns, normalized(name).toLowerCase(), () => []).push(index);
     }
   }
 

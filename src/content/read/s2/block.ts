@@ -106,6 +106,6 @@ export function readUvarint(bytes: Uint8Array, at: number): { readonly value: nu
   throw damaged('a varint is not terminated');
 }
 
-function damaged(why: string): StorageError {
+export function damaged(why: string): StorageError {
   return new StorageError('content-corrupt', `The compressed content is corrupted: ${why}`);
 }

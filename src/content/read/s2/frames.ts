@@ -10,10 +10,11 @@
  *
  * The mask: the CRC rotated right by 15 bits, plus a282ead8.
  */
-import { freeMemory, StorageError } from '../../../base/index.js';
+import { freeMemory } from '../../../base/index.js';
 import { crc } from '../../../hash/index.js';
 import type { ByteFeed } from '../../byte-feed.js';
 import { BlockDecoder } from './block-decoder.js';
+import { damaged } from './block.js';
 
 /** Writers make chunks of 1 MiB; none may be larger than this. */
 const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
@@ -58,8 +59,4 @@ export async function* decodeFrames(feed: ByteFeed): AsyncGenerator<Uint8Array, 
 export function maskedCrc(bytes: Uint8Array): number {
   const value = Buffer.from(crc('crc32c', bytes)).readUInt32BE(0);
   return (((value >>> 15) | (value << 17)) + 0xa282ead8) >>> 0;
-}
-
-function damaged(why: string): StorageError {
-  return new StorageError('content-corrupt', `The compressed content is corrupted: ${why}`);
 }
