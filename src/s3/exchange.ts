@@ -13,11 +13,13 @@ import type { Sent } from './response/send.js';
 import { minioName, type BegunRequest, type Rejection, type Traffic } from './traffic.js';
 
 export class Exchange {
-  #operation: OperationName | undefined;
+  /** undefined if the request was rejected before routing. */
+  operation: OperationName | undefined;
   #begun: BegunRequest | undefined;
   #status = 0;
-  #sent: Sent | undefined;
-  #headers: Readonly<Record<string, string>> = {};
+  /** undefined if the client disconnected. */
+  sent: Sent | undefined;
+  responseHeaders: Readonly<Record<string, string>> = {};
   /** Set after authentication; undefined for an anonymous request. */
   requester: (Pick<Requester, 'accessKey' | 'user'> & Partial<Requester>) | undefined;
   /** The results of a multi-object delete. */
@@ -37,7 +39,7 @@ export class Exchange {
 
   /** Called once the request is authenticated and routed. */
   begin(operation: OperationName, bucket: string, traffic: Traffic): void {
-    this.#operation = operation;
+    this.operation = operation;
     this.#begun = { operation, bucket };
     traffic.begin(this.#begun);
   }
@@ -45,42 +47,28 @@ export class Exchange {
   recordResponse({ status, deletions = [] }: S3Response, headers: Readonly<Record<string, string>>, sent: Sent): void {
     this.#status = status;
     this.deletions = deletions;
-    this.#headers = headers;
-    this.#sent = sent;
+    this.responseHeaders = headers;
+    this.sent = sent;
   }
 
   /** Counts the request and publishes it to trace subscribers. Called once, whatever the outcome. */
   end(target: RequestTarget, clock: Clock, traffic: Traffic, tracer: Tracer): void {
-    const operation = this.#operation;
+    const operation = this.operation;
     if (this.#begun !== undefined) {
       traffic.end(this.#begun, {
         status: this.status,
         receivedBytes: this.#receivedBytes,
-        sentBytes: this.#sent?.bytes ?? 0,
-        firstByteMs: this.#sent === undefined ? undefined : this.#sent.firstByteMs - this.startedMs,
-        isCanceled: this.#sent === undefined && !(this.error instanceof S3Error),
+        sentBytes: this.sent?.bytes ?? 0,
+        firstByteMs: this.sent === undefined ? undefined : this.sent.firstByteMs - this.startedMs,
+        isCanceled: this.sent === undefined && !(this.error instanceof S3Error),
       });
     } else if (this.error instanceof S3Error) traffic.reject(rejectionOf(this.error));
     if (tracer.wants('http')) this.#trace(operation, target, clock, tracer);
     if (tracer.wants('request')) this.#record(operation, target, clock, tracer);
   }
 
-  /** undefined if the request was rejected before routing. */
-  get operation(): OperationName | undefined {
-    return this.#operation;
-  }
-
   get isCopy(): boolean {
-    return this.#operation === 'CopyObject' || this.#operation === 'UploadPartCopy';
-  }
-
-  /** undefined if the client disconnected. */
-  get sent(): Sent | undefined {
-    return this.#sent;
-  }
-
-  get responseHeaders(): Readonly<Record<string, string>> {
-    return this.#headers;
+    return this.operation === 'CopyObject' || this.operation === 'UploadPartCopy';
   }
 
   /** The status sent to the client, or 499 if it disconnected. */
@@ -109,12 +97,12 @@ export class Exchange {
       address: clientOf(message).reportedAddress,
       requester,
       status: this.status,
-      answerHeaders: this.#headers,
+      answerHeaders: this.responseHeaders,
       receivedBytes: this.#receivedBytes,
-      sentBytes: this.#sent?.bytes ?? 0,
+      sentBytes: this.sent?.bytes ?? 0,
       startedMs,
       durationMs,
-      firstByteMs: this.#sent && this.#sent.firstByteMs - this.startedMs,
+      firstByteMs: this.sent && this.sent.firstByteMs - this.startedMs,
       error: error instanceof Error ? error.message : undefined,
     });
     tracer.publish({ kind: 'request', name, startedMs, durationMs, path: '', record });
@@ -124,7 +112,7 @@ export class Exchange {
     const { message } = this;
     const durationMs = clock.monotonicMs() - this.startedMs;
     const receivedBytes = this.#receivedBytes;
-    const sentBytes = this.#sent?.bytes ?? 0;
+    const sentBytes = this.sent?.bytes ?? 0;
     tracer.publish({
       kind: 'http',
       name: `s3.${operation === undefined ? 'Rejected' : minioName(operation)}`,
@@ -141,10 +129,10 @@ export class Exchange {
         requestHeaders: { ...message.headers },
         client: clientOf(message).address,
         status: this.status,
-        responseHeaders: this.#headers,
+        responseHeaders: this.responseHeaders,
         receivedBytes,
         sentBytes,
-        firstByteMs: this.#sent === undefined ? durationMs : this.#sent.firstByteMs - this.startedMs,
+        firstByteMs: this.sent === undefined ? durationMs : this.sent.firstByteMs - this.startedMs,
       },
     });
   }

@@ -38,15 +38,18 @@ export class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRe
   }
 
   get signal(): AbortSignal {
-    if (!this.#abort) {
-      const abort = new AbortController();
-      this.#abort = abort;
-      const onClose = (): void => {
-        if (!this.response.writableFinished) abort.abort(new S3Error('IncompleteBody', 'The client disconnected.'));
-      };
-      if (this.response.destroyed) onClose();
-      else this.response.once('close', onClose);
-    }
+    this.#abort ??= abortedOnHangUp(this.response, () => new S3Error('IncompleteBody', 'The client disconnected.'));
     return this.#abort.signal;
   }
+}
+
+/** Aborts if the connection closes before the response is complete. */
+export function abortedOnHangUp(response: ServerResponse, reason: () => Error): AbortController {
+  const abort = new AbortController();
+  const stop = (): void => {
+    if (!response.writableFinished) abort.abort(reason());
+  };
+  if (response.destroyed) stop();
+  else response.once('close', stop);
+  return abort;
 }

@@ -79,3 +79,7 @@ export type Handler<P = void> = (
 
 /** The subject of an event: an object, the key of a deleted one, or the bucket if the key is empty. */
 export type EventSubject = ObjectInfo | { readonly key: string; readonly versionId?: string | undefined };
+
+export function xmlResponse(body: string | Uint8Array, headers?: S3Response['headers']): S3Response {
+  return { status: 200, headers: { 'Content-Type': 'application/xml', ...headers }, body };
+}

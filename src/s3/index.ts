@@ -29,3 +29,4 @@ export {
   type OperationCounts,
   type TrafficReport,
 } from './traffic.js';
+export { abortedOnHangUp } from './handler-request.js';

@@ -4,11 +4,10 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isStorageError, type Tracer } from '../base/index.js';
-import type { CompressionRules, Kms } from '../content/index.js';
+import type { CompressionRules } from '../content/index.js';
 import type { EventSource, EventDispatcher } from '../events/index.js';
-import type { Authority, PolicyListener, Requester } from '../iam/index.js';
+import type { Authority, Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
-import type { ObjectStore } from '../store/index.js';
 import { AccessLog } from './access-log/access-log.js';
 import { Access, requirePermissions, neededFor, type Permission } from './access/access.js';
 import { bucketPolicyFor } from './access/bucket-policies.js';
@@ -40,9 +39,7 @@ import type { AuthContext, Verified } from './signature/sigv4/verify.js';
 import { handleSts, isStsRequest, STS_BODY_BYTES_MAX } from './sts/service.js';
 import type { Traffic } from './traffic.js';
 
-interface S3HandlerOptions extends ResponderOptions {
-  readonly store: ObjectStore;
-  readonly kms?: Kms | undefined;
+interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAll' | 'compression' | 'events'> {
   /** Encrypts new objects even if encryption is not requested: MINIO_KMS_AUTO_ENCRYPTION. */
   readonly encryptsAll?: boolean | undefined;
   /** Returns the current compression rules for new objects. Default: none. */
@@ -51,11 +48,6 @@ interface S3HandlerOptions extends ResponderOptions {
   readonly events?: EventDispatcher | undefined;
   /** Authenticates and authorizes requesters. */
   readonly authority: Authority;
-  readonly onPolicy?: PolicyListener | undefined;
-  readonly replication?: S3Context['replication'];
-  readonly sites?: S3Context['sites'];
-  readonly proxy?: S3Context['proxy'];
-  readonly deploymentId?: string | undefined;
   /** Base domains for virtual-hosted-style requests: MINIO_DOMAIN. */
   readonly domains?: readonly string[] | undefined;
   /** Request counters. */

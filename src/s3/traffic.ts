@@ -87,7 +87,7 @@ export class Traffic {
   readonly #inflight = new Set<BegunRequest>();
 
   begin(request: BegunRequest): void {
-    countsOf(this.#operations, request.operation).inflight++;
+    getOrInsert(this.#operations, request.operation, noCounts).inflight++;
     this.#inflight.add(request);
   }
 
@@ -95,7 +95,7 @@ export class Traffic {
   end(request: BegunRequest, served: Served): void {
     const { operation, bucket } = request;
     this.#inflight.delete(request);
-    const counts = countsOf(this.#operations, operation);
+    const counts = getOrInsert(this.#operations, operation, noCounts);
     counts.inflight--;
     add(counts, served);
     if (bucket === '') return;
@@ -105,7 +105,7 @@ export class Traffic {
       ofBucket = new Map();
       this.#buckets.set(bucket, ofBucket);
     }
-    add(countsOf(ofBucket, operation), served);
+    add(getOrInsert(ofBucket, operation, noCounts), served);
   }
 
   reject(reason: Rejection): void {
@@ -195,10 +195,6 @@ function add(counts: OperationCounts, { status, receivedBytes, sentBytes, firstB
   while (bound < FIRST_BYTE_BOUNDS_SECONDS.length && firstByteMs > (FIRST_BYTE_BOUNDS_SECONDS[bound] ?? 0) * 1000)
     bound++;
   counts.firstByte[bound] = (counts.firstByte[bound] ?? 0) + 1;
-}
-
-function countsOf(operations: Map<OperationName, OperationCounts>, operation: OperationName): OperationCounts {
-  return getOrInsert(operations, operation, noCounts);
 }
 
 function named(operations: ReadonlyMap<OperationName, OperationCounts>): Record<string, OperationCounts> {

@@ -2,7 +2,7 @@
  * Buffers log lines in memory until a short idle period, one minute or a size limit is reached. Buffered lines are lost
  * if the process is killed, which AWS's best-effort delivery allows.
  */
-import type { Clock } from '../../base/index.js';
+import { getOrInsert, type Clock } from '../../base/index.js';
 
 /** A batch is written this long after its last line, so that a single request is logged promptly. */
 const QUIET_MS = 3000;
@@ -51,9 +51,7 @@ export class AccessLogBuffer<P> {
       this.#open.set(name, batch);
       this.#watch(name, batch);
     }
-    const lines = batch.lines.get(source);
-    if (lines === undefined) batch.lines.set(source, [line]);
-    else lines.push(line);
+    getOrInsert(batch.lines, source, () => []).push(line);
     batch.lastMs = nowMs;
     batch.bytes += line.length;
     this.#heldBytes += line.length;

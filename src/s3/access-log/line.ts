@@ -4,18 +4,15 @@ import { sanitize } from '../../base/index.js';
 import { clientOf } from '../../net/index.js';
 import { S3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
+import type { Deletion } from '../handler.js';
 import { OWNER_ID } from '../handlers/listing-entries.js';
 import { encodePath, type RequestTarget } from '../request/query.js';
 
 /** The subject of one line; a request can affect several objects. */
-export interface LoggedOperation {
+export interface LoggedOperation extends Deletion {
   readonly bucket: string;
   /** `REST.GET.OBJECT`. */
   readonly operation: string;
-  readonly key: string;
-  readonly versionId: string | undefined;
-  readonly status: number;
-  readonly errorCode: string | undefined;
 }
 
 /** Escapes client input so that it stays one field. */

@@ -1,5 +1,7 @@
 /** Writes a log object like a client PUT, with the bucket's default encryption and notifications. */
 import { OWNER } from '../access/access.js';
+import { inOnePiece } from '../form/upload.js';
+import { plainBody } from '../request/body.js';
 import { publishEvent } from '../response/events.js';
 import type { S3Context } from '../handler.js';
 import { putObject } from '../handlers/put-object.js';
@@ -25,16 +27,7 @@ export async function writeLogObject(
   const { bucket } = destination;
   const { events } = context;
   const key = logKey(destination, nowMs, Buffer.from(random.bytes(8)).toString('hex').toUpperCase());
-  const body = {
-    uploadSize: () => text.length,
-    // eslint-disable-next-line @typescript-eslint/require-await
-    stream: async function* () {
-      yield text;
-    },
-    sha256Hex: undefined,
-    trailerNames: [],
-    trailers: new Map(),
-  };
+  const body = plainBody(text.length, () => inOnePiece(text));
   await putObject(
     context,
     {

@@ -3,7 +3,7 @@
  * requests, the bucket policy does. A Deny in the bucket policy applies to both. The root user is never checked.
  */
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, type Clock } from '../../base/index.js';
+import { orUndefined, type Clock } from '../../base/index.js';
 import {
   AWS_ACTION_OF_OPERATION,
   EvaluationBudget,
@@ -136,14 +136,15 @@ export class Access {
   }
 
   async #tagsOf(bucket: string, key: string, versionId: string | undefined): Promise<ReadonlyMap<string, string>> {
-    try {
-      const info = await this.store.stat(bucket, key, versionId === undefined ? {} : { versionId });
-      return tagsIn(info);
-    } catch (error) {
-      if (isStorageError(error, 'bucket-not-found', 'object-not-found', 'version-not-found', 'delete-marker'))
-        return new Map();
-      throw error;
-    }
+    const reading = this.store.stat(bucket, key, versionId === undefined ? {} : { versionId });
+    const info = await orUndefined(
+      reading,
+      'bucket-not-found',
+      'object-not-found',
+      'version-not-found',
+      'delete-marker',
+    );
+    return info === undefined ? new Map() : tagsIn(info);
   }
 }
 

@@ -4,7 +4,7 @@ import { contentTypeOf, KEY_BYTES_MAX } from '../../base/index.js';
 import { parseTagging } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { formatTags } from '../parameters/tag-text.js';
-import type { UploadBody } from '../request/body.js';
+import { plainBody, type UploadBody } from '../request/body.js';
 import { Query } from '../request/query.js';
 import { header, type Identity, type RawRequest } from '../request/request.js';
 import type { AuthContext } from '../signature/sigv4/verify.js';
@@ -81,13 +81,7 @@ async function fileBody(form: Form, range: SizeRange): Promise<UploadBody> {
   const file = heldTo(range, form.file);
   const isSmall = form.requestSize !== undefined && form.requestSize <= COLLECTED_BYTES_MAX;
   const bytes = isSmall ? await collect(file) : undefined;
-  return {
-    uploadSize: () => bytes?.length,
-    stream: () => (bytes === undefined ? file : inOnePiece(bytes)),
-    sha256Hex: undefined,
-    trailerNames: [],
-    trailers: new Map(),
-  };
+  return plainBody(bytes?.length, () => (bytes === undefined ? file : inOnePiece(bytes)));
 }
 
 async function collect(file: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
@@ -96,7 +90,7 @@ async function collect(file: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   return Buffer.concat(pieces);
 }
 
-async function* inOnePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+export async function* inOnePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield await Promise.resolve(bytes);
 }
 

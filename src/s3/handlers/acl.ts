@@ -2,15 +2,13 @@
 import { objectOwnership, type BucketSettings } from '../../bucket/index.js';
 import { child, childText, element, parseRoot, wrap, xmlDocument, type XmlElement } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Request } from '../handler.js';
+import { xmlResponse, type Handler, type S3Request } from '../handler.js';
 import type { AclParameters } from '../parameters/bucket.js';
 import type { VersionParameters } from '../parameters/read.js';
 import { readDocument } from '../request/document-body.js';
-import { asMethodNotAllowed } from './delete-marker.js';
+import { statVersion } from './delete-marker.js';
 import { OWNER, OWNER_ID, OWNER_NAME } from './listing-entries.js';
 import { checkAclName, refuseForbiddenAcl } from './public-access.js';
-
-const XML = { 'Content-Type': 'application/xml' };
 
 const GRANTEE = `<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser">${element('ID', OWNER_ID)}${element('DisplayName', OWNER_NAME)}</Grantee>`;
 const OWNER_ONLY = xmlDocument(
@@ -20,14 +18,12 @@ const OWNER_ONLY = xmlDocument(
 
 export const getBucketAcl: Handler = async (context, request) => {
   await context.store.bucketSettings(request.bucket);
-  return { status: 200, headers: XML, body: OWNER_ONLY };
+  return xmlResponse(OWNER_ONLY);
 };
 
 export const getObjectAcl: Handler<VersionParameters> = async (context, request, { versionId }) => {
-  await context.store
-    .stat(request.bucket, request.key, versionId === undefined ? {} : { versionId })
-    .catch(asMethodNotAllowed(versionId));
-  return { status: 200, headers: XML, body: OWNER_ONLY };
+  await statVersion(context, request, versionId);
+  return xmlResponse(OWNER_ONLY);
 };
 
 export const putBucketAcl: Handler<AclParameters> = async (context, request, parameters) => {

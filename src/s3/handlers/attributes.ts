@@ -4,22 +4,20 @@ import type { ObjectInfo } from '../../store/index.js';
 import { element, wrap, xmlDocument } from '../../xml/index.js';
 import { checksumBase64, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
 import { visible } from '../response/presented.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';
 import { failed, evaluateReadConditions } from '../parameters/conditions.js';
 import { etagOf, modTimeMs, storageClassOf } from '../parameters/metadata.js';
 import type { AttributesParameters } from '../parameters/read.js';
 import { integerOf, LONG_PAGE_MAX } from '../parameters/values.js';
-import { asMethodNotAllowed } from './delete-marker.js';
+import { statVersion } from './delete-marker.js';
 import { isMultipart } from './get-object.js';
 import { versionHeader } from './put-object.js';
 
 export const getObjectAttributes: Handler<AttributesParameters> = async (context, request, parameters) => {
-  const { bucket, key } = request;
+  const { bucket } = request;
   const { customer, wanted, versionId } = parameters;
-  const stored = await context.store
-    .stat(bucket, key, versionId === undefined ? {} : { versionId })
-    .catch(asMethodNotAllowed(versionId));
+  const stored = await statVersion(context, request, versionId);
   for (const action of ['GetObjectAttributes', 'GetObject'])
     await request.permission.confirm(bucket, stored, {}, action);
   const info = await visible(context, bucket, stored, customer?.key);
@@ -40,15 +38,10 @@ export const getObjectAttributes: Handler<AttributesParameters> = async (context
     (wanted.has('ObjectParts') && isMultipart(info) ? wrap('ObjectParts', parts(parameters, info, checksum)) : '') +
     (wanted.has('StorageClass') ? element('StorageClass', storageClassOf(info)) : '') +
     (wanted.has('ObjectSize') ? element('ObjectSize', clientSize(info)) : '');
-  return {
-    status: 200,
-    headers: {
-      'Content-Type': 'application/xml',
-      'Last-Modified': new Date(modTimeMs(info)).toUTCString(),
-      ...versionHeader(info.versionId),
-    },
-    body: xmlDocument('GetObjectAttributesResponse', body),
-  };
+  return xmlResponse(xmlDocument('GetObjectAttributesResponse', body), {
+    'Last-Modified': new Date(modTimeMs(info)).toUTCString(),
+    ...versionHeader(info.versionId),
+  });
 };
 
 function parts(

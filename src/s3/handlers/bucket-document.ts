@@ -4,7 +4,7 @@ import type { BucketDocumentName } from '../../format/index.js';
 import type { ObjectStore } from '../../store/index.js';
 import type { S3ErrorCode } from '../error-table.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Context } from '../handler.js';
+import { xmlResponse, type Handler, type S3Context } from '../handler.js';
 import type { DocumentParameters } from '../parameters/bucket.js';
 import { readDocument } from '../request/document-body.js';
 
@@ -13,7 +13,7 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
   return async ({ store }, { bucket }) => {
     const body = (await store.bucketSettings(bucket)).documents.get(name);
     if (body === undefined) throw new S3Error(unset);
-    return { status: 200, headers: { 'Content-Type': 'application/xml' }, body };
+    return xmlResponse(body);
   };
 }
 

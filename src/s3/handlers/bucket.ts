@@ -4,13 +4,11 @@ import type { BucketInfo } from '../../store/index.js';
 import { childText, parseRoot, element, wrap, xmlDocument } from '../../xml/index.js';
 import type { Permission } from '../access/access.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Request } from '../handler.js';
+import { xmlResponse, type Handler, type S3Request } from '../handler.js';
 import type { CreateBucketParameters, DeleteBucketParameters } from '../parameters/bucket.js';
 import type { BucketsParameters } from '../parameters/list.js';
 import { DOCUMENT_BYTES_MAX } from '../request/document-body.js';
 import { OWNER, isoTime } from './listing-entries.js';
-
-const XML = { 'Content-Type': 'application/xml' };
 
 export const listBuckets: Handler<BucketsParameters> = async (context, { permission }, { prefix, after, limit }) => {
   const all = (await seenBy(permission, await context.store.listBuckets()))
@@ -23,7 +21,7 @@ export const listBuckets: Handler<BucketsParameters> = async (context, { permiss
   const next = all.length > page.length ? Buffer.from(page.at(-1)?.name ?? '').toString('base64') : undefined;
   const body =
     OWNER + wrap('Buckets', buckets.join('')) + element('ContinuationToken', next) + element('Prefix', prefix);
-  return { status: 200, headers: XML, body: xmlDocument('ListAllMyBucketsResult', body) };
+  return xmlResponse(xmlDocument('ListAllMyBucketsResult', body));
 };
 
 /** All buckets, or only those for which the requester has ListBucket or GetBucketLocation. */
@@ -81,5 +79,5 @@ export const deleteBucket: Handler<DeleteBucketParameters> = async (context, req
  */
 export const getBucketLocation: Handler = async (context, request) => {
   await context.store.bucketSettings(request.bucket);
-  return { status: 200, headers: XML, body: xmlDocument('LocationConstraint', context.region) };
+  return xmlResponse(xmlDocument('LocationConstraint', context.region));
 };

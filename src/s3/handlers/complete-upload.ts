@@ -22,7 +22,7 @@ import {
   type ObjectChecksum,
 } from '../response/object-checksum.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Context, S3Request } from '../handler.js';
+import { xmlResponse, type Handler, type S3Context, type S3Request } from '../handler.js';
 import {
   ALGORITHMS,
   CHECKSUM_NAMES,
@@ -36,6 +36,7 @@ import { etagOf } from '../parameters/metadata.js';
 import type { CompleteParameters } from '../parameters/multipart.js';
 import { originOf } from '../parameters/origin.js';
 import { continued, refuseForeignUpload } from '../request/new-content.js';
+import { checksumElement } from './copy.js';
 import { uploadChecksum } from './multipart.js';
 import { versionHeader } from './put-object.js';
 import { authorizeUpload, refuseOlderUpload } from './replica.js';
@@ -96,21 +97,14 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
     element('Bucket', request.bucket) +
     element('Key', request.key) +
     etagElement(etagOf(info)) +
-    (checksum
-      ? element(ALGORITHMS[checksum.name].element, checksumText(checksum)) + element('ChecksumType', checksum.scope)
-      : '');
-  return {
-    status: 200,
-    headers: {
-      'Content-Type': 'application/xml',
-      ETag: `"${etagOf(info)}"`,
-      ...versionHeader(info.versionId),
-      ...encryptionHeaders(info, parameters.customer),
-      ...checksumHeaders(checksum),
-      ...(await expirationHeader(context, bucket, info)),
-    },
-    body: xmlDocument('CompleteMultipartUploadResult', body),
-  };
+    checksumElement(checksum);
+  return xmlResponse(xmlDocument('CompleteMultipartUploadResult', body), {
+    ETag: `"${etagOf(info)}"`,
+    ...versionHeader(info.versionId),
+    ...encryptionHeaders(info, parameters.customer),
+    ...checksumHeaders(checksum),
+    ...(await expirationHeader(context, bucket, info)),
+  });
 };
 
 /** Handles a retry after a lost response: succeeds if the object is still the one created from this upload's parts. */

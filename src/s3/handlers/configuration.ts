@@ -4,9 +4,7 @@
 import { element, xmlDocument } from '../../xml/index.js';
 import type { S3ErrorCode } from '../error-table.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
-
-const XML = { 'Content-Type': 'application/xml' };
+import { xmlResponse, type Handler } from '../handler.js';
 
 /** A sub-resource that buckets never have here. */
 function fixedError(code: S3ErrorCode): Handler {
@@ -19,7 +17,7 @@ function fixedError(code: S3ErrorCode): Handler {
 function fixedDocument(root: string, inner: string): Handler {
   return async (context, request) => {
     await context.store.bucketSettings(request.bucket);
-    return { status: 200, headers: XML, body: xmlDocument(root, inner) };
+    return xmlResponse(xmlDocument(root, inner));
   };
 }
 

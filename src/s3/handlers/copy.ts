@@ -6,11 +6,18 @@ import { NULL_VERSION_ID } from '../../format/index.js';
 import { createCrc, type DigestName } from '../../hash/index.js';
 import { type BodyMetadata, type ByteRange, type ObjectInfo, type OpenedObject } from '../../store/index.js';
 import { element, etagElement, xmlDocument } from '../../xml/index.js';
+import type { SourceVersion } from '../parameters/copy-source.js';
 import { expirationHeader } from '../response/expiration.js';
-import { checksumMetadata, checksumText, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
+import {
+  checksumMetadata,
+  checksumText,
+  fullChecksum,
+  storedChecksum,
+  type ObjectChecksum,
+} from '../response/object-checksum.js';
 import { readable, readBytes, visible } from '../response/presented.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Context, S3Request } from '../handler.js';
+import { xmlResponse, type Handler, type S3Context, type S3Request } from '../handler.js';
 import { ALGORITHMS, digestBase64, digestHex, parseChecksumName, type ChecksumName } from '../parameters/checksums.js';
 import { failed, evaluateReadConditions, writePrecondition } from '../parameters/conditions.js';
 import { replaces, type CopyParameters, type PartCopyParameters } from '../parameters/copy.js';
@@ -24,15 +31,10 @@ import { refuseForbiddenAcl } from './public-access.js';
 import { versionHeader } from './put-object.js';
 import { authorizeUpload } from './replica.js';
 
-const XML = { 'Content-Type': 'application/xml' };
-
 /** In S3, a copy uses the checksum algorithm of its source, or this one if the source has none. */
 const DEFAULT_CHECKSUM = 'CRC64NVME';
 
-interface OpenedSource {
-  readonly bucket: string;
-  readonly key: string;
-  readonly versionId: string | undefined;
+interface OpenedSource extends SourceVersion {
   readonly object: OpenedObject;
   /** As clients see it. */
   readonly info: ObjectInfo;
@@ -104,21 +106,19 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
           );
     await request.publish('s3:ObjectCreated:Copy', stored);
     const info = await visible(context, bucket, stored, encryption?.kind === 'SSE-C' ? encryption.key : undefined);
-    return {
-      status: 200,
-      headers: {
-        ...XML,
+    return xmlResponse(
+      xmlDocument(
+        'CopyObjectResult',
+        result(info.metaUser.get('etag') ?? '', modTimeMs(info)) + checksumElement(storedChecksum(info)),
+      ),
+      {
         ETag: `"${etagOf(info)}"`,
         ...versionHeader(info.versionId),
         ...sourceVersion(sourceInfo),
         ...encryptionHeaders(info, parameters.encryption),
         ...(await expirationHeader(context, bucket, info)),
       },
-      body: xmlDocument(
-        'CopyObjectResult',
-        result(info.metaUser.get('etag') ?? '', modTimeMs(info)) + checksumElement(storedChecksum(info)),
-      ),
-    };
+    );
   } finally {
     object.close();
   }
@@ -168,13 +168,7 @@ async function copyBytes(
 }
 
 function computedChecksum(name: ChecksumName, digests: ReadonlyMap<DigestName, Uint8Array>): ObjectChecksum {
-  return {
-    name,
-    raw: Buffer.from(digestBase64(digests, ALGORITHMS[name].digest), 'base64'),
-    scope: 'FULL_OBJECT',
-    partCount: 0,
-    parts: [],
-  };
+  return fullChecksum(name, Buffer.from(digestBase64(digests, ALGORITHMS[name].digest), 'base64'));
 }
 
 /** A copy onto itself without versioning changes the metadata and the time; the bytes stay where they are. */
@@ -200,7 +194,7 @@ async function replaceMetadata(
 async function readChecksum(object: OpenedObject): Promise<ObjectChecksum> {
   const crc = createCrc('crc64nvme');
   for await (const piece of object.read()) crc.update(piece);
-  return { name: DEFAULT_CHECKSUM, raw: crc.finish(), scope: 'FULL_OBJECT', partCount: 0, parts: [] };
+  return fullChecksum(DEFAULT_CHECKSUM, crc.finish());
 }
 
 /** The storage class is copied with the other metadata, as in MinIO, so a renamed object uses no more disk space. */
@@ -252,11 +246,10 @@ export const uploadPartCopy: Handler<PartCopyParameters> = async (context, reque
     const part = await context.store.putPart(bucket, key, uploadId, number, body, { signal: request.signal, finalize });
     const etag = (await etagOpener(begun.metaSys, request, context))(part.etag);
     const checksum = wanted ? element(ALGORITHMS[wanted.name].element, part.checksums.get(wanted.name)) : '';
-    return {
-      status: 200,
-      headers: { ...XML, ...sourceVersion(info), ...encryptionHeaders(begun, parameters.encryption) },
-      body: xmlDocument('CopyPartResult', result(etag, Number(part.modTimeNs / 1_000_000n)) + checksum),
-    };
+    return xmlResponse(xmlDocument('CopyPartResult', result(etag, Number(part.modTimeNs / 1_000_000n)) + checksum), {
+      ...sourceVersion(info),
+      ...encryptionHeaders(begun, parameters.encryption),
+    });
   } finally {
     object.close();
   }
@@ -272,7 +265,7 @@ function result(etag: string, modifiedMs: number): string {
   return element('LastModified', isoTime(modifiedMs)) + etagElement(etag);
 }
 
-function checksumElement(checksum: ObjectChecksum | undefined): string {
+export function checksumElement(checksum: ObjectChecksum | undefined): string {
   return checksum
     ? element(ALGORITHMS[checksum.name].element, checksumText(checksum)) + element('ChecksumType', checksum.scope)
     : '';

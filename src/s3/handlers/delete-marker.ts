@@ -1,6 +1,8 @@
 /** A delete marker requested by version ID exists, but cannot be read. */
 import { isStorageError } from '../../base/index.js';
+import type { ObjectInfo } from '../../store/index.js';
 import { headersOf, S3Error } from '../errors.js';
+import type { S3Context, S3Request } from '../handler.js';
 
 /** Converts the store's delete-marker error to MethodNotAllowed if a version was named; rethrows anything else. */
 export function asMethodNotAllowed(versionId: string | undefined): (error: unknown) => never {
@@ -12,4 +14,12 @@ export function asMethodNotAllowed(versionId: string | undefined): (error: unkno
       headers: { ...headersOf(error), 'x-amz-version-id': versionId, Allow: 'DELETE' },
     });
   };
+}
+
+export function statVersion(
+  { store }: S3Context,
+  { bucket, key }: Pick<S3Request, 'bucket' | 'key'>,
+  versionId: string | undefined,
+): Promise<ObjectInfo> {
+  return store.stat(bucket, key, versionId === undefined ? {} : { versionId }).catch(asMethodNotAllowed(versionId));
 }

@@ -7,7 +7,7 @@ import type { S3Context, S3Request, S3Response } from '../handler.js';
 import type { BodyClaims } from '../parameters/checksums.js';
 import { checkKey } from '../parameters/values.js';
 import { writeParameters, type ExtractOptions, type WriteParameters } from '../parameters/write.js';
-import type { UploadBody } from '../request/body.js';
+import { plainBody, type UploadBody } from '../request/body.js';
 import { encodeHeaderText, headerValue } from '../request/headers.js';
 import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
@@ -66,13 +66,7 @@ async function putFile(
   const own = fileRequest(archive.request, key, entry);
   for (const action of neededFor(own, 'PutObject'))
     if (!(await permission.may(action, bucket, key, { request: own }))) throw new S3Error('AccessDenied');
-  const body = {
-    uploadSize: () => size,
-    stream: () => entry.content,
-    sha256Hex: undefined,
-    trailerNames: [],
-    trailers: new Map(),
-  };
+  const body = plainBody(size, () => entry.content);
   const publish: S3Request['publish'] = (name, about) => request.publish(name, about);
   const parameters = { ...writeParameters(own), claims: NO_CLAIMS };
   await putObject(context, { bucket, key, body, permission, signal, publish }, parameters);

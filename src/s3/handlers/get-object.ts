@@ -16,7 +16,7 @@ import { parseRange, partIndex, partRange } from '../parameters/ranges.js';
 import type { ReadParameters } from '../parameters/read.js';
 import { partNumber } from '../parameters/values.js';
 import { getArchived, headArchived } from './archive.js';
-import { asMethodNotAllowed } from './delete-marker.js';
+import { asMethodNotAllowed, statVersion } from './delete-marker.js';
 import { isVeeamObject, readVeeamObject } from './veeam.js';
 
 export const getObject: Handler<ReadParameters> = async (context, request, parameters) => {
@@ -60,15 +60,12 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
     const { status, headers } = await readVeeamObject(context, request, parameters);
     return { status, headers };
   }
-  const { bucket, key, permission } = request;
+  const { bucket, permission } = request;
   const { customer, versionId } = parameters;
-  const info = await context.store
-    .stat(bucket, key, versionId === undefined ? {} : { versionId })
-    .catch(asMethodNotAllowed(versionId))
-    .catch((error: unknown) => {
-      if (!parameters.checksReadiness) throw error;
-      return withReadiness(context, request, error);
-    });
+  const info = await statVersion(context, request, versionId).catch((error: unknown) => {
+    if (!parameters.checksReadiness) throw error;
+    return withReadiness(context, request, error);
+  });
   await permission.confirm(bucket, info);
   const { status, headers } = describe(parameters, await visible(context, bucket, info, customer?.key));
   if (status !== 304) Object.assign(headers, await expirationHeader(context, bucket, info));

@@ -1,5 +1,5 @@
 /** The handler and parameter parser of each S3 operation. An operation without them does not compile. */
-import type { Handler, S3Context, S3Request, S3Response } from '../handler.js';
+import type { Handler } from '../handler.js';
 import type { OperationName } from '../operations.js';
 import * as ofBucket from '../parameters/bucket.js';
 import { copyParameters, partCopyParameters } from '../parameters/copy.js';
@@ -39,7 +39,7 @@ import * as notification from './notification.js';
 import * as objectLock from './object-lock.js';
 import * as policy from './policy.js';
 import { refuseSignedPost } from './post-object.js';
-import { proxied } from './proxy.js';
+import { proxied, type Operation } from './proxy.js';
 import { putObject } from './put-object.js';
 import { updateReplica } from './replica-update.js';
 import * as replication from './replication.js';
@@ -47,8 +47,6 @@ import { restoreObject } from './restore.js';
 import { selectObjectContent } from './select.js';
 import * as tagging from './tagging.js';
 import { getBucketVersioning } from './versioning.js';
-
-type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
 
 /** Parses the parameters, then calls the handler. */
 function operation<P>(read: (request: RawRequest) => P, handle: Handler<P>): Operation {

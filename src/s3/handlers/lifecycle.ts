@@ -11,8 +11,9 @@ import {
   type Lifecycle,
 } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import type { GetLifecycleParameters } from '../parameters/bucket.js';
+import { formatAmzDate } from '../signature/sigv4/scope.js';
 import type { ApplyDocument, SettingsContext } from './bucket-document.js';
 
 const DOCUMENT = 'LifecycleConfigXML';
@@ -22,14 +23,10 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
   const lifecycle = bucketLifecycle(settings);
   if (lifecycle === undefined) throw new S3Error('NoSuchLifecycleConfiguration');
   const updatedMs = withUpdatedAt ? settings.updatedMs.get(DOCUMENT) : undefined;
-  return {
-    status: 200,
-    headers: {
-      'Content-Type': 'application/xml',
-      ...(updatedMs !== undefined && { 'X-Minio-LifecycleConfig-UpdatedAt': basicTime(updatedMs) }),
-    },
-    body: lifecycleDocument(lifecycle),
-  };
+  return xmlResponse(lifecycleDocument(lifecycle), {
+    // `20260102T030405Z` is the only format that mc parses.
+    ...(updatedMs !== undefined && { 'X-Minio-LifecycleConfig-UpdatedAt': formatAmzDate(updatedMs) }),
+  });
 };
 
 export const applyBucketLifecycle: ApplyDocument = async ({ store, isImport }, bucket, read) => {
@@ -51,11 +48,6 @@ export const applyBucketLifecycle: ApplyDocument = async ({ store, isImport }, b
   // Omit ExpiryUpdatedAt, which only site replication needs: releases before 2024 cannot load a bucket that has it.
   await store.updateBucket(bucket, new Map([[DOCUMENT, Buffer.from(storedLifecycle({ rules }))]]));
 };
-
-/** `20260102T030405Z`, the only format that mc parses. */
-function basicTime(ms: number): string {
-  return new Date(ms).toISOString().replace(/[-:]|\.\d+/g, '');
-}
 
 /** A tier that the stored rules already name may stay, even if this server cannot use it. */
 async function checkTransitions(

@@ -3,7 +3,7 @@ import { isTransformed } from '../../content/index.js';
 import type { ObjectInfo, ObjectSinks } from '../../store/index.js';
 import { element, TextBytes, xmlDocument, xmlDocumentAround } from '../../xml/index.js';
 import { listed } from '../response/presented.js';
-import type { Handler, S3Context, S3Request, S3Response } from '../handler.js';
+import { xmlResponse, type Handler, type S3Context, type S3Request, type S3Response } from '../handler.js';
 import {
   type ObjectsParameters,
   type ObjectsV2Parameters,
@@ -22,8 +22,6 @@ import {
   versionEntry,
   type Listed,
 } from './listing-entries.js';
-
-const XML = { 'Content-Type': 'application/xml' };
 
 /** Prefix, delimiter and the other elements common to all listings. */
 function echo(bucket: string, page: PageParameters, isTruncated: boolean): string {
@@ -127,11 +125,7 @@ async function objectsCalled(context: S3Context, bucket: string, name: string): 
 }
 
 function answer(head: string, { contents, prefixes }: Listed, page: PageParameters): S3Response {
-  return {
-    status: 200,
-    headers: XML,
-    body: xmlDocumentAround('ListBucketResult', head, contents, prefixEntries(prefixes, page.entries)),
-  };
+  return xmlResponse(xmlDocumentAround('ListBucketResult', head, contents, prefixEntries(prefixes, page.entries)));
 }
 
 export const listObjectVersions: Handler<VersionsParameters> = async (context, request, page) => {
@@ -160,10 +154,8 @@ export const listObjectVersions: Handler<VersionsParameters> = async (context, r
     ('nextKey' in listing && listing.nextKey !== undefined
       ? element('NextKeyMarker', shownKey(listing.nextKey, page.entries))
       : '') +
-    ('nextVersionId' in listing && listing.nextVersionId !== undefined
-      ? element('NextVersionIdMarker', listing.nextVersionId)
-      : '') +
+    element('NextVersionIdMarker', 'nextVersionId' in listing ? listing.nextVersionId : undefined) +
     versions.map((info, index) => versionEntry(info, page.entries, metadata[index])).join('') +
     prefixEntries(listing.prefixes, page.entries);
-  return { status: 200, headers: XML, body: xmlDocument('ListVersionsResult', body) };
+  return xmlResponse(xmlDocument('ListVersionsResult', body));
 };

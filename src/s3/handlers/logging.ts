@@ -1,30 +1,19 @@
 /** GetBucketLogging and PutBucketLogging: the server access logging configuration. access-log/ writes the logs. */
-import { isStorageError } from '../../base/index.js';
-import {
-  bucketLogging,
-  loggingDocument,
-  parseLogging,
-  type BucketLogging,
-  type BucketSettings,
-} from '../../bucket/index.js';
+import { orUndefined } from '../../base/index.js';
+import { bucketLogging, loggingDocument, parseLogging, type BucketLogging } from '../../bucket/index.js';
 import { xmlDocument } from '../../xml/index.js';
 import { mayReceive } from '../access-log/permission.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import type { SettingsContext, ApplyDocument } from './bucket-document.js';
 import { OWNER_ID } from './listing-entries.js';
 
 export const getBucketLogging: Handler = async ({ store }, { bucket }) => {
   const { documents, updatedMs } = await store.bucketSettings(bucket);
   const changedMs = updatedMs.get('LoggingConfigXML');
-  return {
-    status: 200,
-    headers: {
-      'Content-Type': 'application/xml',
-      ...(changedMs !== undefined && { 'Last-Modified': new Date(changedMs).toUTCString() }),
-    },
-    body: documents.get('LoggingConfigXML') ?? xmlDocument('BucketLoggingStatus', ''),
-  };
+  return xmlResponse(documents.get('LoggingConfigXML') ?? xmlDocument('BucketLoggingStatus', ''), {
+    ...(changedMs !== undefined && { 'Last-Modified': new Date(changedMs).toUTCString() }),
+  });
 };
 
 export const applyBucketLogging: ApplyDocument = async (context, bucket, read) => {
@@ -52,7 +41,8 @@ async function checkTarget(context: SettingsContext, source: string, logging: Bu
     );
   };
   if (targetBucket === source) refuse('the target must be different from the source bucket');
-  const target = await settingsOfTarget(context, targetBucket);
+  const target = await orUndefined(context.store.bucketSettings(targetBucket), 'bucket-not-found');
+  if (target === undefined) throw new S3Error('InvalidTargetBucketForLogging');
   if (bucketLogging(target) !== undefined) refuse('it has access logging enabled itself');
   if (!mayReceive(target, logging, source))
     throw new S3Error(
@@ -60,12 +50,4 @@ async function checkTarget(context: SettingsContext, source: string, logging: Bu
       `The policy of the bucket ${targetBucket} does not allow logging.s3.amazonaws.com to write the access ` +
         `logs of ${source}.`,
     );
-}
-
-async function settingsOfTarget({ store }: SettingsContext, bucket: string): Promise<BucketSettings> {
-  try {
-    return await store.bucketSettings(bucket);
-  } catch (error) {
-    throw isStorageError(error, 'bucket-not-found') ? new S3Error('InvalidTargetBucketForLogging') : error;
-  }
 }

@@ -6,7 +6,7 @@ import type { BodyMetadata, UploadInfo } from '../../store/index.js';
 import { element, etagElement, wrap, xmlDocument } from '../../xml/index.js';
 import { authorizeOrigin } from '../access/replica.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import { ALGORITHMS, checksumScope, digestBase64, parseChecksumName } from '../parameters/checksums.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
 import type { UploadsParameters } from '../parameters/list.js';
@@ -24,7 +24,6 @@ import { INITIATOR, isoTime, OWNER, prefixEntries, shownKey } from './listing-en
 import { refuseForbiddenAcl } from './public-access.js';
 import { authorizeUpload, refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
-const XML = { 'Content-Type': 'application/xml' };
 /** MinIO's metadata keys for the checksum requested for a multipart upload. */
 const CHECKSUM_KEY = 'x-minio-multipart-checksum';
 const CHECKSUM_TYPE_KEY = 'x-minio-multipart-checksum-type';
@@ -57,12 +56,10 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
     ...(origin === undefined ? {} : { origin }),
   });
   const body = element('Bucket', bucket) + element('Key', key) + element('UploadId', upload.uploadId);
-  const headers = {
-    ...XML,
+  return xmlResponse(xmlDocument('InitiateMultipartUploadResult', body), {
     ...encryptionHeaders({ metaSys }, encryption),
     ...(checksum && { 'x-amz-checksum-algorithm': checksum.name, 'x-amz-checksum-type': checksum.scope }),
-  };
-  return { status: 200, headers, body: xmlDocument('InitiateMultipartUploadResult', body) };
+  });
 };
 
 /** The checksum requested when the upload was created. */
@@ -169,7 +166,7 @@ export const listParts: Handler<PartsParameters> = async (
     (checksum ? element('ChecksumAlgorithm', checksum.name) + element('ChecksumType', checksum.scope) : '') +
     (isUrlEncoded ? element('EncodingType', 'url') : '') +
     entries.join('');
-  return { status: 200, headers: XML, body: xmlDocument('ListPartsResult', body) };
+  return xmlResponse(xmlDocument('ListPartsResult', body));
 };
 
 /** MinIO leaves the initiator and owner of an upload empty, and its clients compare them. */
@@ -216,5 +213,5 @@ export const listMultipartUploads: Handler<UploadsParameters> = async (context, 
     element('Prefix', shownKey(prefix, shown)) +
     entries.join('') +
     prefixEntries(listing.prefixes, shown);
-  return { status: 200, headers: XML, body: xmlDocument('ListMultipartUploadsResult', body) };
+  return xmlResponse(xmlDocument('ListMultipartUploadsResult', body));
 };

@@ -12,7 +12,7 @@ import {
 import type { EventDispatcher, EventRecord } from '../../events/index.js';
 import { xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import type { ListenParameters } from '../parameters/notification.js';
 import type { ApplyDocument } from './bucket-document.js';
 
@@ -21,7 +21,7 @@ const NAME = 'NotificationConfigXML';
 export const getBucketNotification: Handler = async ({ store }, { bucket }) => {
   const stored = (await store.bucketSettings(bucket)).documents.get(NAME);
   const body = stored ?? xmlDocument('NotificationConfiguration', '');
-  return { status: 200, headers: { 'Content-Type': 'application/xml' }, body };
+  return xmlResponse(body);
 };
 
 export const applyBucketNotification: ApplyDocument = async ({ store, region, events }, bucket, read) => {

@@ -13,20 +13,18 @@ import {
 } from '../../bucket/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import type { PutVersionDocumentParameters, PutRetentionParameters } from '../parameters/bucket.js';
 import type { VersionParameters } from '../parameters/read.js';
 import { namedVersion } from '../parameters/values.js';
 import { readDocument } from '../request/document-body.js';
 import type { ApplyDocument } from './bucket-document.js';
-import { asMethodNotAllowed } from './delete-marker.js';
-
-const XML = { 'Content-Type': 'application/xml' };
+import { asMethodNotAllowed, statVersion } from './delete-marker.js';
 
 export const getObjectLockConfiguration: Handler = async (context, { bucket }) => {
   const { objectLockEnabled, documents } = await context.store.bucketSettings(bucket);
   if (!objectLockEnabled) throw new S3Error('ObjectLockConfigurationNotFoundError');
-  return { status: 200, headers: XML, body: documents.get('ObjectLockConfigXML') ?? OBJECT_LOCK_DOCUMENT };
+  return xmlResponse(documents.get('ObjectLockConfigXML') ?? OBJECT_LOCK_DOCUMENT);
 };
 
 export const applyObjectLockConfiguration: ApplyDocument = async ({ store, isImport }, bucket, read) => {
@@ -47,17 +45,15 @@ function shownLock(
   show: (lock: VersionLock) => string | undefined,
 ): Handler<VersionParameters> {
   return async (context, request, { versionId }) => {
-    const { bucket, key } = request;
+    const { bucket } = request;
     const { objectLockEnabled } = await context.store.bucketSettings(bucket);
     if (!objectLockEnabled) throw new S3Error('InvalidRequest', `Object lock is not enabled for the bucket ${bucket}.`);
-    const info = await context.store
-      .stat(bucket, key, versionId === undefined ? {} : { versionId })
-      .catch(asMethodNotAllowed(versionId));
+    const info = await statVersion(context, request, versionId);
     await request.permission.confirm(bucket, info, {}, action);
     const body = show(lockOf(info.metaUser));
     if (body === undefined) throw new S3Error('NoSuchObjectLockConfiguration');
     await request.publish(event, info);
-    return { status: 200, headers: XML, body };
+    return xmlResponse(body);
   };
 }
 

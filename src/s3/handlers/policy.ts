@@ -12,7 +12,7 @@ import {
 } from '../../iam/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import type { ApplyDocument } from './bucket-document.js';
 
 /** Amazon's limit. */
@@ -83,9 +83,5 @@ export const getBucketPolicyStatus: Handler = async (context, { bucket }) => {
     }
   };
   const isOpen = may('s3:ListBucket') && may('s3:PutObject');
-  return {
-    status: 200,
-    headers: { 'Content-Type': 'application/xml' },
-    body: xmlDocument('PolicyStatus', element('IsPublic', isOpen ? 'TRUE' : 'FALSE')),
-  };
+  return xmlResponse(xmlDocument('PolicyStatus', element('IsPublic', isOpen ? 'TRUE' : 'FALSE')));
 };

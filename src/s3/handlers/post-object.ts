@@ -1,7 +1,7 @@
 /** PostObject: an HTML form upload. The form also selects the redirect or success status. */
 import { element, plainXmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
-import type { S3Context, S3Request, S3Response } from '../handler.js';
+import { xmlResponse, type S3Context, type S3Request, type S3Response } from '../handler.js';
 import type { FormParameters } from '../parameters/write.js';
 import type { UploadBody } from '../request/body.js';
 import { putObject } from './put-object.js';
@@ -19,22 +19,10 @@ export async function postObject(
     for (const [name, value] of Object.entries({ bucket, key, etag })) redirect.searchParams.append(name, value);
     return { status: 303, headers: { ...headers, Location: redirect.href } };
   }
-  const answer = { status: 204, headers: { ...headers, Location: location } };
-  switch (successStatus) {
-    case '200':
-      return { ...answer, status: 200 };
-    case '201': {
-      const body =
-        element('Location', location) + element('Bucket', bucket) + element('Key', key) + element('ETag', etag);
-      return {
-        status: 201,
-        headers: { ...answer.headers, 'Content-Type': 'application/xml' },
-        body: plainXmlDocument('PostResponse', body),
-      };
-    }
-    default:
-      return answer;
-  }
+  const located = { ...headers, Location: location };
+  if (successStatus !== '201') return { status: successStatus === '200' ? 200 : 204, headers: located };
+  const body = element('Location', location) + element('Bucket', bucket) + element('Key', key) + element('ETag', etag);
+  return { ...xmlResponse(plainXmlDocument('PostResponse', body), located), status: 201 };
 }
 
 /** Rejects a POST to a bucket that is not a form. Forms never get here, because their signature is in their fields. */

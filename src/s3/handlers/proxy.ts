@@ -9,7 +9,7 @@ import { failed } from '../parameters/conditions.js';
 import { mayBeProxied, requireSameBucket, sourceBucket } from '../parameters/origin.js';
 import { header, type RawRequest } from '../request/request.js';
 
-type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
+export type Operation = (context: S3Context, request: S3Request & RawRequest) => Promise<S3Response> | S3Response;
 
 const PASSED_QUERY = /^(versionId|partNumber|tagging|response-.+)$/;
 const PASSED_HEADERS = /^(range|if-.+|x-amz-checksum-mode|x-amz-server-side-encryption-customer-.+)$/;

@@ -3,10 +3,9 @@ import { orUndefined } from '../../base/index.js';
 import type { EventName } from '../../bucket/index.js';
 import { NewContent } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
-import type { ObjectInfo } from '../../store/index.js';
 import { authorizeOrigin } from '../access/replica.js';
 import { expirationHeader } from '../response/expiration.js';
-import { checksumHeaders, checksumMetadata, type ObjectChecksum } from '../response/object-checksum.js';
+import { checksumHeaders, checksumMetadata, fullChecksum, type ObjectChecksum } from '../response/object-checksum.js';
 import { presented } from '../response/presented.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { writePrecondition } from '../parameters/conditions.js';
@@ -16,7 +15,7 @@ import { originOf } from '../parameters/origin.js';
 import type { WriteParameters } from '../parameters/write.js';
 import type { UploadBody } from '../request/body.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
-import { receiveUpload, type Received } from '../request/upload-body.js';
+import { receiveUpload } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
 import { keptEtag, refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
@@ -35,7 +34,7 @@ export async function putObject(
   await refuseExisting(context, request, claim, origin);
   await authorizeOrigin(context, request, origin, metaUser);
   // The store checks again under its lock; checking now avoids uploading a body that would be rejected.
-  await precondition?.(await currentObject(context, request));
+  await precondition?.(await orUndefined(context.store.stat(bucket, key, {}), 'object-not-found', 'delete-marker'));
   const size = request.body.uploadSize();
   const keeping = contentEncodingFor(context, effectiveEncryption(context, settings, encryption), {
     settings,
@@ -49,7 +48,8 @@ export async function putObject(
   let checksum: ObjectChecksum | undefined;
   const { body, finalize } = content.keep(upload.body, (digests) => {
     const received = upload.verify(digests);
-    checksum = fullChecksum(received);
+    checksum =
+      received.checksum && fullChecksum(received.checksum.name, Buffer.from(received.checksum.base64, 'base64'));
     return { etag: etag ?? received.etag, isEtagForeign: etag !== undefined, metaSys: checksumMetadata(checksum) };
   });
   const info = await context.store.put(bucket, key, body, {
@@ -73,26 +73,6 @@ export async function putObject(
       ...(await expirationHeader(context, bucket, info)),
     },
   };
-}
-
-async function currentObject(
-  { store }: S3Context,
-  { bucket, key }: S3Request<UploadBody>,
-): Promise<ObjectInfo | undefined> {
-  return orUndefined(store.stat(bucket, key, {}), 'object-not-found', 'delete-marker');
-}
-
-function fullChecksum(received: Received): ObjectChecksum | undefined {
-  const { checksum } = received;
-  return (
-    checksum && {
-      name: checksum.name,
-      raw: Buffer.from(checksum.base64, 'base64'),
-      scope: 'FULL_OBJECT',
-      partCount: 0,
-      parts: [],
-    }
-  );
 }
 
 /** x-amz-version-id; the null version shows none, as with MinIO. */

@@ -4,11 +4,11 @@ import { element, etagElement, xmlDocument } from '../../xml/index.js';
 import { authorizedUpdate } from '../access/replica.js';
 import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import { etagOf, modTimeMs } from '../parameters/metadata.js';
 import { requireSigned } from '../parameters/origin.js';
 import type { ReplicaUpdateParameters } from '../parameters/replica-update.js';
-import { asMethodNotAllowed } from './delete-marker.js';
+import { asMethodNotAllowed, statVersion } from './delete-marker.js';
 import { isoTime } from './listing-entries.js';
 import { versionHeader } from './put-object.js';
 import { hasEtag, replicaMayBypass } from './replica.js';
@@ -22,7 +22,7 @@ export const updateReplica: Handler<ReplicaUpdateParameters> = async (context, r
       'InvalidRequest',
       `The version ${versionId} of ${bucket}/${key} has different content on this server; replicate it again.`,
     );
-  const compared = await context.store.stat(bucket, key, { versionId }).catch(asMethodNotAllowed(versionId));
+  const compared = await statVersion(context, request, versionId);
   const permitted = await authorizedUpdate(request, compared, update);
   if (origin.etag !== undefined && !(await hasEtag(context, bucket, compared, origin.etag))) throw differs();
   const precondition = (current: ObjectInfo): void => {
@@ -33,9 +33,8 @@ export const updateReplica: Handler<ReplicaUpdateParameters> = async (context, r
     .updateReplica(bucket, key, { versionId, mayBypass, precondition }, permitted)
     .catch(asMethodNotAllowed(versionId));
   const etag = etagOf(await presented(context, bucket, updated));
-  return {
-    status: 200,
-    headers: { 'Content-Type': 'application/xml', ETag: `"${etag}"`, ...versionHeader(updated.versionId) },
-    body: xmlDocument('CopyObjectResult', element('LastModified', isoTime(modTimeMs(updated))) + etagElement(etag)),
-  };
+  return xmlResponse(
+    xmlDocument('CopyObjectResult', element('LastModified', isoTime(modTimeMs(updated))) + etagElement(etag)),
+    { ETag: `"${etag}"`, ...versionHeader(updated.versionId) },
+  );
 };

@@ -9,7 +9,7 @@ import type { Handler, S3Context, S3Request } from '../handler.js';
 import type { SelectParameters } from '../parameters/read.js';
 import { parseSelectDocument } from '../parameters/select.js';
 import { readDocument } from '../request/document-body.js';
-import { asMethodNotAllowed } from './delete-marker.js';
+import { statVersion } from './delete-marker.js';
 
 /** Clients reject very large messages; those of Amazon S3 have at most 1 MiB. */
 const PAYLOAD_BYTES_MAX = 1000 * 1024;
@@ -31,8 +31,7 @@ async function openSource(
   { bucket, key, permission }: S3Request,
   { versionId, customer }: SelectParameters,
 ): Promise<Source> {
-  const version = versionId === undefined ? {} : { versionId };
-  const info = await context.store.stat(bucket, key, version).catch(asMethodNotAllowed(versionId));
+  const info = await statVersion(context, { bucket, key }, versionId);
   await permission.confirm(bucket, info);
   return {
     size: clientSize((await readable(context, bucket, info, customer?.key)).info),

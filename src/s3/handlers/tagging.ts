@@ -3,7 +3,7 @@ import { afterLocalChange, parseTagging, taggingDocument } from '../../bucket/in
 import { msToNs } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler, S3Context, S3Request, S3Response } from '../handler.js';
+import { xmlResponse, type Handler, type S3Context, type S3Request, type S3Response } from '../handler.js';
 import type { PutVersionDocumentParameters } from '../parameters/bucket.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
 import type { Proxying } from '../parameters/origin.js';
@@ -12,22 +12,14 @@ import { formatTags, parseTags } from '../parameters/tag-text.js';
 import { namedVersion } from '../parameters/values.js';
 import { readDocument } from '../request/document-body.js';
 import { storeDocument } from './bucket-document.js';
-import { asMethodNotAllowed } from './delete-marker.js';
+import { asMethodNotAllowed, statVersion } from './delete-marker.js';
 import { isMissing, proxyTagChange } from './proxy.js';
 import { versionHeader } from './put-object.js';
 
-const XML = { 'Content-Type': 'application/xml' };
-
 export const getObjectTagging: Handler<VersionParameters> = async (context, request, { versionId }) => {
-  const info = await context.store
-    .stat(request.bucket, request.key, versionId === undefined ? {} : { versionId })
-    .catch(asMethodNotAllowed(versionId));
+  const info = await statVersion(context, request, versionId);
   await request.permission.confirm(request.bucket, info, {}, 'GetObjectTagging');
-  return {
-    status: 200,
-    headers: { ...XML, ...versionHeader(info.versionId) },
-    body: taggingDocument(parseTags(metaValue(info, TAGGING_KEY) ?? '')),
-  };
+  return xmlResponse(taggingDocument(parseTags(metaValue(info, TAGGING_KEY) ?? '')), versionHeader(info.versionId));
 };
 
 export const putObjectTagging: Handler<PutVersionDocumentParameters & Proxying> = async (
@@ -75,9 +67,7 @@ async function setTags(
   return context.store
     .updateMetadata(request.bucket, request.key, versionId === undefined ? {} : { versionId }, async (current) => {
       await request.permission.confirm(request.bucket, current, tags && { tags }, action);
-      const metaUser = new Map<string, string>();
-      for (const [name, value] of current.metaUser)
-        if (name.toLowerCase() !== 'x-amz-tagging') metaUser.set(name, value);
+      const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
       if (text !== '') metaUser.set(TAGGING_KEY, text);
       return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now())) };
     })

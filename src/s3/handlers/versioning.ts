@@ -2,7 +2,7 @@
 import { parseVersioning, versioningDocument } from '../../bucket/index.js';
 import { element, xmlDocument } from '../../xml/index.js';
 import { S3Error } from '../errors.js';
-import type { Handler } from '../handler.js';
+import { xmlResponse, type Handler } from '../handler.js';
 import type { GetVersioningParameters } from '../parameters/bucket.js';
 import type { ApplyDocument } from './bucket-document.js';
 
@@ -12,8 +12,7 @@ export const getBucketVersioning: Handler<GetVersioningParameters> = async (cont
   const status = { unversioned: undefined, enabled: 'Enabled', suspended: 'Suspended' }[versioning];
   const body = stored && stored.length > 0 ? stored : xmlDocument('VersioningConfiguration', element('Status', status));
   const id = parameters.wantsDeploymentId ? context.deploymentId : undefined;
-  const headers = { 'Content-Type': 'application/xml', ...(id !== undefined && { 'x-mts-deployment-id': id }) };
-  return { status: 200, headers, body };
+  return xmlResponse(body, id === undefined ? {} : { 'x-mts-deployment-id': id });
 };
 
 export const applyBucketVersioning: ApplyDocument = async ({ store }, bucket, read) => {

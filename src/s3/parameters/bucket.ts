@@ -1,19 +1,16 @@
 /** Request parameters for bucket operations, and for bucket and object configuration documents. */
-import { isObjectOwnership, type ObjectOwnership } from '../../bucket/index.js';
+import { isObjectOwnership } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
-import { bodyClaims, type BodyClaims } from './checksums.js';
+import { bodyClaims } from './checksums.js';
 import { isForced } from './delete.js';
 import { bypassesGovernance } from './lock.js';
 
 /** CreateBucket. */
-export interface CreateBucketParameters {
-  readonly objectLock: boolean;
-  readonly ownership: ObjectOwnership | undefined;
-}
+export type CreateBucketParameters = Readonly<ReturnType<typeof createBucketParameters>>;
 
 /** @throws S3Error InvalidRequest, InvalidArgument */
-export function createBucketParameters(request: RawRequest): CreateBucketParameters {
+export function createBucketParameters(request: RawRequest) {
   const objectLock = header(request, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() ?? 'false';
   if (objectLock !== 'true' && objectLock !== 'false')
     throw new S3Error('InvalidRequest', 'x-amz-bucket-object-lock-enabled must be true or false.');
@@ -34,23 +31,19 @@ export function deleteBucketParameters(request: RawRequest): DeleteBucketParamet
 }
 
 /** GetBucketLifecycle. */
-export interface GetLifecycleParameters {
-  readonly withUpdatedAt: boolean;
-}
+export type GetLifecycleParameters = Readonly<ReturnType<typeof getLifecycleParameters>>;
 
 /** @throws S3Error XMinioInvalidLifecycleParameter */
-export function getLifecycleParameters({ target }: RawRequest): GetLifecycleParameters {
+export function getLifecycleParameters({ target }: RawRequest) {
   const text = target.query.get('withUpdatedAt')?.toLowerCase() ?? '';
   if (!['', '0', 'f', 'false', '1', 't', 'true'].includes(text)) throw new S3Error('XMinioInvalidLifecycleParameter');
   return { withUpdatedAt: ['1', 't', 'true'].includes(text) };
 }
 
 /** For requests whose body is a document. */
-export interface DocumentParameters {
-  readonly claims: BodyClaims;
-}
+export type DocumentParameters = Readonly<ReturnType<typeof documentParameters>>;
 
-export function documentParameters(request: RawRequest): DocumentParameters {
+export function documentParameters(request: RawRequest) {
   return { claims: bodyClaims(request) };
 }
 
@@ -65,20 +58,16 @@ export function putVersionDocumentParameters(request: RawRequest): PutVersionDoc
 }
 
 /** PutObjectRetention. */
-export interface PutRetentionParameters extends PutVersionDocumentParameters {
-  readonly bypass: boolean;
-}
+export type PutRetentionParameters = Readonly<ReturnType<typeof putRetentionParameters>>;
 
-export function putRetentionParameters(request: RawRequest): PutRetentionParameters {
+export function putRetentionParameters(request: RawRequest) {
   return { ...putVersionDocumentParameters(request), bypass: bypassesGovernance(request) };
 }
 
 /** PutBucketAcl and PutObjectAcl. */
-export interface AclParameters extends DocumentParameters {
-  readonly acl: string | undefined;
-}
+export type AclParameters = Readonly<ReturnType<typeof aclParameters>>;
 
-export function aclParameters(request: RawRequest): AclParameters {
+export function aclParameters(request: RawRequest) {
   return { acl: header(request, 'x-amz-acl'), claims: bodyClaims(request) };
 }
 

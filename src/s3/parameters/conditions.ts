@@ -132,11 +132,7 @@ export function failed(condition: string): S3Error {
 }
 
 function matches(list: string, etag: string): boolean {
-  for (const item of list.split(',')) {
-    const trimmed = item.trim();
-    if (trimmed === '*' || stripEtag(trimmed) === etag) return true;
-  }
-  return false;
+  return list.split(',').some((item) => item.trim() === '*' || stripEtag(item.trim()) === etag);
 }
 
 /** Removes the quotes and the weak prefix `W/`. */

@@ -1,6 +1,13 @@
 /** Server-side encryption headers in requests and responses, including customer-provided keys (SSE-C). */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { encryptionKind, kmsContextText, kmsKeyName, type Encryption, type KmsContext } from '../../content/index.js';
+import {
+  encryptionKind,
+  kmsContextText,
+  kmsKeyName,
+  parseKmsContext,
+  type Encryption,
+  type KmsContext,
+} from '../../content/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { clientOf } from '../../net/index.js';
 import { S3Error } from '../errors.js';
@@ -109,18 +116,8 @@ export function requestedEncryption(request: RawRequest): RequestedEncryption | 
 /** @throws S3Error InvalidArgument */
 function kmsContext(text: string | string[] | undefined): KmsContext | undefined {
   if (text === undefined) return undefined;
-  try {
-    const document = JSON.parse(Buffer.from(String(text), 'base64').toString('utf8')) as unknown;
-    if (
-      typeof document === 'object' &&
-      document !== null &&
-      !Array.isArray(document) &&
-      Object.values(document).every((value) => typeof value === 'string')
-    )
-      return document as KmsContext;
-  } catch {
-    // Reported below.
-  }
+  const context = parseKmsContext(String(text));
+  if (context !== undefined) return context;
   throw new S3Error('InvalidArgument', `${KMS_CONTEXT} must be a base64-encoded JSON object with string values.`);
 }
 

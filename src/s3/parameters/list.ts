@@ -6,19 +6,15 @@ import { wantsExtraction } from './read.js';
 import { checkKey, listLimit, LONG_PAGE_MAX, wantsUrlEncoding } from './values.js';
 
 /** ListBuckets. */
-export interface BucketsParameters {
-  readonly prefix: string | undefined;
-  /** The last name of the previous page. */
-  readonly after: string;
-  readonly limit: number;
-}
+export type BucketsParameters = Readonly<ReturnType<typeof bucketsParameters>>;
 
 /** @throws S3Error InvalidArgument */
-export function bucketsParameters({ target: { query } }: RawRequest): BucketsParameters {
+export function bucketsParameters({ target: { query } }: RawRequest) {
   const limit = listLimit(query, 'max-buckets', LONG_PAGE_MAX);
   if (limit === 0) throw new S3Error('InvalidArgument', 'Argument max-buckets must be an integer between 1 and 10000.');
   return {
     prefix: query.get('prefix'),
+    /** The last name of the previous page. */
     after: Buffer.from(query.get('continuation-token') ?? '', 'base64').toString('utf8'),
     limit,
   };
@@ -32,14 +28,9 @@ export interface EntryOptions {
   readonly withMetadata: boolean;
 }
 
-export interface PageParameters {
-  readonly prefix: string;
-  readonly delimiter: string;
-  readonly limit: number;
-  readonly entries: EntryOptions;
-}
+export type PageParameters = Readonly<ReturnType<typeof pageParameters>>;
 
-function pageParameters(query: Query, withOwner: boolean): PageParameters {
+function pageParameters(query: Query, withOwner: boolean) {
   return {
     prefix: query.get('prefix') ?? '',
     delimiter: query.get('delimiter') ?? '',
@@ -54,27 +45,18 @@ function markerKey(marker: string): string {
 }
 
 /** ListObjects. */
-export interface ObjectsParameters extends PageParameters {
-  readonly marker: string;
-}
+export type ObjectsParameters = Readonly<ReturnType<typeof objectsParameters>>;
 
 /** @throws S3Error InvalidArgument */
-export function objectsParameters({ target: { query } }: RawRequest): ObjectsParameters {
+export function objectsParameters({ target: { query } }: RawRequest) {
   return { ...pageParameters(query, true), marker: markerKey(query.get('marker') ?? '') };
 }
 
 /** ListObjectsV2. */
-export interface ObjectsV2Parameters extends PageParameters {
-  readonly startAfter: string | undefined;
-  readonly token: string | undefined;
-  /** The last entry of the previous page, from `token` or `startAfter`. */
-  readonly after: string;
-  /** The prefix is inside a zip archive. */
-  readonly isInArchive: boolean;
-}
+export type ObjectsV2Parameters = Readonly<ReturnType<typeof objectsV2Parameters>>;
 
 /** @throws S3Error InvalidArgument, and those of a key */
-export function objectsV2Parameters(request: RawRequest): ObjectsV2Parameters {
+export function objectsV2Parameters(request: RawRequest) {
   const { query } = request.target;
   const page = pageParameters(query, query.get('fetch-owner') === 'true');
   const startAfter = query.get('start-after');
@@ -83,7 +65,9 @@ export function objectsV2Parameters(request: RawRequest): ObjectsV2Parameters {
     ...page,
     startAfter,
     token,
+    /** The last entry of the previous page, from `token` or `startAfter`. */
     after: token === undefined ? (startAfter ?? '') : decodeToken(token),
+    /** The prefix is inside a zip archive. */
     isInArchive: wantsExtraction(request, page.prefix),
   };
 }
@@ -103,13 +87,10 @@ function decodeToken(token: string): string {
 }
 
 /** ListObjectVersions. */
-export interface VersionsParameters extends PageParameters {
-  readonly keyMarker: string;
-  readonly versionMarker: string;
-}
+export type VersionsParameters = Readonly<ReturnType<typeof versionsParameters>>;
 
 /** @throws S3Error InvalidArgument */
-export function versionsParameters({ target: { query } }: RawRequest): VersionsParameters {
+export function versionsParameters({ target: { query } }: RawRequest) {
   const page = pageParameters(query, true);
   const keyMarker = markerKey(query.get('key-marker') ?? '');
   const versionMarker = query.get('version-id-marker') ?? '';
@@ -119,17 +100,10 @@ export function versionsParameters({ target: { query } }: RawRequest): VersionsP
 }
 
 /** ListMultipartUploads. */
-export interface UploadsParameters {
-  readonly prefix: string;
-  readonly delimiter: string;
-  readonly limit: number;
-  readonly keyMarker: string;
-  readonly uploadIdMarker: string;
-  readonly isUrlEncoded: boolean;
-}
+export type UploadsParameters = Readonly<ReturnType<typeof uploadsParameters>>;
 
 /** @throws S3Error InvalidArgument */
-export function uploadsParameters({ target: { query } }: RawRequest): UploadsParameters {
+export function uploadsParameters({ target: { query } }: RawRequest) {
   return {
     prefix: query.get('prefix') ?? '',
     delimiter: query.get('delimiter') ?? '',

@@ -1,5 +1,5 @@
 /** Headers of a request -> metadata of an object, and back. */
-import { NULL_VERSION_ID, tierAloneOf, tierOf } from '../../format/index.js';
+import { findName, NULL_VERSION_ID, tierAloneOf, tierOf } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
 import { encodeWords } from '../response/encoded-words.js';
 import { S3Error } from '../errors.js';
@@ -121,12 +121,7 @@ export function refuseUnsupported(request: RawRequest): void {
 }
 
 export function metaValue(info: ObjectInfo, wanted: string): string | undefined {
-  const direct = info.metaUser.get(wanted);
-  if (direct !== undefined) return direct;
-  const lower = wanted.toLowerCase();
-  for (const [name, value] of info.metaUser)
-    if (name.length === lower.length && name.toLowerCase() === lower) return value;
-  return undefined;
+  return info.metaUser.get(wanted) ?? findName(info.metaUser, wanted.toLowerCase());
 }
 
 export function etagOf(info: ObjectInfo): string {

@@ -8,15 +8,14 @@ import {
   CHECKSUM_NAMES,
   checksumScope,
   parseChecksumName,
-  type BodyClaims,
   type ChecksumName,
   type ChecksumScope,
 } from './checksums.js';
-import { writeConditions, type WriteConditions } from './conditions.js';
-import { requestedEncryption, customerKey, type RequestedEncryption, type CustomerKey } from './encryption.js';
+import { writeConditions } from './conditions.js';
+import { requestedEncryption, customerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
-import { requestMetadata, type RequestMetadata } from './metadata.js';
-import { hasOriginHeaders, isReplicationRequest, originClaim, type OriginClaim } from './origin.js';
+import { requestMetadata } from './metadata.js';
+import { hasOriginHeaders, isReplicationRequest, originClaim } from './origin.js';
 import {
   integerParameter,
   listLimit,
@@ -33,13 +32,10 @@ export interface UploadChecksum {
 }
 
 /** CreateMultipartUpload. */
-export interface CreateParameters extends RequestMetadata {
-  readonly checksum: UploadChecksum | undefined;
-  readonly origin: OriginClaim | undefined;
-}
+export type CreateParameters = Readonly<ReturnType<typeof createParameters>>;
 
 /** @throws S3Error of the metadata, InvalidArgument, InvalidRequest */
-export function createParameters(request: RawRequest): CreateParameters {
+export function createParameters(request: RawRequest) {
   return { ...requestMetadata(request), checksum: requestedChecksum(request), origin: originClaim(request) };
 }
 
@@ -71,25 +67,18 @@ function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope
 }
 
 /** AbortMultipartUpload, and the parameters common to all requests for an upload. */
-export interface UploadParameters {
-  readonly uploadId: string;
-}
+export type UploadParameters = Readonly<ReturnType<typeof uploadParameters>>;
 
 /** @throws S3Error NoSuchUpload */
-export function uploadParameters(request: RawRequest): UploadParameters {
+export function uploadParameters(request: RawRequest) {
   return { uploadId: uploadIdParameter(request.target.query) };
 }
 
 /** UploadPart. */
-export interface PartParameters extends UploadParameters {
-  readonly number: number;
-  readonly encryption: RequestedEncryption | undefined;
-  readonly claims: BodyClaims;
-  readonly origin: OriginClaim | undefined;
-}
+export type PartParameters = Readonly<ReturnType<typeof partParameters>>;
 
 /** @throws S3Error NoSuchUpload, InvalidArgument, InvalidRequest */
-export function partParameters(request: RawRequest): PartParameters {
+export function partParameters(request: RawRequest) {
   const { query } = request.target;
   return {
     uploadId: uploadIdParameter(query),
@@ -101,45 +90,33 @@ export function partParameters(request: RawRequest): PartParameters {
 }
 
 /** CompleteMultipartUpload. */
-export interface CompleteParameters extends UploadParameters {
-  readonly conditions: WriteConditions | undefined;
-  readonly origin: OriginClaim | undefined;
-  /** Checksums of the object, not of the request body. */
-  readonly claims: BodyClaims;
-  readonly customer: CustomerKey | undefined;
-  /** Bytes of the object, as sent. */
-  readonly objectSize: string | undefined;
-  /** Plaintext bytes of the object on its replication source, as sent. */
-  readonly sourceSize: string | undefined;
-  /** The URL of the new object. */
-  readonly location: string;
-}
+export type CompleteParameters = Readonly<ReturnType<typeof completeParameters>>;
 
 /** @throws S3Error NoSuchUpload, InvalidArgument, InvalidRequest */
-export function completeParameters(request: RawRequest): CompleteParameters {
+export function completeParameters(request: RawRequest) {
   refuseLock(request);
   return {
     uploadId: uploadIdParameter(request.target.query),
     conditions: writeConditions(request),
     // The version ID is set when the upload is created; here it claims no origin.
     origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
+    /** Checksums of the object, not of the request body. */
     claims: bodyClaims(request),
     customer: customerKey(request),
+    /** Bytes of the object, as sent. */
     objectSize: header(request, 'x-amz-mp-object-size'),
+    /** Plaintext bytes of the object on its replication source, as sent. */
     sourceSize: header(request, 'x-minio-replication-actual-object-size'),
+    /** The URL of the new object. */
     location: objectLocation(request),
   };
 }
 
 /** ListParts. */
-export interface PartsParameters extends UploadParameters {
-  readonly limit: number;
-  readonly marker: number;
-  readonly isUrlEncoded: boolean;
-}
+export type PartsParameters = Readonly<ReturnType<typeof partsParameters>>;
 
 /** @throws S3Error NoSuchUpload, InvalidArgument */
-export function partsParameters(request: RawRequest): PartsParameters {
+export function partsParameters(request: RawRequest) {
   const { query } = request.target;
   return {
     uploadId: uploadIdParameter(query),

@@ -18,10 +18,8 @@ export function resyncParameters({ target: { query } }: RawRequest): ResyncReque
   return { arn: query.get('arn'), id, olderThanMs };
 }
 
-export interface MetricsParameters {
-  readonly isV2: boolean;
-}
+export type MetricsParameters = Readonly<ReturnType<typeof metricsParameters>>;
 
-export function metricsParameters({ target: { query } }: RawRequest): MetricsParameters {
+export function metricsParameters({ target: { query } }: RawRequest) {
   return { isV2: query.get('replication-metrics') === '2' };
 }

@@ -42,6 +42,11 @@ export interface UploadBody extends Pick<RequestBody, 'sha256Hex' | 'trailerName
   uploadSize(): number | undefined;
 }
 
+/** Content that is not a request's own body, and so has no payload hash and no trailers. */
+export function plainBody(size: number | undefined, stream: () => AsyncIterable<Uint8Array>): UploadBody {
+  return { uploadSize: () => size, stream, sha256Hex: undefined, trailerNames: [], trailers: new Map() };
+}
+
 export class RequestBody implements UploadBody {
   /** Payload bytes; undefined if the client did not declare them. */
   readonly size: number | undefined;

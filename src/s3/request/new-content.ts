@@ -5,12 +5,11 @@ import {
   encryptionKind,
   isCompressible,
   isTransformed,
-  kmsContextText,
   kmsKeyName,
   NewContent,
-  type Encryption,
+  storedKmsContext,
   type ContentEncoding,
-  type KmsContext,
+  type Encryption,
 } from '../../content/index.js';
 import { findName } from '../../format/index.js';
 import type { ObjectInfo, UploadInfo } from '../../store/index.js';
@@ -63,14 +62,8 @@ export function storedEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encr
   const kind = encryptionKind(metaSys);
   if (kind === undefined || kind === 'SSE-C') return undefined;
   if (kind === 'SSE-S3') return { kind };
-  const context = kmsContextText(metaSys);
-  return {
-    kind,
-    keyName: kmsKeyName(metaSys) || undefined,
-    ...(context !== undefined && {
-      context: JSON.parse(Buffer.from(context, 'base64').toString('utf8')) as KmsContext,
-    }),
-  };
+  const context = storedKmsContext(metaSys);
+  return { kind, keyName: kmsKeyName(metaSys) || undefined, ...(context !== undefined && { context }) };
 }
 
 /**

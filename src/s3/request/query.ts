@@ -1,4 +1,5 @@
 /** The request line's path and query, taken apart by hand: the raw bytes matter for signatures and keys. */
+import { getOrInsert } from '../../base/index.js';
 import { S3Error } from '../errors.js';
 
 /** Parameters in the order in which they came; both name and value decoded. */
@@ -21,11 +22,8 @@ export class Query {
   valuesIgnoringCase(name: string): readonly string[] | undefined {
     if (this.#byLowerCase === undefined) {
       this.#byLowerCase = new Map();
-      for (const [parameter, value] of this.pairs) {
-        const values = this.#byLowerCase.get(parameter.toLowerCase()) ?? [];
-        values.push(value);
-        this.#byLowerCase.set(parameter.toLowerCase(), values);
-      }
+      for (const [parameter, value] of this.pairs)
+        getOrInsert(this.#byLowerCase, parameter.toLowerCase(), () => []).push(value);
     }
     return this.#byLowerCase.get(name);
   }

@@ -1,5 +1,5 @@
 /** Converts an object's checksum between its internal metadata record and its API form. */
-import { isStorageError } from '../../base/index.js';
+import { unlessStorageError } from '../../base/index.js';
 import {
   CHECKSUM_RECORD_KEY,
   decodeChecksumRecords,
@@ -45,13 +45,8 @@ export function storedChecksum(info: ObjectInfo): ObjectChecksum | undefined {
 
 /** Decodes a stored checksum record; undefined if it is unreadable. */
 export function checksumOf(bytes: Uint8Array): ObjectChecksum | undefined {
-  try {
-    const [record] = decodeChecksumRecords(bytes);
-    return record && fromRecord(record);
-  } catch (error) {
-    if (isStorageError(error, 'metadata-corrupt')) return undefined;
-    throw error;
-  }
+  const record = unlessStorageError(() => decodeChecksumRecords(bytes)[0], 'metadata-corrupt');
+  return record && fromRecord(record);
 }
 
 function fromRecord(record: ChecksumRecord): ObjectChecksum {
@@ -74,4 +69,9 @@ export function checksumBase64(checksum: ObjectChecksum): string {
 export function checksumHeaders(checksum: ObjectChecksum | undefined): Record<string, string> {
   if (!checksum) return {};
   return { [ALGORITHMS[checksum.name].header]: checksumText(checksum), 'x-amz-checksum-type': checksum.scope };
+}
+
+/** The checksum of an object that was written in one piece. */
+export function fullChecksum(name: ChecksumName, raw: Uint8Array): ObjectChecksum {
+  return { name, raw, scope: 'FULL_OBJECT', partCount: 0, parts: [] };
 }
