@@ -65,6 +65,8 @@ export class AdminError extends Error {
   }
 }
 
+export const invalidArgument = (message: string): AdminError => new AdminError('XMinioAdminInvalidArgument', message);
+
 const JOB_ERRORS = {
   'job-not-found': 'XMinioAdminNoSuchJob',
   'job-conflict': 'XMinioAdminJobConflict',

@@ -9,7 +9,7 @@ import { isStorageError } from '../base/index.js';
 import { auditRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
-import { createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s3/index.js';
+import { abortedOnHangUp, createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s3/index.js';
 import { CallAuthorization } from './authorization.js';
 import type { AdminResponse, AdminRequest, AdminContext } from './context.js';
 import { AdminError, describeError } from './errors.js';
@@ -40,6 +40,7 @@ const GZIP_SIZE_MIN = 1024;
 const STREAM_BUFFER_MAX = 4 * 1024 * 1024;
 /** How long the rest of a rejected request's body is drained. */
 const LINGER_MS = 1000;
+const hangUp = (): Error => new Error('the client disconnected');
 
 /** True if the path belongs to the admin API. */
 export function isAdminPath(url: string): boolean {
@@ -92,7 +93,7 @@ class AdminApi {
     const startedMs = context.clock.monotonicMs();
     let name = 'Unknown';
     let failure: unknown;
-    const exchange: Exchange = { message, response, isUnsealed, ended: abortedOnHangUp(response) };
+    const exchange: Exchange = { message, response, isUnsealed, ended: abortedOnHangUp(response, hangUp) };
     try {
       const { name: found, run } = this.#route(exchange);
       name = found;
@@ -313,16 +314,6 @@ function unknownCall(path: string): AdminError {
     'This server does not support the admin call ' +
       `"${call}"${call === path ? '; only API version v3 is supported' : ''}.`,
   );
-}
-
-function abortedOnHangUp(response: ServerResponse): AbortController {
-  const abort = new AbortController();
-  const stop = (): void => {
-    if (!response.writableFinished) abort.abort(new Error('the client disconnected'));
-  };
-  if (response.destroyed) stop();
-  else response.once('close', stop);
-  return abort;
 }
 
 function ignore(): void {

@@ -7,7 +7,14 @@ import type { EventTargets, LogTargets } from '../events/index.js';
 import { sumTraffic, type Traffic } from '../s3/index.js';
 import type { DriveProblem, Healing } from '../store/index.js';
 import { TierReadCounter } from '../tiers/index.js';
-import type { DriveReport, DriveSpace, WireDriveState, NodeReport, WorkerReport } from './node-report.js';
+import {
+  DRIVE_STATES,
+  type DriveReport,
+  type DriveSpace,
+  type NodeReport,
+  type WireDriveState,
+  type WorkerReport,
+} from './node-report.js';
 import { processReport, sumProcesses } from './process-report.js';
 import type { ResourceMeter } from './resource-meter.js';
 
@@ -160,26 +167,9 @@ function spaceOf(info: DriveInfo): DriveSpace {
 
 function wordFor({ isOnline, condition, drive }: DriveStatus): WireDriveState {
   if (isOnline) return 'ok';
-  switch (condition) {
-    case 'unformatted':
-      return 'unformatted';
-    case 'damaged':
-      return 'corrupt';
-    case 'foreign':
-    case 'doubled':
-    case 'old':
-      return 'unknown';
-    case 'ok':
-    case 'missing':
-    case 'offline':
-      return drive?.state === 'faulty'
-        ? 'faulty'
-        : drive?.state === 'unformatted'
-          ? 'unformatted'
-          : drive?.state === 'foreign'
-            ? 'unknown'
-            : 'offline';
-  }
+  if (condition !== 'ok' && DRIVE_STATES[condition] !== 'offline') return DRIVE_STATES[condition];
+  if (drive?.state === 'faulty' || drive?.state === 'unformatted') return drive.state;
+  return drive?.state === 'foreign' ? 'unknown' : 'offline';
 }
 
 export function folderOf(endpoint: string): string {

@@ -31,6 +31,17 @@ export interface DriveSpace extends Pick<
 /** MinIO's drive states. */
 export type WireDriveState = 'ok' | 'offline' | 'unformatted' | 'corrupt' | 'faulty' | 'unknown';
 
+export const DRIVE_STATES: Readonly<Record<DriveCondition, WireDriveState>> = {
+  ok: 'ok',
+  unformatted: 'unformatted',
+  missing: 'offline',
+  offline: 'offline',
+  damaged: 'corrupt',
+  old: 'unknown',
+  foreign: 'unknown',
+  doubled: 'unknown',
+};
+
 export interface DriveReport {
   /** Path, or URL in a cluster. */
   readonly endpoint: string;
@@ -65,7 +76,6 @@ export interface ProcessReport extends MachineInfo {
   readonly virtualBytes: number | undefined;
   readonly virtualBytesMax: number | undefined;
   readonly heapUsedBytes: number;
-  readonly heapTotalBytes: number;
   readonly openFiles: number | undefined;
   readonly openFilesMax: number | undefined;
   /** All read and write system calls, on files and sockets. */

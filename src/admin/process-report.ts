@@ -18,13 +18,12 @@ export async function processReport(): Promise<ProcessReport> {
     ),
   ]);
   const { user, system } = process.cpuUsage();
-  const { rss, heapUsed, heapTotal } = process.memoryUsage();
+  const { rss, heapUsed } = process.memoryUsage();
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
   return {
     cpuSeconds: (user + system) / 1e6,
     residentBytes: rss,
     heapUsedBytes: heapUsed,
-    heapTotalBytes: heapTotal,
     openFiles,
     openFilesMax: limit(limits, 'open files'),
     virtualBytes: procField(status, 'VmSize'),
@@ -59,7 +58,7 @@ export function sumProcesses([first, ...others]: readonly [ProcessReport, ...Pro
 
 /** What still counts of a process that has exited. */
 export function endedProcess(last: ProcessReport): ProcessReport {
-  return { ...last, residentBytes: 0, virtualBytes: 0, heapUsedBytes: 0, heapTotalBytes: 0, openFiles: 0, threads: 0 };
+  return { ...last, residentBytes: 0, virtualBytes: 0, heapUsedBytes: 0, openFiles: 0, threads: 0 };
 }
 
 const OF_PROCESS = [
@@ -67,7 +66,6 @@ const OF_PROCESS = [
   'residentBytes',
   'virtualBytes',
   'heapUsedBytes',
-  'heapTotalBytes',
   'openFiles',
   'readBytes',
   'writtenBytes',

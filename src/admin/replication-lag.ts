@@ -1,14 +1,9 @@
 /** The replication backlog by remote server, for `info`. Its size does not depend on the number of buckets. */
+import { groupBy } from '../base/index.js';
 import type { TargetStatus } from '../replication/index.js';
 
 export function replicationLags(targets: readonly TargetStatus[]): object[] {
-  const byEndpoint = new Map<string, TargetStatus[]>();
-  for (const target of targets) {
-    const some = byEndpoint.get(target.endpoint) ?? [];
-    byEndpoint.set(target.endpoint, some);
-    some.push(target);
-  }
-  return [...byEndpoint].map(([endpoint, some]) => {
+  return [...groupBy(targets, ({ endpoint }) => endpoint)].map(([endpoint, some]) => {
     const behind = some.filter(({ backlog }) => backlog.count > 0);
     behind.sort((a, b) => b.backlog.oldestAgeSeconds - a.backlog.oldestAgeSeconds);
     return {

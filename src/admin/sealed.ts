@@ -1,10 +1,10 @@
 /** Bodies that contain secrets: JSON or text, encrypted with the requester's secret key. */
-import { Slots } from '../base/index.js';
+import { isRecord, Slots } from '../base/index.js';
 import { ownTurn, S3Error } from '../s3/index.js';
 import { sealPayload, UnsealError, unsealPayload } from '../wire/index.js';
 import type { AdminResponse, AdminRequest } from './context.js';
 import { checkJsonSize, documentText, parseJson, SchemaError, validate, type defineSchema } from '../schema/index.js';
-import { AdminError } from './errors.js';
+import { AdminError, invalidArgument } from './errors.js';
 
 /** The largest encrypted body: 256 KiB plus the encryption overhead. */
 const SEALED_BYTES_MAX = 262_272;
@@ -91,9 +91,8 @@ export async function readLargeJson(request: AdminRequest, sizeMax: number): Pro
 /** Throws XMinioAdminConfigBadJSON. */
 export function parseMembers(json: string | Uint8Array): Members {
   const value = asBadJson(() => parseJson(json));
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new AdminError('XMinioAdminConfigBadJSON');
-  return value as Members;
+  if (!isRecord(value)) throw new AdminError('XMinioAdminConfigBadJSON');
+  return value;
 }
 
 /** Throws XMinioAdminConfigBadJSON for a wrong type or an unknown field. */
@@ -127,7 +126,7 @@ export function textsIn(members: Members, name: string): readonly string[] {
 /** Throws XMinioAdminInvalidArgument if the parameter is missing. */
 export function requiredParameter({ query }: AdminRequest, name: string): string {
   const value = query.get(name) ?? '';
-  if (value === '') throw new AdminError('XMinioAdminInvalidArgument', `The parameter "${name}" is missing.`);
+  if (value === '') throw invalidArgument(`The parameter "${name}" is missing.`);
   return value;
 }
 
@@ -135,5 +134,5 @@ export function requiredParameter({ query }: AdminRequest, name: string): string
 export function isEnabledBy(status: string): boolean {
   if (status === 'enabled' || status === 'on') return true;
   if (status === 'disabled' || status === 'off') return false;
-  throw new AdminError('XMinioAdminInvalidArgument', 'The status must be "enabled" or "disabled".');
+  throw invalidArgument('The status must be "enabled" or "disabled".');
 }

@@ -1,4 +1,5 @@
 /** Starts a heal unless an overlapping one runs on any node. */
+import { whileHeld } from '../base/index.js';
 import type { Locker } from '../cluster/index.js';
 import type { HealTarget } from '../store/index.js';
 import {
@@ -31,16 +32,13 @@ export async function startHeal(
   settings: unknown,
   isForced: boolean,
 ): Promise<SequenceStart> {
-  const lock = await locker.acquire([START_LOCK], 'write', { timeoutMs: LOCK_WAIT_MS });
-  try {
+  return whileHeld(locker.acquire([START_LOCK], 'write', { timeoutMs: LOCK_WAIT_MS }), async () => {
     const other = (await nodes.queryHeal({ kind: 'overlap', target, token: '' })) as RunningSequence | undefined;
     if (other !== undefined) {
       if (!other.isSamePath) throw overlapRefusal(other, target);
       if (!isForced) return other;
       await nodes.queryHeal({ kind: 'stop', target, token: '' });
     }
-    return await sequences.start(target, options, settings, isForced);
-  } finally {
-    lock.release();
-  }
+    return sequences.start(target, options, settings, isForced);
+  });
 }

@@ -4,14 +4,14 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { StorageError, type Clock, type Random } from '../base/index.js';
-import type { ClusterLayout, DriveCondition, WaitingDrive, WaitingState } from '../cluster/index.js';
+import type { ClusterLayout, WaitingDrive, WaitingState } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import { Authority, type RootSettings } from '../iam/index.js';
 import type { Peer } from '../net/index.js';
 import { createAuthenticator } from '../s3/index.js';
 import { inspectDrives } from './calls/inspect.js';
 import { describeError } from './errors.js';
-import type { WireDriveState } from './node-report.js';
+import { DRIVE_STATES } from './node-report.js';
 import { wireDrive } from './wire.js';
 
 export interface WaitingApiOptions {
@@ -24,16 +24,6 @@ export interface WaitingApiOptions {
 }
 
 const FORMAT_FILE = 'format.json';
-const DRIVE_STATES: Readonly<Record<DriveCondition, WireDriveState>> = {
-  ok: 'ok',
-  unformatted: 'unformatted',
-  missing: 'offline',
-  offline: 'offline',
-  damaged: 'corrupt',
-  old: 'unknown',
-  foreign: 'unknown',
-  doubled: 'unknown',
-};
 
 export class WaitingApi {
   readonly #authenticate: ReturnType<typeof createAuthenticator>;

@@ -2,12 +2,11 @@
 import { errorMessage } from '../base/index.js';
 import {
   encryptionKind,
-  kmsContextText,
   kmsKeyName,
   plainKeyName,
   requireKms,
   rotatedKey,
-  type KmsContext,
+  storedKmsContext,
 } from '../content/index.js';
 import type { ObjectInfo } from '../store/index.js';
 import type { KeyrotateDefinition } from './definition/definition.js';
@@ -53,7 +52,8 @@ async function rotate(run: Run<KeyrotateDefinition>, listed: ObjectInfo): Promis
   await starter.require(definition, key, info);
   if (kind === 'SSE-S3' && encryptionKind(info.metaSys) !== kind)
     throw new ItemDenied('an SSE-KMS object cannot be changed to SSE-S3; use the type sse-kms');
-  const encryption = kind === 'SSE-S3' ? { kind } : { kind, keyName, context: definition.context ?? contextOf(info) };
+  const encryption =
+    kind === 'SSE-S3' ? { kind } : { kind, keyName, context: definition.context ?? storedKmsContext(info.metaSys) };
   const apply = await rotatedKey(info, { bucket, key }, encryption, tools.kms);
   await tools.store.updateMetadata(bucket, key, { versionId }, (current) => {
     const rotated = apply(current);
@@ -61,9 +61,4 @@ async function rotate(run: Run<KeyrotateDefinition>, listed: ObjectInfo): Promis
     return rotated;
   });
   return 'done';
-}
-
-function contextOf({ metaSys }: ObjectInfo): KmsContext | undefined {
-  const text = kmsContextText(metaSys);
-  return text === undefined ? undefined : (JSON.parse(Buffer.from(text, 'base64').toString()) as KmsContext);
 }

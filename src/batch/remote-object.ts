@@ -1,15 +1,13 @@
 /** An object on the source of a pull, in the form in which the transfer sends it to this server. */
+import { PUT_SIZE_MAX } from '../base/index.js';
 import { isS3Error, loadVerify, type ObjectHead, type VersionEntry } from '../client/index.js';
 import { msToNs, type ChecksumAlgorithm, type ChecksumRecord, type ObjectVersion } from '../format/index.js';
 import { InlineDigest, type DigestName } from '../hash/index.js';
-import type { OutgoingObject } from '../replication/index.js';
+import { loadTransfer, type OutgoingObject } from '../replication/index.js';
 import type { ReplicateDefinition } from './definition/definition.js';
 import type { RemoteBucket } from './remote.js';
 import type { Run } from './run.js';
 
-/** S3's limit for one request, and the size of the parts into which a larger object is split. */
-const PUT_BYTES_MAX = 5 * 1024 ** 3;
-const SPLIT_BYTES = 1024 ** 3;
 const KMS_KEY = 'x-minio-internal-server-side-encryption-s3-kms-key-id';
 const ALGORITHMS: readonly ChecksumAlgorithm[] = ['CRC32', 'CRC32C', 'CRC64NVME', 'SHA1', 'SHA256'];
 
@@ -75,7 +73,8 @@ export async function openRemote(
     },
   };
   const layout = async (): Promise<Layout> => {
-    const parts = (await ownParts(head, headOf)) ?? evenParts(size);
+    const { evenParts } = await loadTransfer();
+    const parts = (await ownParts(head, headOf)) ?? (size > PUT_SIZE_MAX ? evenParts(size) : undefined);
     return { parts, checksum: await checksumOf(object, head, parts) };
   };
   return { object, layout };
@@ -118,15 +117,6 @@ async function ownParts(
     start += length;
   }
   return count > 0 && parts.length === count && start === sizeBytes ? parts : undefined;
-}
-
-function evenParts(sizeBytes: number): Part[] | undefined {
-  if (sizeBytes <= PUT_BYTES_MAX) return undefined;
-  return Array.from({ length: Math.ceil(sizeBytes / SPLIT_BYTES) }, (_, index) => ({
-    number: index + 1,
-    start: index * SPLIT_BYTES,
-    length: Math.min(SPLIT_BYTES, sizeBytes - index * SPLIT_BYTES),
-  }));
 }
 
 /** This server verifies the data against it. A composite checksum is valid only for the source's own parts. */

@@ -23,9 +23,6 @@ export const itemOf = (version: VersionInfo): Item => ({
   bytes: version.kind === 'object' ? clientSize(version) : 0,
 });
 
-/** `skipped`: the version no longer exists or is no longer selected. */
-type ItemOutcome = 'done' | 'skipped' | 'failed';
-
 interface RunOptions<D> {
   readonly tools: BatchRunTools;
   readonly task: Task;
@@ -61,20 +58,17 @@ export class Run<D extends Definition> {
 
   /**
    * Does the work for one version, with retries, and counts the outcome.
+   * @param work `skipped`: the version no longer exists or is no longer selected
    * @param checkPeer called before a failure is recorded; throws to end the job, if every other version would fail too
    */
-  async attempt(
-    item: Item,
-    work: () => Promise<'done' | 'skipped'>,
-    checkPeer?: () => Promise<void>,
-  ): Promise<ItemOutcome> {
+  async attempt(item: Item, work: () => Promise<'done' | 'skipped'>, checkPeer?: () => Promise<void>): Promise<void> {
     const { task, definition } = this.options;
     for (let attempt = 1; ; attempt++) {
       try {
         const outcome = await work();
         if (outcome === 'done') task.done({ objects: 1, bytes: item.bytes });
         if (outcome === 'done' && item.isDeleteMarker) task.count('deleteMarkers');
-        return outcome;
+        return;
       } catch (error) {
         // Without a write quorum the job waits, and continues at this key.
         if (
@@ -83,11 +77,10 @@ export class Run<D extends Definition> {
           isStorageError(error, 'write-quorum', 'bucket-not-found')
         )
           throw error;
-        if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) return 'skipped';
+        if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) return;
         if (attempt >= definition.retry.attempts || isPermanent(error)) {
           await checkPeer?.();
-          this.fail(item, errorMessage(error));
-          return 'failed';
+          return this.#fail(item, errorMessage(error));
         }
         task.count('retries');
         await pause(definition.retry.delayMs, task.signal);
@@ -95,7 +88,7 @@ export class Run<D extends Definition> {
     }
   }
 
-  fail({ key, versionId, isDeleteMarker, bytes }: Item, reason: string): void {
+  #fail({ key, versionId, isDeleteMarker, bytes }: Item, reason: string): void {
     const { task, definition } = this.options;
     task.fail({ bucket: definition.bucket, key, versionId, reason }, bytes);
     if (isDeleteMarker) task.count('deleteMarkersFailed');

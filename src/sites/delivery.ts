@@ -1,5 +1,5 @@
 /** Delivers the outbox. For each peer and category, one node of the deployment sends at a time. */
-import { backoffMs, errorMessage, isStorageError, withLimit } from '../base/index.js';
+import { backoffMs, errorMessage, getOrInsert, isStorageError, withLimit } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { accountOf, parseDocument, pathOf, type IdentityKind } from '../iam/index.js';
 import { findBucket } from './buckets/identity.js';
@@ -113,9 +113,7 @@ export class Delivery {
   }
 
   #channel({ deploymentID }: Site, category: Category): Channel {
-    const channel = this.#channels.get(`${deploymentID}/${category}`) ?? new Channel();
-    this.#channels.set(`${deploymentID}/${category}`, channel);
-    return channel;
+    return getOrInsert(this.#channels, `${deploymentID}/${category}`, () => new Channel());
   }
 
   async #pass(id: string, category: Category, channel: Channel): Promise<void> {

@@ -1,5 +1,5 @@
 /** Adding, changing and removing sites. The caller holds the membership lock. */
-import { errorMessage, isStorageError } from '../base/index.js';
+import { errorMessage, orUndefined } from '../base/index.js';
 import { isS3Error } from '../client/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
@@ -205,10 +205,7 @@ async function forgetPredecessor(context: SiteContext, state: SiteState | undefi
 }
 
 export async function eachBucket({ store }: SiteContext, work: (bucket: string) => Promise<void>): Promise<void> {
-  for (const { name } of await store.listBuckets())
-    await work(name).catch((error: unknown) => {
-      if (!isStorageError(error, 'bucket-not-found')) throw error;
-    });
+  for (const { name } of await store.listBuckets()) await orUndefined(work(name), 'bucket-not-found');
 }
 
 /** Changes the endpoint, mode or bandwidth of one site, or the replication of expiration rules. Gives the changes. */

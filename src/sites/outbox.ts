@@ -4,7 +4,7 @@
  * removed after the peer accepted it.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import type { Clock } from '../base/index.js';
+import { whileHeld, type Clock } from '../base/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SYSTEM_VOLUME } from '../format/index.js';
 import type { IdentityKind } from '../iam/index.js';
@@ -131,12 +131,8 @@ export class Outbox {
 
   /** Runs work while no other process of the deployment holds the named lock. */
   async exclusively<T>(name: string, work: () => Promise<T>, timeoutMs = LOCK_TIMEOUT_MS): Promise<T> {
-    const lock = await this.locker.acquire([`${SYSTEM_VOLUME}/${OWN_PREFIX}locks/${name}`], 'write', { timeoutMs });
-    try {
-      return await work();
-    } finally {
-      lock.release();
-    }
+    const path = `${SYSTEM_VOLUME}/${OWN_PREFIX}locks/${name}`;
+    return whileHeld(this.locker.acquire([path], 'write', { timeoutMs }), work);
   }
 
   locked<T>(subject: Subject, work: () => Promise<T>): Promise<T> {

@@ -1,6 +1,6 @@
 /** Site replication in a node's main process: the admin calls, the calls of peers, and the background loops. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, isStorageError, scheduleByTimers, withLimit } from '../base/index.js';
+import { errorMessage, orUndefined, scheduleByTimers, withLimit } from '../base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { PeriodicTask } from '../jobs/index.js';
 import { S3Error } from '../s3/index.js';
@@ -300,11 +300,8 @@ export class SiteService {
     const { recorder, outbox } = this.#context;
     const state = await recorder.state();
     const check = async (): Promise<boolean> => state !== undefined && this.#catchUp.check(state);
-    this.#isCatchingUp = await outbox.exclusively('catch-up', check, RETRY_MS).catch((error: unknown) => {
-      // Another node is checking.
-      if (!isStorageError(error, 'timed-out')) throw error;
-      return true;
-    });
+    // A timeout means that another node is checking.
+    this.#isCatchingUp = (await orUndefined(outbox.exclusively('catch-up', check, RETRY_MS), 'timed-out')) ?? true;
   }
 
   async #heal(): Promise<void> {
@@ -320,10 +317,8 @@ export class SiteService {
       this.#prunedMs = clock.monotonicMs();
       await outbox.pruneTombstones();
     };
-    await outbox.exclusively('healing', compare, RETRY_MS).catch((error: unknown) => {
-      // Another node is healing.
-      if (!isStorageError(error, 'timed-out')) throw error;
-    });
+    // A timeout means that another node is healing.
+    await orUndefined(outbox.exclusively('healing', compare, RETRY_MS), 'timed-out');
     await this.deliver();
     this.#wakeCatchUp();
   }

@@ -1,5 +1,6 @@
 /** The membership of this site, in MinIO's `config/site-replication/state.json`. */
 import type * as Valibot from 'valibot';
+import { httpOrigin, isRecord } from '../base/index.js';
 import { defineSchema, readJson, SchemaError, type SchemaBuilders, type SchemaOutput } from '../schema/index.js';
 
 /** Documents that only mts uses. None contains a secret. */
@@ -31,7 +32,7 @@ export function wireObject<Entries extends Valibot.ObjectEntries>(
   entries: Entries,
 ): Valibot.GenericSchema<unknown, Valibot.InferOutput<Valibot.ObjectSchema<Entries, undefined>>> {
   const known = (input: unknown): unknown =>
-    typeof input === 'object' && input !== null && !Array.isArray(input)
+    isRecord(input)
       ? Object.fromEntries(Object.entries(input).filter(([name]) => Object.hasOwn(entries, name)))
       : input;
   return v.pipe(v.unknown(), v.transform(known), v.fields(entries));
@@ -42,10 +43,7 @@ export function timeField(v: SchemaBuilders) {
   return v.nullish(v.pipe(v.string(), v.check(isTime, 'expected an RFC 3339 time')), ZERO_TIME);
 }
 
-export function isEndpoint(text: string): boolean {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  return url !== undefined && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
-}
+export const isEndpoint = (text: string): boolean => httpOrigin(text) !== undefined;
 
 export const ENDPOINT_FORMAT = 'expected http://HOST[:PORT] or https://HOST[:PORT]';
 

@@ -17,8 +17,8 @@ import {
 } from '../../iam/index.js';
 import type { RequestDetails } from '../../s3/index.js';
 import { defineSchema } from '../../schema/index.js';
-import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { AdminError, invalidArgument } from '../errors.js';
 import {
   isEnabledBy,
   readSealed,
@@ -52,7 +52,7 @@ const NEW_KEY = bodySchema([
 ]);
 const KEY_CHANGE = bodySchema(['newPolicy', 'newSecretKey', 'newStatus', 'newName', 'newDescription', 'newExpiration']);
 
-export const createAccessKey = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
+export const createAccessKey: AdminCall = (context, request) =>
   issueAccessKey(context, request, async (name) => {
     const isThere = name === context.changes.root || (await context.changes.directory()).users.has(name);
     return isThere ? { user: name, groups: [], claims: {} } : undefined;
@@ -240,13 +240,9 @@ export function keyListOptions(request: AdminRequest, parameter: string): KeyLis
   const named = query.pairs.flatMap(([name, value]) => (name === parameter ? [value] : []));
   const isAll = query.get('all') === 'true';
   const kind = query.get('listType') ?? '';
-  if (isAll && named.length > 0)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Request either all users or specific users, not both.');
+  if (isAll && named.length > 0) throw invalidArgument('Request either all users or specific users, not both.');
   if (!['all', 'users-only', 'sts-only', 'svcacc-only'].includes(kind))
-    throw new AdminError(
-      'XMinioAdminInvalidArgument',
-      'The list type must be all, users-only, sts-only or svcacc-only.',
-    );
+    throw invalidArgument('The list type must be all, users-only, sts-only or svcacc-only.');
   const isOwn = !isAll && named.every((name) => name === who.accessKey || name === who.user);
   if (isAll) request.demand(['ListUsers']);
   request.demand(['ListServiceAccounts'], { unlessDenied: isOwn });
@@ -269,9 +265,8 @@ export async function revokeTokens(
   const own = user === '' && !isFull && !isAccessKey ? who.claims['tokenRevokeType'] : undefined;
   const kind = query.get('tokenRevokeType') || (typeof own === 'string' ? own : '');
   if (rest !== 'builtin' && rest !== 'ldap' && rest !== 'openid')
-    throw new AdminError('XMinioAdminInvalidArgument', 'The provider must be builtin, ldap or openid.');
-  if (isFull === (kind !== ''))
-    throw new AdminError('XMinioAdminInvalidArgument', 'Specify either a token type or a full revocation.');
+    throw invalidArgument('The provider must be builtin, ldap or openid.');
+  if (isFull === (kind !== '')) throw invalidArgument('Specify either a token type or a full revocation.');
   // Temporary credentials may always end their own kind of session, however narrow their policy.
   if (own === undefined || own !== kind) request.demandForKeysOf(user || who.user, 'RemoveServiceAccount');
   await changes.latest();

@@ -1,5 +1,5 @@
 /** `accountinfo`: the requester's permissions and accessible buckets. */
-import { isStorageError } from '../../base/index.js';
+import { orUndefined } from '../../base/index.js';
 import { bucketQuota, parseTagging, type BucketSettings } from '../../bucket/index.js';
 import { policyOf, policyOfUser } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -19,7 +19,8 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
       write: may('s3:PutObject', name),
     };
     if (!access.read && !access.write) return undefined;
-    const settings = await context.store.bucketSettings(name).catch(undefinedWhereGone);
+    // A bucket may be deleted while the others are being read.
+    const settings = await orUndefined(context.store.bucketSettings(name), 'bucket-not-found');
     if (settings === undefined) return undefined;
     const counted = usage.buckets.get(name);
     return {
@@ -45,11 +46,6 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
       Buckets: (await Promise.all(shown)).filter((bucket) => bucket !== undefined),
     },
   };
-}
-
-/** A bucket may be deleted while the others are being read. */
-function undefinedWhereGone(error: unknown): undefined {
-  if (!isStorageError(error, 'bucket-not-found')) throw error;
 }
 
 const policyText = ({ documents }: BucketSettings): string =>

@@ -4,7 +4,7 @@ import { errorMessage, shortened, Slots } from '../../base/index.js';
 import { S3Error } from '../../s3/index.js';
 import { readZip, writeZip, type ZipEntry } from '../../zip/index.js';
 import type { AdminCall, AdminResponse, AdminRequest } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 
 const MIB = 1024 * 1024;
 const NAME_BYTES_MAX = 512;
@@ -46,6 +46,6 @@ export async function readArchiveBody(request: AdminRequest): Promise<readonly Z
     return entries;
   } catch (error) {
     const reason = errorMessage(error);
-    throw new AdminError('XMinioAdminInvalidArgument', `The body cannot be read as a zip file: ${reason}.`);
+    throw invalidArgument(`The body cannot be read as a zip file: ${reason}.`);
   }
 }

@@ -4,7 +4,7 @@ import { BATCH_TYPES, BatchError, loadBatch } from '../../batch/index.js';
 import type { JobStatus } from '../../jobs/index.js';
 import { delegationOf, S3Error, type Delegation } from '../../s3/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { AdminError, describeError } from '../errors.js';
+import { AdminError, describeError, invalidArgument } from '../errors.js';
 import { readPlainBytes, requiredParameter } from '../sealed.js';
 
 /** A dry run sends a blank line after this many keys, so that the connection does not time out. */
@@ -17,14 +17,12 @@ async function withDefinition<T>(
 ): Promise<T> {
   // A parameter such as dry-run must not be ignored by a call that deletes data.
   const [[name] = []] = request.query.pairs;
-  if (name !== undefined) throw new AdminError('XMinioAdminInvalidArgument', 'This call takes no query parameters.');
+  if (name !== undefined) throw invalidArgument('This call takes no query parameters.');
   try {
     return await use(await readPlainBytes(request), delegationOf(request.message, request.who));
   } catch (error) {
     if (!(error instanceof BatchError)) throw error;
-    throw error.code === 'denied'
-      ? new S3Error('AccessDenied', error.message)
-      : new AdminError('XMinioAdminInvalidArgument', error.message);
+    throw error.code === 'denied' ? new S3Error('AccessDenied', error.message) : invalidArgument(error.message);
   }
 }
 
@@ -62,8 +60,7 @@ export async function dryRunBatchJob({ batch }: AdminContext, request: AdminRequ
 export async function listBatchJobs({ jobs }: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
   const wanted = query.get('jobType') ?? '';
   const types = BATCH_TYPES.filter((type) => wanted === '' || type === wanted);
-  if (types.length === 0)
-    throw new AdminError('XMinioAdminInvalidArgument', `The job type must be one of ${BATCH_TYPES.join(', ')}.`);
+  if (types.length === 0) throw invalidArgument(`The job type must be one of ${BATCH_TYPES.join(', ')}.`);
   const found = (await jobs.list()).filter(({ kind }) => types.some((type) => kind === `batch-${type}`));
   return { json: { jobs: await Promise.all(found.map(listed)) } };
 }

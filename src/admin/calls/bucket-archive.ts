@@ -20,7 +20,7 @@ import {
 import { xmlDocument } from '../../xml/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { DraftedBuckets } from '../drafted-buckets.js';
-import { AdminError, describeError } from '../errors.js';
+import { describeError, invalidArgument } from '../errors.js';
 import { parseMembers } from '../sealed.js';
 import { archiveResponse, readArchiveBody } from './archive-body.js';
 import { quotaDocuments } from './quota.js';
@@ -57,6 +57,13 @@ const stored =
   ({ documents }: BucketSettings): Uint8Array | undefined =>
     documents.get(name);
 
+/** A file that is one stored document, exported and imported as it is. */
+const documentFile = (name: string, document: keyof typeof APPLY_DOCUMENT): ArchivedFile => ({
+  name,
+  give: stored(document),
+  take: APPLY_DOCUMENT[document],
+});
+
 const takeQuota: ApplyDocument = async ({ store }, bucket, read) =>
   store.updateBucket(bucket, quotaDocuments(parseMembers(await read())));
 
@@ -82,7 +89,7 @@ const FILES: readonly ArchivedFile[] = [
     take: APPLY_DOCUMENT.ObjectLockConfigXML,
     reported: 'olock',
   },
-  { name: 'policy.json', give: stored('PolicyConfigJSON'), take: APPLY_DOCUMENT.PolicyConfigJSON, reported: 'policy' },
+  { ...documentFile('policy.json', 'PolicyConfigJSON'), reported: 'policy' },
   {
     name: 'notification.xml',
     give: ({ documents }) => documents.get('NotificationConfigXML') ?? xmlDocument('NotificationConfiguration', ''),
@@ -90,20 +97,9 @@ const FILES: readonly ArchivedFile[] = [
     reported: 'notification',
     needsSetup: true,
   },
-  {
-    name: 'lifecycle.xml',
-    give: stored('LifecycleConfigXML'),
-    take: APPLY_DOCUMENT.LifecycleConfigXML,
-    reported: 'lifecycle',
-  },
-  {
-    name: 'bucket-encryption.xml',
-    give: stored('EncryptionConfigXML'),
-    take: APPLY_DOCUMENT.EncryptionConfigXML,
-    reported: 'sse',
-    needsSetup: true,
-  },
-  { name: 'tagging.xml', give: stored('TaggingConfigXML'), take: APPLY_DOCUMENT.TaggingConfigXML, reported: 'tagging' },
+  { ...documentFile('lifecycle.xml', 'LifecycleConfigXML'), reported: 'lifecycle' },
+  { ...documentFile('bucket-encryption.xml', 'EncryptionConfigXML'), reported: 'sse', needsSetup: true },
+  { ...documentFile('tagging.xml', 'TaggingConfigXML'), reported: 'tagging' },
   {
     name: 'quota.json',
     give: ({ documents }) => JSON.stringify(bucketQuota(documents.get('QuotaConfigJSON'))),
@@ -112,21 +108,17 @@ const FILES: readonly ArchivedFile[] = [
   },
   { name: 'replication.xml', give: stored('ReplicationConfigXML') },
   { name: 'bucket-targets.json', give: () => '<BucketTargets></BucketTargets>' },
-  { name: 'cors.xml', give: stored('CorsConfigXML'), take: APPLY_DOCUMENT.CorsConfigXML, reported: 'cors' },
+  { ...documentFile('cors.xml', 'CorsConfigXML'), reported: 'cors' },
   // MinIO rejects a policy with service principals, and would lose the users' permissions too.
   {
     name: 'policy-with-services.json',
     give: (settings) => (settings.documents.has('ServicePolicyJSON') ? wholePolicy(settings) : undefined),
     take: APPLY_DOCUMENT.PolicyConfigJSON,
   },
-  {
-    name: 'ownership-controls.xml',
-    give: stored('OwnershipControlsXML'),
-    take: APPLY_DOCUMENT.OwnershipControlsXML,
-  },
-  { name: 'public-access-block.xml', give: stored('PublicAccessBlockXML'), take: APPLY_DOCUMENT.PublicAccessBlockXML },
+  documentFile('ownership-controls.xml', 'OwnershipControlsXML'),
+  documentFile('public-access-block.xml', 'PublicAccessBlockXML'),
   // The target bucket's policy must allow log delivery.
-  { name: 'logging.xml', give: stored('LoggingConfigXML'), take: APPLY_DOCUMENT.LoggingConfigXML, needsSetup: true },
+  { ...documentFile('logging.xml', 'LoggingConfigXML'), needsSetup: true },
 ];
 const FILE_NAMES = FILES.map(({ name }) => name);
 
@@ -203,7 +195,7 @@ function archivedBuckets(
     else buckets.set(bucket, (buckets.get(bucket) ?? new Map<string, Uint8Array>()).set(file, bytes));
   }
   if (wanted !== '' && buckets.size === 0)
-    throw new AdminError('XMinioAdminInvalidArgument', `The archive has no settings for the bucket ${wanted}.`);
+    throw invalidArgument(`The archive has no settings for the bucket ${wanted}.`);
   return buckets;
 }
 

@@ -18,7 +18,7 @@ import {
   type Subsystem,
 } from '../../config/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { AdminError, invalidArgument } from '../errors.js';
 import { readSealedText, sealedJson, sealedText, requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
 import { checkSettings } from './checked-settings.js';
@@ -114,7 +114,7 @@ export async function importSettings(context: AdminContext, request: AdminReques
 
 export async function listHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const count = request.query.get('count') ?? '';
-  if (!/^-?\d{1,19}$/.test(count)) throw new AdminError('XMinioAdminInvalidArgument', '"count" must be a number.');
+  if (!/^-?\d{1,19}$/.test(count)) throw invalidArgument('"count" must be a number.');
   const changes = await settings.history(Number(count));
   return sealedJson(
     request,

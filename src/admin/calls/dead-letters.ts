@@ -3,7 +3,7 @@ import { shortened, tryParseJson } from '../../base/index.js';
 import type { ListedDeadLetter } from '../../events/index.js';
 import type { NodeResults } from '../all-nodes.js';
 import type { AdminResponse, AdminCall, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { AdminError, invalidArgument } from '../errors.js';
 import { wireTime } from '../wire.js';
 
 const PAGE_SIZE = 100;
@@ -48,10 +48,9 @@ const targetOf = ({ query }: AdminRequest): string =>
 function idsOf({ query }: AdminRequest): readonly string[] | 'all' {
   const [ids, all] = [query.get('ids') ?? '', query.get('all') ?? ''];
   if (all === 'true' && ids === '') return 'all';
-  if (all !== '' || ids === '') throw new AdminError('XMinioAdminInvalidArgument', 'Specify either ids or all=true.');
+  if (all !== '' || ids === '') throw invalidArgument('Specify either ids or all=true.');
   const list = ids.split(',');
-  if (list.length > IDS_MAX)
-    throw new AdminError('XMinioAdminInvalidArgument', `A request can name at most ${IDS_MAX} IDs.`);
+  if (list.length > IDS_MAX) throw invalidArgument(`A request can name at most ${IDS_MAX} IDs.`);
   return list;
 }
 

@@ -2,7 +2,7 @@
 import { writeZip } from '../../zip/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { DURATION_MAX_MS, type Diagnostics } from '../diagnostics/diagnostics.js';
-import { AdminError } from '../errors.js';
+import { AdminError, invalidArgument } from '../errors.js';
 import { jsonLines } from '../json-lines.js';
 import { nanoseconds, wireTime } from '../wire.js';
 import { queryDurationMs } from './streams.js';
@@ -15,14 +15,14 @@ const SECTOR_BYTES = 4096;
 function integer({ query }: AdminRequest, name: string, fallback: number, min: number, max: number): number {
   const text = query.get(name) || String(fallback);
   if (!/^\d{1,15}$/.test(text) || Number(text) < min || Number(text) > max)
-    throw new AdminError('XMinioAdminInvalidArgument', `${name} must be a whole number from ${min} to ${max}.`);
+    throw invalidArgument(`${name} must be a whole number from ${min} to ${max}.`);
   return Number(text);
 }
 
 function duration({ query }: AdminRequest): number {
   const durationMs = queryDurationMs(query.get('duration') || '10s');
   if (!(durationMs >= 100 && durationMs <= DURATION_MAX_MS))
-    throw new AdminError('XMinioAdminInvalidArgument', `duration must be from 100ms to ${DURATION_MAX_MS / 60_000}m.`);
+    throw invalidArgument(`duration must be from 100ms to ${DURATION_MAX_MS / 60_000}m.`);
   return durationMs;
 }
 
@@ -47,8 +47,7 @@ export async function topLocks(context: AdminContext, request: AdminRequest): Pr
 
 export function driveSpeedTest(context: AdminContext, request: AdminRequest): AdminResponse {
   const blockBytes = integer(request, 'blocksize', 4 * MIB, SECTOR_BYTES, 64 * MIB);
-  if (blockBytes % SECTOR_BYTES !== 0)
-    throw new AdminError('XMinioAdminInvalidArgument', `blocksize must be a multiple of ${SECTOR_BYTES}.`);
+  if (blockBytes % SECTOR_BYTES !== 0) throw invalidArgument(`blocksize must be a multiple of ${SECTOR_BYTES}.`);
   const fileBytes = integer(request, 'filesize', 1024 * MIB, blockBytes, 16 * 1024 * MIB);
   const query = { blockBytes, fileBytes, isSerial: request.query.get('serial') === 'true' };
   return jsonLines(async function* (signal) {
@@ -60,8 +59,7 @@ export function driveSpeedTest(context: AdminContext, request: AdminRequest): Ad
 }
 
 export function networkSpeedTest(context: AdminContext, request: AdminRequest): AdminResponse {
-  if (!context.nodes.isDistributed)
-    throw new AdminError('XMinioAdminInvalidArgument', 'The network test requires a cluster of several nodes.');
+  if (!context.nodes.isDistributed) throw invalidArgument('The network test requires a cluster of several nodes.');
   const durationMs = duration(request);
   return jsonLines(async function* (signal) {
     yield networkResults(await context.diagnostics.networkSpeed(durationMs, signal));
@@ -83,8 +81,7 @@ function networkResults({ results, failures }: Awaited<ReturnType<Diagnostics['n
 /** mc asks for several types at once, so the archive names those that only Go has. */
 export async function profile(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const types = (request.query.get('profilerType') ?? '').split(',');
-  if (!types.includes('cpu'))
-    throw new AdminError('XMinioAdminInvalidArgument', 'Only the profile type cpu is supported.');
+  if (!types.includes('cpu')) throw invalidArgument('Only the profile type cpu is supported.');
   const { results, failures } = await context.diagnostics.cpuProfile(duration(request), request.signal);
   const errors = failures.map(({ node, reason }) => `${node}: ${reason}`);
   if (results.length === 0) throw new AdminError('XMinioAdminJobConflict', errors.join('; '));

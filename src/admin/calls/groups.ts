@@ -1,7 +1,7 @@
 /** Groups: `groups`, `group`, `update-group-members`, `set-group-status`. */
 import { joinGroup, knownGroup, leaveGroup, setGroupStatus } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { isEnabledBy, readPlain, textIn, textsIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 
@@ -21,7 +21,7 @@ export async function groupInfo({ changes }: AdminContext, request: AdminRequest
 export async function updateMembers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const update = await readPlain(request);
   const group = textIn(update, 'group');
-  if (group === undefined) throw new AdminError('XMinioAdminInvalidArgument', 'The group name is missing.');
+  if (group === undefined) throw invalidArgument('The group name is missing.');
   const members = textsIn(update, 'members');
   const isRemoval = update['isRemove'] === true;
   request.demand([isRemoval ? 'RemoveUserFromGroup' : 'AddUserToGroup']);

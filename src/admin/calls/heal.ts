@@ -1,14 +1,15 @@
 /** `heal/...`: start, poll, stop; `background-heal/status`; and the quarantine, which only mts has. */
-import { defineSchema } from '../../schema/index.js';
+import { defineSchema, type SchemaOutput } from '../../schema/index.js';
 import type { HealDriveState, HealTarget } from '../../store/index.js';
 import { clientOf } from '../../net/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { AdminError, invalidArgument } from '../errors.js';
 import type { HealSequences, NumberedItem, SequenceOptions, SequenceStart, SequenceStatus } from '../heal-sequences.js';
 import type { HealQuery, NodeReport } from '../node-report.js';
 import { parseMembers, validMembers } from '../sealed.js';
 import { startHeal } from '../start-heal.js';
 import { wireDrive, wireTime } from '../wire.js';
+import { parities } from './info.js';
 
 const SETTINGS_SIZE_MAX = 64 * 1024;
 
@@ -18,7 +19,7 @@ export async function heal(context: AdminContext, request: AdminRequest): Promis
   const isForcedStart = query.has('forceStart');
   const isForcedStop = query.has('forceStop');
   if ((isForcedStart && isForcedStop) || (token !== '' && (isForcedStart || isForcedStop))) {
-    throw new AdminError('XMinioAdminInvalidArgument', 'clientToken, forceStart and forceStop cannot be combined.');
+    throw invalidArgument('clientToken, forceStart and forceStop cannot be combined.');
   }
   const target = parsePath(request.rest);
   const sequences = sequencesOf(context);
@@ -64,18 +65,7 @@ function parsePath(rest: string): HealTarget {
   return { ...(bucket !== '' && { bucket }), ...(prefix !== '' && { prefix }) };
 }
 
-interface Settings {
-  readonly recursive: boolean;
-  readonly dryRun: boolean;
-  readonly remove: boolean;
-  readonly recreate: boolean;
-  /** 1 normal, 2 deep; in mts a deep scan also verifies parity. */
-  readonly scanMode: number;
-  readonly updateParity: boolean;
-  readonly nolock: boolean;
-  readonly pool?: number;
-  readonly set?: number;
-}
+type Settings = Omit<SchemaOutput<typeof settingsSchema>, 'pool' | 'set'> & { pool?: number; set?: number };
 
 /** A misspelt or mistyped `dryRun` must not start a heal that removes data. */
 const settingsSchema = defineSchema((v) => {
@@ -87,6 +77,7 @@ const settingsSchema = defineSchema((v) => {
       dryRun: flag,
       remove: flag,
       recreate: flag,
+      /** 1 normal, 2 deep; in mts a deep scan also verifies parity. */
       scanMode: index,
       updateParity: flag,
       nolock: flag,
@@ -174,7 +165,7 @@ export async function backgroundHealStatus(context: AdminContext): Promise<Admin
   const reports = await context.nodes.reports();
   const offline = reports.filter(({ state }) => state !== 'online').map(({ endpoint }) => endpoint);
   const scanner = reports.map((report) => report.scanner).find((one) => one?.isLeader === true);
-  const { standard, reduced } = parityNames(context);
+  const { standardSCParity, rrSCParity } = parities(context);
   const healing = reports.flatMap(({ drives }) => drives.flatMap((drive) => (drive.isHealing ? [drive.endpoint] : [])));
   return {
     json: {
@@ -190,7 +181,7 @@ export async function backgroundHealStatus(context: AdminContext): Promise<Admin
           { bytes_healed: background?.bytesHealed ?? 0, items_healed: background?.itemsHealed ?? 0 },
         ]),
       ),
-      sc_parity: { STANDARD: standard, REDUCED_REDUNDANCY: reduced },
+      sc_parity: { STANDARD: standardSCParity, REDUCED_REDUNDANCY: rrSCParity },
     },
   };
 }
@@ -213,11 +204,6 @@ function wireSet(poolIndex: number, setIndex: number, reports: readonly NodeRepo
   };
 }
 
-function parityNames({ deployment }: AdminContext): { standard: number; reduced: number } {
-  const set = deployment.pools[0]?.sets[0];
-  return { standard: set?.defaultParity ?? 0, reduced: set?.reducedParity ?? 0 };
-}
-
 export async function listQuarantine(context: AdminContext): Promise<AdminResponse> {
   const items = await context.healing.quarantine.list();
   return {
@@ -237,6 +223,6 @@ export async function emptyQuarantine(context: AdminContext, request: AdminReque
   const age = request.query.get('olderThanMs') ?? '';
   const olderThanMs = Number(age);
   if (!/^\d+(?:\.\d+)?$/.test(age) || !Number.isFinite(olderThanMs))
-    throw new AdminError('XMinioAdminInvalidArgument', 'olderThanMs must be a number of milliseconds.');
+    throw invalidArgument('olderThanMs must be a number of milliseconds.');
   return { json: { removed: await context.healing.quarantine.empty({ olderThanMs }) } };
 }

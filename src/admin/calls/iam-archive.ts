@@ -12,7 +12,7 @@ import {
   type Imported,
 } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError, type AdminErrorCode } from '../errors.js';
+import { AdminError, invalidArgument, type AdminErrorCode } from '../errors.js';
 import { archiveLimits, archiveResponse, readArchiveBody } from './archive-body.js';
 import { grantorOf } from './grantor.js';
 
@@ -52,10 +52,7 @@ export async function importIamV1(context: AdminContext, request: AdminRequest):
   const failed = (await take(context, request)).find(({ outcome }) => typeof outcome === 'object');
   if (failed === undefined) return { empty: 200 };
   const { failure } = failed.outcome as { readonly failure: string };
-  throw new AdminError(
-    'XMinioAdminInvalidArgument',
-    `${failed.name} could not be imported: ${failure}. The other entries were imported.`,
-  );
+  throw invalidArgument(`${failed.name} could not be imported: ${failure}. The other entries were imported.`);
 }
 
 const NAMES: Readonly<Record<ArchiveKind, string>> = {

@@ -10,7 +10,7 @@ import {
   type ConfigTarget,
   type SettingName,
 } from '../../config/index.js';
-import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { AdminError } from '../errors.js';
 import { readSealedText, sealedJson } from '../sealed.js';
 import { checkSettings } from './checked-settings.js';
@@ -58,7 +58,7 @@ export async function showProviders(context: AdminContext, request: AdminRequest
     }));
     return sealedJson(request, list);
   }
-  if (!targets.includes(name)) throw notThere(name);
+  if (!targets.includes(name)) throw noSuchProvider(name);
   const roles = Object.entries(type === 'openid' ? roleOf(name) : {});
   const info = [
     ...configuredValues(settings, configTarget).map(({ key, value, isEnv }) => ({ key, value, isCfg: true, isEnv })),
@@ -79,10 +79,8 @@ function configuredValues(
   });
 }
 
-export const addProvider = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  put(context, request, true);
-export const editProvider = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  put(context, request, false);
+export const addProvider: AdminCall = (context, request) => put(context, request, true);
+export const editProvider: AdminCall = (context, request) => put(context, request, false);
 
 async function put(context: AdminContext, request: AdminRequest, isNew: boolean): Promise<AdminResponse> {
   const { type, configTarget } = askedBy(request);
@@ -116,7 +114,7 @@ export async function removeProvider(context: AdminContext, request: AdminReques
   const { type, name, configTarget } = askedBy(request);
   await context.settings.change((stored) => {
     const settings = new Settings(context.environment, stored);
-    if (!settings.targets(SUBSYSTEMS[type]).includes(name)) throw notThere(name);
+    if (!settings.targets(SUBSYSTEMS[type]).includes(name)) throw noSuchProvider(name);
     if (configuredValues(settings, configTarget).some(({ isEnv }) => isEnv))
       throw new AdminError(
         'XMinioAdminConfigEnvOverridden',
@@ -127,5 +125,5 @@ export async function removeProvider(context: AdminContext, request: AdminReques
   return { empty: 200 };
 }
 
-const notThere = (name: string): AdminError =>
+export const noSuchProvider = (name: string): AdminError =>
   new AdminError('XMinioAdminNoSuchConfigTarget', `The identity provider ${JSON.stringify(name)} does not exist.`);

@@ -164,7 +164,7 @@ function nameOf(context: AdminContext, request: AdminRequest, endpoint: string):
   return context.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
 }
 
-function parities({ deployment }: AdminContext): { standardSCParity: number; rrSCParity: number } {
+export function parities({ deployment }: AdminContext): { standardSCParity: number; rrSCParity: number } {
   const [first] = allSets(deployment);
   return { standardSCParity: first?.defaultParity ?? 0, rrSCParity: first?.reducedParity ?? 0 };
 }
@@ -279,12 +279,7 @@ function wireUsage(usage: BucketUsage): object {
   };
 }
 
-interface Totals {
-  readonly size: number;
-  readonly objects: number;
-  readonly versions: number;
-  readonly deleteMarkers: number;
-}
+type Totals = Pick<BucketUsage, 'size' | 'objects' | 'versions' | 'deleteMarkers'>;
 
 function totalUsage(usage: DataUsage): Totals {
   const buckets = [...usage.buckets.values()];

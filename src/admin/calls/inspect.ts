@@ -8,7 +8,7 @@ import type { Drive } from '../../drive/index.js';
 import { sealChunks } from '../../wire/index.js';
 import { writeZip } from '../../zip/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 
 const FORM_SIZE_MAX = 64 * 1024;
 /** Limit on the files of all drives together, because the response is built in memory. */
@@ -16,7 +16,7 @@ const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 
 export async function inspectData(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { volume, file } = await wantedFile(request);
-  if (volume === '' || file === '') throw new AdminError('XMinioAdminInvalidArgument', 'Specify a volume and a file.');
+  if (volume === '' || file === '') throw invalidArgument('Specify a volume and a file.');
   return inspectDrives(drivesOf(context), volume, file, context.random);
 }
 
@@ -31,7 +31,7 @@ export async function inspectDrives(
   const files = await Promise.all(drives.map((drive) => readFrom(drive, volume, file)));
   const found = files.flatMap((read) => ('bytes' in read ? [read] : []));
   if (found.reduce((sum, { bytes }) => sum + bytes.length, 0) > ANSWER_SIZE_MAX)
-    throw new AdminError('XMinioAdminInvalidArgument', 'The files are too large to inspect.');
+    throw invalidArgument('The files are too large to inspect.');
   const manifest = files.map((read, index) => ({
     drive: read.drive,
     name: nameOf(read.drive, index, volume, file),

@@ -1,8 +1,8 @@
 /** `mts/jobs`: every background job of the deployment in one form, including the scanner and drive rebuilds. */
 import type { JobStatus } from '../../jobs/index.js';
 import { S3Error } from '../../s3/index.js';
-import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { AdminError } from '../errors.js';
+import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { AdminError, invalidArgument } from '../errors.js';
 
 interface Permissions {
   /** One of these shows the job's details, which contain object keys. */
@@ -49,11 +49,9 @@ export async function describeJob(context: AdminContext, request: AdminRequest):
   return { json: details(job, request) };
 }
 
-export const cancelJob = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  changeJob(context, request, 'cancel');
+export const cancelJob: AdminCall = (context, request) => changeJob(context, request, 'cancel');
 
-export const resumeJob = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  changeJob(context, request, 'resume');
+export const resumeJob: AdminCall = (context, request) => changeJob(context, request, 'resume');
 
 async function changeJob(
   context: AdminContext,
@@ -79,7 +77,7 @@ function mayChange({ kind, startedBy }: JobStatus, request: AdminRequest, change
 
 async function requestedJob(context: AdminContext, request: AdminRequest): Promise<JobStatus> {
   const id = request.query.get('id') ?? '';
-  if (id === '') throw new AdminError('XMinioAdminInvalidArgument', 'The query parameter `id` is required.');
+  if (id === '') throw invalidArgument('The query parameter `id` is required.');
   const automatic =
     id === 'scanner' ? await scannerJobs(context) : id.startsWith('heal-') ? await healJobs(context) : [];
   return automatic.find((job) => job.id === id) ?? context.jobs.status(id);

@@ -1,11 +1,11 @@
 /** Policies and access keys of LDAP users and groups, identified by DN or login name. */
 import { StorageError } from '../../base/index.js';
-import { holdersOf, normalName, readableName, type Directory, type LdapSource } from '../../iam/index.js';
+import { holdersOf, normalName, readableName, type LdapSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { AdminError, invalidArgument } from '../errors.js';
 import { sealedJson } from '../sealed.js';
 import { keysOf, listKeysOf, issueAccessKey, temporaryOf, wireKeys } from './access-keys.js';
-import { entitiesResponse, associate, ATTACH, DETACH } from './policies.js';
+import { associate, ATTACH, DETACH, entitiesResponse, ofGroup } from './policies.js';
 
 function ldapOf({ authority }: AdminContext): LdapSource {
   const { ldap } = authority.sources();
@@ -46,11 +46,11 @@ export const externalEntities = async (context: AdminContext, request: AdminRequ
       const known = await ldap.lookUp(name);
       const user = known?.user ?? normalName(name) ?? name;
       const policies = directory.externalAttachments.get(user)?.policies ?? [];
-      const memberOfMappings = (known?.groups ?? []).flatMap((group) => ofGroup(directory, group));
+      const memberOfMappings = (known?.groups ?? []).flatMap((group) => ofGroup(directory, group, readableName));
       if (policies.length + memberOfMappings.length === 0) return [];
       return [{ user: readableName(user), policies, ...(memberOfMappings.length > 0 && { memberOfMappings }) }];
     },
-    ofGroup: (name) => ofGroup(directory, normalName(name) ?? name),
+    ofGroup: (name) => ofGroup(directory, normalName(name) ?? name, readableName),
     holdersOf: (policy) => {
       const { users, groups } = holdersOf({ directory }, policy);
       return {
@@ -60,11 +60,6 @@ export const externalEntities = async (context: AdminContext, request: AdminRequ
     },
   });
 };
-
-function ofGroup(directory: Directory, group: string): object[] {
-  const policies = directory.groupAttachments.get(group)?.policies ?? [];
-  return policies.length === 0 ? [] : [{ group: readableName(group), policies }];
-}
 
 export const createExternalUserKey = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> => {
   const ldap = ldapOf(context);
@@ -91,7 +86,7 @@ export async function listKeysOfExternalUser(context: AdminContext, request: Adm
   const listType = query.get('listType') || 'all';
   request.demandForKeysOf(normalName(named) ?? named, 'ListServiceAccounts');
   if (!['all', 'sts-only', 'svcacc-only'].includes(listType))
-    throw new AdminError('XMinioAdminInvalidArgument', 'The list type must be all, sts-only or svcacc-only.');
+    throw invalidArgument('The list type must be all, sts-only or svcacc-only.');
   const user = (await ldap.userNamed(named)) ?? nobody('user', named);
   const directory = await context.changes.latest();
   return sealedJson(request, {

@@ -1,6 +1,6 @@
 /** `mts/narrowed-policies`: the stored policies that grant less than they do on MinIO. */
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, mapInOrder } from '../../base/index.js';
+import { mapInOrder, orUndefined } from '../../base/index.js';
 import { narrowingsOf, sessionPolicyOf, type NarrowedPolicy } from '../../iam/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 
@@ -40,12 +40,6 @@ export async function listNarrowedPolicies(
   return { json: { policies, hidden } };
 }
 
-function policyOfBucket(store: AdminContext['store'], name: string): Promise<Uint8Array | undefined> {
-  return store.bucketSettings(name).then(
-    ({ documents }) => documents.get('PolicyConfigJSON'),
-    (error: unknown) => {
-      if (isStorageError(error, 'bucket-not-found')) return undefined;
-      throw error;
-    },
-  );
+async function policyOfBucket(store: AdminContext['store'], name: string): Promise<Uint8Array | undefined> {
+  return (await orUndefined(store.bucketSettings(name), 'bucket-not-found'))?.documents.get('PolicyConfigJSON');
 }

@@ -2,9 +2,9 @@
 import { MAIN_TARGET } from '../../config/index.js';
 import { tokenClaims, type Account, type Claims, type OpenIdSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
 import { sealedJson } from '../sealed.js';
 import { keyListOptions, wireKeys } from './access-keys.js';
+import { noSuchProvider } from './identity-providers.js';
 
 export async function listProvidersKeys(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { providers } = context.authority.sources();
@@ -16,11 +16,7 @@ export async function listProvidersKeys(context: AdminContext, request: AdminReq
     const provider = providers.get(configName);
     // The default provider counts as existing even if it is not configured.
     if (provider === undefined && configName === MAIN_TARGET) return { configName, users: [] };
-    if (provider === undefined)
-      throw new AdminError(
-        'XMinioAdminNoSuchConfigTarget',
-        `The identity provider ${JSON.stringify(configName)} does not exist.`,
-      );
+    if (provider === undefined) throw noSuchProvider(configName);
     const isMeant = (user: string, id: string): boolean =>
       isAll || (isOwn ? user === who.user : named.includes(user) || named.includes(id));
     const keys = hasKeys ? ofProvider(accessKeys, provider) : [];

@@ -2,6 +2,7 @@
  * The actions that the calls of a peer site stand for. The sites' service account needs no permission for them, but a Deny
  * in its owner's policies applies. Removing or disabling an identity is never refused, so that revocations always arrive.
  */
+import { isOff } from '../../iam/index.js';
 import { S3Error } from '../../s3/index.js';
 import type { AdminRequest } from '../context.js';
 import { parseMembers, type Members } from '../sealed.js';
@@ -31,8 +32,6 @@ const at = (value: unknown, ...path: readonly string[]): unknown =>
 
 const entryOf = <T>(table: Readonly<Record<string, T>>, name: unknown): T | undefined =>
   typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined;
-
-const isOff = (status: unknown): boolean => status === 'off' || status === 'disabled';
 
 /** For each type of identity change, its action if it grants something. */
 const GRANTS: Readonly<Record<string, (item: Members) => string | false>> = {

@@ -12,8 +12,8 @@ import {
   type Draft,
   type PolicyHolder,
 } from '../../iam/index.js';
-import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { invalidArgument } from '../errors.js';
 import { parseMembers, readPlainBytes, readSealed, sealedJson, textIn, textsIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 
@@ -59,11 +59,9 @@ export async function replacePolicies({ changes }: AdminContext, request: AdminR
   return { empty: 200 };
 }
 
-export const attachPolicy = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  associate(context, request, ATTACH, (holder) => holder);
+export const attachPolicy: AdminCall = (context, request) => associate(context, request, ATTACH, (holder) => holder);
 
-export const detachPolicy = (context: AdminContext, request: AdminRequest): Promise<AdminResponse> =>
-  associate(context, request, DETACH, (holder) => holder);
+export const detachPolicy: AdminCall = (context, request) => associate(context, request, DETACH, (holder) => holder);
 
 interface Association {
   /** The response field that lists the policies whose attachment changed. */
@@ -83,7 +81,7 @@ export async function associate(
   const options = await readSealed(request);
   const [user, group, names] = [textIn(options, 'user'), textIn(options, 'group'), textsIn(options, 'policies')];
   if ((user === undefined) === (group === undefined) || names.length === 0)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Specify at least one policy, and either a user or a group.');
+    throw invalidArgument('Specify at least one policy, and either a user or a group.');
   const holder = await find(user === undefined ? { group: group ?? '' } : { user });
   const [changed, updatedAt] = await changes.make(
     async (draft) => [await change(draft, holder, names), draft.updatedAt] as const,
@@ -139,7 +137,7 @@ function ofUser(directory: Directory, user: string): object[] {
   return [{ user, policies, ...(memberOfMappings.length > 0 && { memberOfMappings }) }];
 }
 
-function ofGroup(directory: Directory, group: string): object[] {
+export function ofGroup(directory: Directory, group: string, shown = (name: string) => name): object[] {
   const policies = directory.groupAttachments.get(group)?.policies ?? [];
-  return policies.length === 0 ? [] : [{ group, policies }];
+  return policies.length === 0 ? [] : [{ group: shown(group), policies }];
 }

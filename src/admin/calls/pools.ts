@@ -2,7 +2,7 @@
 import { ZERO_TIME_NS, msToNs, nsToRfc3339, type PoolRebalance } from '../../format/index.js';
 import type { PoolStatus } from '../../store/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { requiredParameter } from '../sealed.js';
 
 const VIEWING = ['ServerInfo', 'Decommission'];
@@ -107,10 +107,7 @@ function poolIndex({ deployment: { pools } }: AdminContext, { query }: AdminRequ
   const pool = pools.find(({ index, commandLine }) => (isById ? String(index) : commandLine) === name);
   if (pool !== undefined) return pool.index;
   const known = pools.map(({ index, commandLine }) => (isById ? String(index) : commandLine)).join(' and ');
-  throw new AdminError(
-    'XMinioAdminInvalidArgument',
-    `There is no pool ${JSON.stringify(name)}; the pools are ${known}`,
-  );
+  throw invalidArgument(`There is no pool ${JSON.stringify(name)}; the pools are ${known}`);
 }
 
 function poolJson({ index, commandLine, lastUpdateNs, decommission, job }: PoolStatus): object {

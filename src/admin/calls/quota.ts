@@ -2,7 +2,7 @@
 import { bucketQuota, type BucketSettings, type Quota } from '../../bucket/index.js';
 import { defineSchema } from '../../schema/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { readPlain, validMembers, requiredParameter, type Members } from '../sealed.js';
 
 export async function getBucketQuota({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
@@ -33,15 +33,9 @@ const quotaSchema = defineSchema((v) => {
 function quotaIn(members: Members): Quota {
   const { quota, size, rate, requests, quotatype } = validMembers(quotaSchema, members);
   if (rate > 0 || requests > 0)
-    throw new AdminError(
-      'XMinioAdminInvalidArgument',
-      'Bucket rate and request limits are not supported: set "rate" and "requests" to 0.',
-    );
+    throw invalidArgument('Bucket rate and request limits are not supported: set "rate" and "requests" to 0.');
   const type = quotatype || undefined;
   if (type !== 'hard' && (type !== undefined || quota + size > 0))
-    throw new AdminError(
-      'XMinioAdminInvalidArgument',
-      'The "quotatype" must be "hard": other quota types are not supported.',
-    );
+    throw invalidArgument('The "quotatype" must be "hard": other quota types are not supported.');
   return { quota, size, rate: 0, requests: 0, ...(type === 'hard' && { quotatype: type }) };
 }

@@ -2,7 +2,7 @@
 import type { NewTarget, RemoteTarget, TargetStatus } from '../../replication/index.js';
 import { defineSchema, type SchemaOutput } from '../../schema/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { readSealed, requiredParameter, validMembers } from '../sealed.js';
 import { nanoseconds, ZERO_TIME } from '../wire.js';
 
@@ -76,9 +76,10 @@ function addressOf(sent: SentTarget): Pick<NewTarget, 'endpoint' | 'secure' | 't
   const { accessKey = '', secretKey = '', sessionToken = '' } = sent.credentials ?? {};
   // The value is not repeated: a mistyped URL may contain the secret.
   if (!/^[\w.:[\]-]+$/.test(endpoint) || !URL.canParse(`http://${endpoint}`))
-    throw invalid('The endpoint of a remote target must be HOST or HOST:PORT.');
-  if (!/^[a-zA-Z0-9][\w.-]{1,254}$/.test(targetbucket)) throw invalid('The target bucket name is not valid.');
-  if (accessKey === '' || secretKey === '') throw invalid('A remote target needs an access key and a secret key.');
+    throw invalidArgument('The endpoint of a remote target must be HOST or HOST:PORT.');
+  if (!/^[a-zA-Z0-9][\w.-]{1,254}$/.test(targetbucket)) throw invalidArgument('The target bucket name is not valid.');
+  if (accessKey === '' || secretKey === '')
+    throw invalidArgument('A remote target needs an access key and a secret key.');
   return {
     endpoint,
     secure,
@@ -86,8 +87,6 @@ function addressOf(sent: SentTarget): Pick<NewTarget, 'endpoint' | 'secure' | 't
     credentials: { accessKey, secretKey, ...(sessionToken && { sessionToken }) },
   };
 }
-
-const invalid = (message: string): AdminError => new AdminError('XMinioAdminInvalidArgument', message);
 
 export async function listRemoteTargets(context: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
   const { replication, store } = context;

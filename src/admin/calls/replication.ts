@@ -10,7 +10,7 @@ import {
 import { isPurged, nsToMs } from '../../format/index.js';
 import { targetName, type PendingVersion } from '../../replication/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { jsonLines } from '../json-lines.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
@@ -34,7 +34,7 @@ export async function replicationDiff(
   const arn = query.get('arn') ?? '';
   const rules = replicationRules(await store.bucketSettings(bucket));
   if (arn !== '' && !rules.some((rule) => rule.arn === arn))
-    throw new AdminError('XMinioAdminInvalidArgument', `No replication rule of the bucket ${bucket} has this ARN.`);
+    throw invalidArgument(`No replication rule of the bucket ${bucket} has this ARN.`);
   const filter = { arn, prefix: query.get('prefix') ?? '', withCompleted: query.get('verbose') === 'true' };
   return jsonLines(async function* (signal) {
     for await (const pending of replication.pending(bucket, { ...filter, signal })) yield diffEntry(pending);
@@ -65,7 +65,7 @@ export async function replicationFailures(context: AdminContext, { query }: Admi
   const { targets, loads } = await replication.status();
   const nodes = loads.map((load) => load.node);
   if (node !== 'all' && !nodes.includes(node))
-    throw new AdminError('XMinioAdminInvalidArgument', `The node must be "all" or one of: ${nodes.join(', ')}.`);
+    throw invalidArgument(`The node must be "all" or one of: ${nodes.join(', ')}.`);
   const senders = new Map(
     targets
       .filter((one) => (node === 'all' || one.node === node) && (wanted ?? one.bucket) === one.bucket)

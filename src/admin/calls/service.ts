@@ -1,5 +1,5 @@
 /** `service`: restart, stop, freeze and unfreeze. The response is sent first. */
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { ServiceAction } from '../node-report.js';
 
@@ -16,10 +16,7 @@ export async function service(context: AdminContext, request: AdminRequest): Pro
   const wanted = request.query.get('action') ?? '';
   const action = ACTIONS.find((candidate) => candidate === wanted);
   if (action === undefined)
-    throw new AdminError(
-      'XMinioAdminInvalidArgument',
-      `The action must be one of ${ACTIONS.join(', ')}, not "${wanted.slice(0, 40)}".`,
-    );
+    throw invalidArgument(`The action must be one of ${ACTIONS.join(', ')}, not "${wanted.slice(0, 40)}".`);
   request.demand([NEEDS[action]]);
   const isDryRun = request.query.get('dry-run') === 'true';
   const others = isDryRun ? [] : await context.nodes.announce(action);

@@ -1,11 +1,11 @@
 /** Site replication: the calls of `admin replicate`, and those that peer sites make. */
-import { pause } from '../../base/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { SiteService } from '../../sites/index.js';
 import type { AdminCall, AdminRequest } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { readLargeJson, readSealedText } from '../sealed.js';
 import { authorizePeerBucketOperation, authorizePeerIdentity, authorizePeerSetting } from './peer-actions.js';
+import { metricsStream } from './streams.js';
 
 /** A group with some ten thousand members, or the largest bucket setting in base64. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
@@ -40,8 +40,7 @@ const edit: SiteCall = async (sites, request) => {
     isSet(request, 'enableILMExpiryReplication'),
     isSet(request, 'disableILMExpiryReplication'),
   ];
-  if (enables && disables)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Expiration rules cannot be both enabled and disabled.');
+  if (enables && disables) throw invalidArgument('Expiration rules cannot be both enabled and disabled.');
   return sites.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
@@ -66,17 +65,10 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
     const { query } = request;
     if (query.get('types') !== SITE_RESYNC) return otherMetrics(context, request);
     const sites = await context.sites.service();
-    const rounds = Number(query.get('n') ?? 0) || Infinity;
-    return {
-      contentType: 'application/json',
-      stream: async (write, signal) => {
-        for (let round = 1; round <= rounds && !signal.aborted; round++) {
-          const siteResync = await sites.resyncProgress(query.get('by-depID') ?? '');
-          write(`${JSON.stringify({ hosts: [], aggregated: { siteResync }, final: round === rounds })}\n`);
-          if (round < rounds) await pause(PROGRESS_MS, signal);
-        }
-      },
-    };
+    return metricsStream(query, PROGRESS_MS, async (final) => {
+      const siteResync = await sites.resyncProgress(query.get('by-depID') ?? '');
+      return { hosts: [], aggregated: { siteResync }, final };
+    });
   };
 }
 

@@ -1,6 +1,7 @@
 /** `trace`, `log` and `metrics`: streams of JSON values that last until the client disconnects. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
+  logFieldText,
   parseDurationMs,
   parseGoDurationMs,
   sanitize,
@@ -160,14 +161,7 @@ export function listenLog(log: RecentLog, { limit }: LogOptions, listener: (reco
 export function logEntry(deploymentId: string, node: string, record: LogRecord): object {
   const { level, timeMs, message, fields } = record;
   const texts = Object.entries(fields).flatMap(([name, value]) =>
-    value === undefined
-      ? []
-      : [
-          [
-            name,
-            value instanceof Error ? value.message : typeof value === 'string' ? value : JSON.stringify(value),
-          ] as const,
-        ],
+    value === undefined ? [] : [[name, logFieldText(value)] as const],
   );
   const common = {
     deploymentid: deploymentId,
@@ -200,13 +194,22 @@ const CPU = 128;
 export function realtimeMetrics(context: AdminContext, request: AdminRequest): AdminResponse {
   const { query } = request;
   const types = Number(query.get('types') ?? 0) || SCANNER + DISK + NET + MEMORY + CPU;
-  const rounds = Number(query.get('n') ?? 0) || Infinity;
   const intervalMs = Math.max(100, queryDurationMs(query.get('interval') ?? '3s'));
+  return metricsStream(query, intervalMs, (isFinal) => realtime(context, query, types, isFinal));
+}
+
+/** Sends a JSON line per interval: as many as the parameter `n` says, or until the client disconnects. */
+export function metricsStream(
+  query: AdminRequest['query'],
+  intervalMs: number,
+  next: (isFinal: boolean) => Promise<object>,
+): AdminResponse {
+  const rounds = Number(query.get('n') ?? 0) || Infinity;
   return {
     contentType: 'application/json',
     stream: async (write, signal) => {
       for (let round = 1; round <= rounds && !signal.aborted; round++) {
-        write(`${JSON.stringify(await realtime(context, query, types, round === rounds))}\n`);
+        write(`${JSON.stringify(await next(round === rounds))}\n`);
         if (round < rounds) await sleep(intervalMs, undefined, { signal }).catch(() => undefined);
       }
     },

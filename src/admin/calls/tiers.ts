@@ -3,7 +3,7 @@ import type { Tier, TierUsage } from '../../format/index.js';
 import { defineSchema } from '../../schema/index.js';
 import { TierError, type RecallParams } from '../../tiers/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
-import { AdminError, type AdminErrorCode } from '../errors.js';
+import { AdminError, invalidArgument, type AdminErrorCode } from '../errors.js';
 import { readSealed, requiredParameter, validMembers } from '../sealed.js';
 import { NO_TIER_USAGE, sumUsage, usageByTier } from '../tier-usage.js';
 
@@ -98,7 +98,7 @@ export const verifyTier = tierCall(({ tiers }, { rest }) => tiers.admin.check(re
 export const unavailableTiers = tierCall(async ({ tiers }, request) => {
   const timeoutMs = requiredParameter(request, 'timeoutMs');
   if (!/^[1-9]\d*$/.test(timeoutMs))
-    throw new AdminError('XMinioAdminInvalidArgument', 'The parameter "timeoutMs" must be a positive whole number.');
+    throw invalidArgument('The parameter "timeoutMs" must be a positive whole number.');
   return { json: { tiers: await tiers.admin.unavailable(Number(timeoutMs)) } };
 });
 
@@ -163,7 +163,6 @@ export const recallTier = tierCall(async ({ tiers, jobs, healing }, request) => 
 
 function isForced({ query }: AdminRequest): boolean {
   const text = query.get('force') || 'false';
-  if (text !== 'true' && text !== 'false')
-    throw new AdminError('XMinioAdminInvalidArgument', 'The parameter "force" must be true or false.');
+  if (text !== 'true' && text !== 'false') throw invalidArgument('The parameter "force" must be true or false.');
   return text === 'true';
 }

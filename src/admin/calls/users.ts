@@ -9,7 +9,7 @@ import {
   type Directory,
 } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
-import { AdminError } from '../errors.js';
+import { invalidArgument } from '../errors.js';
 import { isEnabledBy, readSealed, sealedJson, textIn, requiredParameter } from '../sealed.js';
 import { refuseExisting } from './create-only.js';
 import { grantorOf } from './grantor.js';
@@ -37,10 +37,7 @@ export async function addUser({ changes, authority }: AdminContext, request: Adm
   const isOwn = name === who.accessKey;
   request.demand(isOwn ? ['CreateUser', 'ChangeMyPassword'] : ['CreateUser'], { unlessDenied: isOwn });
   if (who.user === name && who.accessKey !== name)
-    throw new AdminError(
-      'XMinioAdminInvalidArgument',
-      'An access key cannot change the secret key of its parent user.',
-    );
+    throw invalidArgument('An access key cannot change the secret key of its parent user.');
   const members = await readSealed(request);
   const user = {
     secretKey: textIn(members, 'secretKey') ?? '',
@@ -80,8 +77,7 @@ export async function deleteUser({ changes }: AdminContext, request: AdminReques
 }
 
 function refuseOneself({ who }: AdminRequest, name: string): void {
-  if (name === who.user)
-    throw new AdminError('XMinioAdminInvalidArgument', 'Users cannot disable, enable or remove themselves.');
+  if (name === who.user) throw invalidArgument('Users cannot disable, enable or remove themselves.');
 }
 
 function wireUser(directory: Directory, name: string): object {

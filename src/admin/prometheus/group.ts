@@ -4,6 +4,7 @@ import type { NodeReport } from '../node-report.js';
 
 export const V2_ENDPOINTS = ['cluster', 'node', 'bucket', 'resource'] as const;
 export type V2Endpoint = (typeof V2_ENDPOINTS)[number];
+export const NODE_ENDPOINTS = ['cluster', 'node'] as const;
 export type ApiVersion = 'v2' | 'v3';
 
 /** What one request for metrics can read. Each value is fetched at most once. */

@@ -1,6 +1,7 @@
 /** The scalar values of job definitions. Parsers return undefined for invalid text. */
 import type { GenericSchema } from 'valibot';
-import { parseDurationMs } from '../../base/index.js';
+import { httpOrigin, parseDurationMs } from '../../base/index.js';
+import { parseKmsContext } from '../../content/index.js';
 import { nsToMs, rfc3339ToNs } from '../../format/index.js';
 import type { SchemaBuilders } from '../../schema/index.js';
 
@@ -29,24 +30,6 @@ function sizeBytes(text: string): number | undefined {
 function httpUrl(text: string): URL | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   return url && /^https?:$/.test(url.protocol) && url.username + url.password === '' ? url : undefined;
-}
-
-function originOf(text: string): string | undefined {
-  const url = httpUrl(text);
-  return url && url.href === `${url.origin}/` ? url.origin : undefined;
-}
-
-/** Base64 of a JSON object with text values, as in S3's header. */
-function kmsContext(text: string): Record<string, string> | undefined {
-  try {
-    const value = JSON.parse(Buffer.from(text, 'base64').toString()) as unknown;
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-    return isObject && Object.values(value).every((one) => typeof one === 'string')
-      ? (value as Record<string, string>)
-      : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 export type Values = ReturnType<typeof valueSchemas>;
@@ -85,7 +68,7 @@ export function valueSchemas(v: SchemaBuilders) {
       ),
     flag: parsed((one) => (/^(true|false)$/i.test(one) ? one.toLowerCase() === 'true' : undefined), 'true or false'),
     url: parsed((one) => httpUrl(one)?.href, 'an http or https URL without credentials'),
-    origin: parsed(originOf, 'http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path'),
-    kmsContext: parsed(kmsContext, 'a base64-encoded JSON object with string values'),
+    origin: parsed(httpOrigin, 'http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path'),
+    kmsContext: parsed(parseKmsContext, 'a base64-encoded JSON object with string values'),
   };
 }

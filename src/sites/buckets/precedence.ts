@@ -71,7 +71,7 @@ const WEAKENS: Readonly<Partial<Record<SettingType, (before: Document, after: Do
   },
 };
 
-const exceeds = (some: readonly string[] = [], others: readonly string[] = []): boolean =>
+export const exceeds = (some: readonly string[] = [], others: readonly string[] = []): boolean =>
   some.some((one) => !others.includes(one));
 
 function statements(bytes: Document, effect: 'Allow' | 'Deny'): string[] {

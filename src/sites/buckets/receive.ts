@@ -1,5 +1,5 @@
 /** Applies the bucket changes that a peer sends. */
-import { isStorageError } from '../../base/index.js';
+import { isRecord, isStorageError } from '../../base/index.js';
 import {
   bucketLifecycle,
   bucketQuota,
@@ -197,10 +197,8 @@ async function storeSetting(
 
 function checkedQuota(bytes: Uint8Array): Uint8Array | undefined {
   const sent: unknown = JSON.parse(Buffer.from(bytes).toString());
-  const limits =
-    typeof sent === 'object' && sent !== null && !Array.isArray(sent) ? (sent as Record<string, unknown>) : undefined;
   const isValid = (limit: unknown): boolean => Number.isSafeInteger(limit) && Number(limit) >= 0;
-  if (limits === undefined || !isValid(limits['quota'] ?? 0) || !isValid(limits['size'] ?? 0))
+  if (!isRecord(sent) || !isValid(sent['quota'] ?? 0) || !isValid(sent['size'] ?? 0))
     throw new SiteError('Invalid site replication message: quota: expected whole numbers of 0 or more');
   const quota = bucketQuota(bytes);
   return quota.quota + quota.size === 0 ? undefined : Buffer.from(JSON.stringify(quota));

@@ -2,7 +2,7 @@
  * Deletes a bucket that a peer has deleted. Versions that the deleting site never had are kept, and the bucket is
  * restored with them on all sites.
  */
-import { errorMessage, forEachParallel, isStorageError, StorageError } from '../../base/index.js';
+import { errorMessage, forEachParallel, isStorageError, orUndefined, StorageError } from '../../base/index.js';
 import {
   bucketSiteState,
   hasExcludedPrefix,
@@ -150,11 +150,8 @@ async function deleteReplicated(
         if (current !== undefined && current.modTimeNs !== version.modTimeNs)
           throw new StorageError('precondition-failed', `${bucket}/${key} was replaced`);
       };
-      await store
-        .delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition })
-        .catch((error: unknown) => {
-          if (!isStorageError(error, 'precondition-failed', 'object-locked')) throw error;
-        });
+      const deleting = store.delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition });
+      await orUndefined(deleting, 'precondition-failed', 'object-locked');
     }
   };
   for await (const page of keyPages(store, bucket, { signal }))

@@ -26,18 +26,7 @@ import { canonicalJson } from '../canonical.js';
 import { SiteError } from '../errors.js';
 import { replicatesExpiry, wireTime, type SiteState } from '../state.js';
 
-export type SettingType =
-  | 'version-config'
-  | 'object-lock-config'
-  | 'public-access-block'
-  | 'policy-config'
-  | 'tags'
-  | 'sse-config'
-  | 'quota-config'
-  | 'lc-config'
-  | 'cors-config';
-
-const row = <const Row extends { readonly type: SettingType; readonly canonical: (bytes: Uint8Array) => string }>(
+const row = <const Row extends { readonly type: string; readonly canonical: (bytes: Uint8Array) => string }>(
   fields: Row,
 ): Row & { readonly isMtsOnly?: true } => fields;
 
@@ -125,6 +114,7 @@ export const SETTINGS = [
   }),
 ] as const;
 export type Setting = (typeof SETTINGS)[number];
+export type SettingType = Setting['type'];
 
 /** On the wire, a bucket policy has the same type as an IAM policy. */
 export const wireType = ({ type }: Setting): string => (type === 'policy-config' ? 'policy' : type);

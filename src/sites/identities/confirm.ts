@@ -1,6 +1,7 @@
 /** Reads a revocation back from a peer. MinIO responds with 200 also to a change that it drops. */
 import { isS3Error } from '../../client/index.js';
 import { accountOf, attachmentOf, groupOf, namesIn, type Document } from '../../iam/index.js';
+import { exceeds } from '../buckets/precedence.js';
 import type { SiteInfo } from '../messages.js';
 import type { Subject } from '../outbox.js';
 import type { Peer } from '../peer.js';
@@ -13,8 +14,6 @@ export async function confirmRevocation(peer: Peer, subject: Subject, document: 
 
 async function grantsMore(peer: Peer, { kind, name }: Subject, document: Document | undefined): Promise<boolean> {
   const read = (entity: string): Promise<SiteInfo> => peer.client.info(peer.site, { entity, entityvalue: name });
-  const exceeds = (some: readonly string[], others: readonly string[]): boolean =>
-    some.some((one) => !others.includes(one));
   if (kind === 'user' || kind === 'accessKey') {
     if (document !== undefined && accountOf(document, name)?.isEnabled !== false) return false;
     // MinIO shows the status of an access key only in its complete listing.

@@ -3,6 +3,7 @@ import {
   checkName,
   groupOf,
   importAccessKey,
+  isExternal,
   isExternalGroup,
   leaveGroup,
   namesIn,
@@ -181,7 +182,7 @@ function refuseLocalKey({ root }: Draft, accessKey: string, parent: string | und
 /** True for credentials of a built-in user who does not exist. Users of identity providers have no documents. */
 export function isOrphan(directory: Directory, user: string, claims: Claims): boolean {
   if (directory.users.has(user) || directory.externalAttachments.has(user) || isExternalGroup(user)) return false;
-  return !['sub', 'roleArn', 'ldapUser'].some((claim) => claim in claims);
+  return !isExternal(claims);
 }
 
 /** Credentials that a peer issued before it learned of the user's removal would serve the next user of that name. */

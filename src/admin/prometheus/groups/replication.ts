@@ -1,4 +1,5 @@
 /** Bucket and site replication. Counters start when a node begins to send for a bucket. */
+import { getOrInsert } from '../../../base/index.js';
 import type {
   Amount,
   BucketCounts,
@@ -13,9 +14,7 @@ import type { Labels, Metric, OfNode, Scrape } from '../group.js';
 const statuses = new WeakMap<Scrape, Promise<ReplicationStatus>>();
 
 function statusOf(scrape: Scrape): Promise<ReplicationStatus> {
-  let status = statuses.get(scrape);
-  if (status === undefined) statuses.set(scrape, (status = scrape.context.replication.status()));
-  return status;
+  return getOrInsert(statuses, scrape, () => scrape.context.replication.status());
 }
 
 async function targetsOf(scrape: Scrape): Promise<TargetStatus[]> {
@@ -30,43 +29,29 @@ const PATH = '/bucket/replication';
 
 const eachTarget = metricGroup(targetsOf);
 
+/** Declares metrics whose value is a sum over the items of a subject. */
+const summed =
+  <S, T>(type: typeof counter, itemsIn: (subject: S) => readonly T[]) =>
+  (names: Metric<S>['names'], help: string, of: (item: T) => number): Metric<S> =>
+    type(names, help, (subject) => sum(itemsIn(subject), of));
+
 /** The metrics of the transfers to one target, or to all targets on one site. */
 function transferMetrics<S>(targetsIn: (subject: S) => readonly TargetStatus[]): Metric<S>[] {
-  const total = (of: (target: TargetStatus) => number) => (subject: S) => sum(targetsIn(subject), of);
+  const [total, recent] = [summed(counter, targetsIn), summed(gauge, targetsIn)];
   return [
-    counter(
-      'sent_count',
-      'Versions and changes replicated to the target',
-      total((t) => t.replicated.count),
-    ),
-    counter(
-      'sent_bytes',
-      'Size of the versions replicated to the target',
-      total((t) => t.replicated.bytes),
-    ),
-    counter(
-      'total_failed_count',
-      'Failed replication attempts',
-      total((t) => t.failed.totals.count),
-    ),
-    counter(
-      'total_failed_bytes',
-      'Size of the failed replication attempts',
-      total((t) => t.failed.totals.bytes),
-    ),
+    total('sent_count', 'Versions and changes replicated to the target', (t) => t.replicated.count),
+    total('sent_bytes', 'Size of the versions replicated to the target', (t) => t.replicated.bytes),
+    total('total_failed_count', 'Failed replication attempts', (t) => t.failed.totals.count),
+    total('total_failed_bytes', 'Size of the failed replication attempts', (t) => t.failed.totals.bytes),
     ...(['Minute', 'Hour'] as const).flatMap((period) => {
       const name = period.toLowerCase();
-      const failed = (of: keyof Amount) => total((t) => t.failed[`last${period}`][of]);
+      const failed = (of: keyof Amount) => (t: TargetStatus) => t.failed[`last${period}`][of];
       return [
-        gauge(`last_${name}_failed_count`, `Failed attempts in the last ${name}`, failed('count')),
-        gauge(`last_${name}_failed_bytes`, `Size of the failed attempts in the last ${name}`, failed('bytes')),
+        recent(`last_${name}_failed_count`, `Failed attempts in the last ${name}`, failed('count')),
+        recent(`last_${name}_failed_bytes`, `Size of the failed attempts in the last ${name}`, failed('bytes')),
       ];
     }),
-    counter(
-      { v2: 'credential_errors' },
-      'Attempts that failed with HTTP 403',
-      total((t) => t.failed.deniedCount),
-    ),
+    total({ v2: 'credential_errors' }, 'Attempts that failed with HTTP 403', (t) => t.failed.deniedCount),
   ];
 }
 
@@ -122,28 +107,20 @@ const PROXIED: Readonly<Record<ProxiedOperation, string>> = {
 
 /** The metrics of the requests for one bucket, or for all. */
 function requestMetrics<S>(bucketsIn: (subject: S) => readonly BucketCounts[]): Metric<S>[] {
-  const total = (of: (counts: BucketCounts) => number) => (subject: S) => sum(bucketsIn(subject), of);
+  const total = summed(counter, bucketsIn);
   return [
-    counter(
-      'received_count',
-      'Replicas received from other servers',
-      total((b) => b.received.count),
-    ),
-    counter(
-      'received_bytes',
-      'Size of the replicas received from other servers',
-      total((b) => b.received.bytes),
-    ),
+    total('received_count', 'Replicas received from other servers', (b) => b.received.count),
+    total('received_bytes', 'Size of the replicas received from other servers', (b) => b.received.bytes),
     ...Object.entries(PROXIED).flatMap(([operation, name]) => [
-      counter(
+      total(
         `proxied_${operation}_requests_total`,
         `${name} requests passed to replication targets`,
-        total((b) => b.proxied[operation]?.total ?? 0),
+        (b) => b.proxied[operation]?.total ?? 0,
       ),
-      counter(
+      total(
         `proxied_${operation}_requests_failures`,
         `${name} requests that no replication target could answer`,
-        total((b) => b.proxied[operation]?.failed ?? 0),
+        (b) => b.proxied[operation]?.failed ?? 0,
       ),
     ]),
   ];

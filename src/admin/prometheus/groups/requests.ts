@@ -4,6 +4,7 @@ import {
   counter,
   gauge,
   metricGroup,
+  NODE_ENDPOINTS,
   NODE_LABEL,
   perNode,
   sum,
@@ -56,7 +57,6 @@ const total = ({ operations }: Requests, field: 'receivedBytes' | 'sentBytes' | 
   sum(Object.values(operations), (counts) => counts[field]);
 
 const S3_TYPE: Labels<unknown> = { type: () => 's3' };
-const NODE_ENDPOINTS = ['cluster', 'node'] as const;
 
 /** The metrics that exist both for a node and for a bucket. */
 function requestGroups(

@@ -1,7 +1,16 @@
 /** The scanner, lifecycle expiration and healing. */
-import { counter, eachNode, gauge, metricGroup, NODE_LABEL, perNode, sum, type OfNode } from '../group.js';
+import {
+  counter,
+  eachNode,
+  gauge,
+  metricGroup,
+  NODE_ENDPOINTS,
+  NODE_LABEL,
+  perNode,
+  sum,
+  type OfNode,
+} from '../group.js';
 
-const ENDPOINTS = ['cluster', 'node'] as const;
 const eachScanner = perNode(({ scanner }) => (scanner?.totals === undefined ? [] : [scanner.totals]));
 
 /** undefined before the first scan cycle. */
@@ -11,7 +20,7 @@ function idleMs({ node: { scanner, nowMs } }: OfNode): number | undefined {
 }
 
 const scanner = metricGroup(eachScanner)({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_node_scanner_', labels: NODE_LABEL },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_node_scanner_', labels: NODE_LABEL },
   v3: { path: '/scanner', labels: NODE_LABEL },
   metrics: [
     counter('objects_scanned', 'Objects scanned', (totals) => totals.objects),
@@ -32,7 +41,7 @@ const scanner = metricGroup(eachScanner)({
 });
 
 const lifecycle = metricGroup(eachScanner)({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_node_ilm_', labels: NODE_LABEL },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_node_ilm_', labels: NODE_LABEL },
   v3: { path: '/ilm', labels: NODE_LABEL },
   metrics: [
     counter('versions_scanned', 'Object versions checked for expiration', (totals) => totals.lifecycleVersions),
@@ -61,7 +70,7 @@ const healedObjects = metricGroup(eachNode)({
 });
 
 const healing = metricGroup(eachNode)({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_', labels: NODE_LABEL },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_', labels: NODE_LABEL },
   metrics: [
     gauge('node_healing_queue_length', 'Objects queued for healing', ({ node }) => node.background?.queued),
     gauge(

@@ -1,7 +1,18 @@
 /** The queues of notification, audit and log targets. */
 import type { DeliveryState } from '../../../events/index.js';
 import type { NodeReport } from '../../node-report.js';
-import { counter, eachNode, gauge, metricGroup, NODE_LABEL, perNode, sum, type Labels, type OfNode } from '../group.js';
+import {
+  counter,
+  eachNode,
+  gauge,
+  metricGroup,
+  NODE_ENDPOINTS,
+  NODE_LABEL,
+  perNode,
+  sum,
+  type Labels,
+  type OfNode,
+} from '../group.js';
 
 interface Target extends DeliveryState {
   readonly id: string;
@@ -15,11 +26,10 @@ const targetsIn = (states: NodeReport['eventTargets'] = {}): Target[] =>
     return { ...state, id, kind };
   });
 
-const ENDPOINTS = ['cluster', 'node'] as const;
 const TARGET_LABELS: Labels<Target & OfNode> = { ...NODE_LABEL, target_id: (t) => t.id, target_name: (t) => t.kind };
 
 const notificationTargets = metricGroup(perNode((node) => targetsIn(node.eventTargets)))({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_notify_target_', labels: TARGET_LABELS },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_notify_target_', labels: TARGET_LABELS },
   metrics: [
     gauge('queue_length', 'Events queued for the target', (t) => t.waiting),
     gauge('current_send_in_progress', 'Events being sent to the target', (t) => t.sending),
@@ -34,7 +44,7 @@ const ofAll =
     sum(targetsIn(node.eventTargets), (target) => target[field]);
 
 const notifications = metricGroup(eachNode)({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_notify_', labels: NODE_LABEL },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_notify_', labels: NODE_LABEL },
   v3: { path: '/notification', labels: NODE_LABEL },
   metrics: [
     gauge('current_send_in_progress', 'Events being sent to any target', ofAll('sending')),
@@ -58,7 +68,7 @@ function numbered({ recordTargets }: NodeReport): (Target & { readonly number: s
 const AUDIT_LABELS: Labels<{ readonly number: string } & OfNode> = { ...NODE_LABEL, target_id: (t) => t.number };
 
 const audit = metricGroup(perNode(numbered))({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_audit_', labels: AUDIT_LABELS },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_audit_', labels: AUDIT_LABELS },
   v3: { path: '/audit', labels: AUDIT_LABELS },
   metrics: [
     gauge('target_queue_length', 'Audit or log records queued for the target', (t) => t.waiting),
@@ -91,7 +101,7 @@ const webhooks = metricGroup(
 });
 
 const allTargets = metricGroup(perNode((node) => [...targetsIn(node.eventTargets), ...targetsIn(node.recordTargets)]))({
-  v2: { endpoints: ENDPOINTS, prefix: 'mts_target_', labels: TARGET_LABELS },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'mts_target_', labels: TARGET_LABELS },
   v3: { path: '/notification', prefix: 'mts_target_', labels: TARGET_LABELS },
   metrics: [
     gauge('online', '1 if the notification, audit or log target is online', (t) => t.fault === undefined),

@@ -1,9 +1,7 @@
 /** Remote tiers: their usage, transitions, and reads from them. */
 import { TIER_READ_BOUNDS_SECONDS } from '../../../tiers/index.js';
 import { usageByTier } from '../../tier-usage.js';
-import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_LABEL, perNode } from '../group.js';
-
-const ENDPOINTS = ['cluster', 'node'] as const;
+import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_ENDPOINTS, NODE_LABEL, perNode } from '../group.js';
 
 /** As in MinIO, the drives count as the tier STANDARD. */
 const usage = metricGroup(({ context }) => {
@@ -25,7 +23,7 @@ const usage = metricGroup(({ context }) => {
 const action = (name: string): { readonly v2: string } => ({ v2: `action_count_${name}_action` });
 
 const transitions = metricGroup(perNode(({ tiering }) => (tiering === undefined ? [] : [tiering])))({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_node_ilm_', labels: NODE_LABEL },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_node_ilm_', labels: NODE_LABEL },
   v3: { path: '/ilm', labels: NODE_LABEL },
   metrics: [
     gauge('transition_active_tasks', 'Object versions that are being transitioned', (t) => t.transitioning),
@@ -47,7 +45,7 @@ const transitions = metricGroup(perNode(({ tiering }) => (tiering === undefined 
 });
 
 const reads = metricGroup(perNode(({ tierReads = [] }) => tierReads))({
-  v2: { endpoints: ENDPOINTS, prefix: 'minio_node_tier_', labels: { ...NODE_LABEL, tier: ({ tier }) => tier } },
+  v2: { endpoints: NODE_ENDPOINTS, prefix: 'minio_node_tier_', labels: { ...NODE_LABEL, tier: ({ tier }) => tier } },
   metrics: [
     counter('requests_success', 'Successful reads from the tier', ({ within }) => within.at(-1)),
     counter('requests_failure', 'Failed reads from the tier', ({ failed }) => failed),
@@ -62,7 +60,7 @@ const readTimes = metricGroup(
   ),
 )({
   v2: {
-    endpoints: ENDPOINTS,
+    endpoints: NODE_ENDPOINTS,
     prefix: 'minio_node_tier_',
     labels: {
       ...NODE_LABEL,
