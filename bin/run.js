@@ -17,6 +17,16 @@ process.env.NODE_ENV = 'production';
 // npm checked the engine when it installed.
 process.env.OCLIF_DISABLE_ENGINE_WARNING ??= '1';
 
+// In a container the user often has no entry in /etc/passwd, where Node.js and the framework look if these are unset.
+if (!process.env.HOME || !process.env.SHELL) {
+  try {
+    require('node:os').userInfo();
+  } catch {
+    process.env.HOME ||= '/';
+    process.env.SHELL ||= '/bin/sh';
+  }
+}
+
 /** Loading alone opens a hundred files at once, and would end in EMFILE. Node has raised the soft limit to the hard one by now. */
 function refuseFewFiles() {
   const filesMin = 256;

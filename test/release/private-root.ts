@@ -13,7 +13,7 @@ function writeScript(file: string, lines: readonly string[]): string {
 interface BareRoot {
   /** Appears as /data. */
   readonly data: string;
-  /** A script that runs the executable under this name, as `nobody`. */
+  /** A script that runs the executable under this name, as a user without a name, home directory or shell. */
   readonly program: (name: 'mts' | 'minio' | 'mc') => string;
 }
 
@@ -37,7 +37,7 @@ export function inBareRoot(folder: string, executable: string, tmpOption: 'exec'
       `mount --bind /dev/null ${root}/dev/null`,
       `mount -t proc proc ${root}/proc`,
       `mount -t tmpfs -o ${tmpOption} tmpfs ${root}/tmp`,
-      'unset TMPDIR; export HOME=/',
+      'unset TMPDIR HOME SHELL',
       `exec chroot --userspec ${NOBODY}:${NOBODY} ${root} /bin/${name} "$@"`,
     ]);
   return { data, program: (name) => join(folder, name) };
