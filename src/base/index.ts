@@ -21,6 +21,7 @@ export * from './most-frequent.js';
 export * from './parallel.js';
 export * from './pause.js';
 export * from './process.js';
+export * from './request-memory.js';
 export * from './retry.js';
 export * from './revalidated.js';
 export * from './sanitize.js';

@@ -2,7 +2,7 @@
  * The messages between a LocalDrive and its thread: batches of calls and of responses. The byte strings of a batch are
  * packed into one buffer, because transferring many small ones costs more than the file calls.
  */
-import type { DriveErrorCode } from '../base/index.js';
+import { allocateBytes, LARGE_BUFFER_BYTES, type DriveErrorCode } from '../base/index.js';
 import type { XlVersionHeader } from '../format/index.js';
 import type {
   ChangedName,
@@ -154,18 +154,25 @@ export interface ThreadData {
   readonly writesParts?: boolean;
 }
 
-const PACKED_SIZE_MAX = 128 * 1024;
+const PACKED_START_BYTES = 16 * 1024;
+const PACKED_KEPT_BYTES = 128 * 1024;
+
+function copyOf(bytes: Uint8Array): ArrayBuffer {
+  const copy = allocateBytes(bytes.length);
+  copy.set(bytes);
+  return copy.buffer;
+}
 
 /** Collects the byte strings of one batch. */
 export class BatchBuffer {
-  #packed = new Uint8Array(16 * 1024);
+  #packed = new Uint8Array(PACKED_START_BYTES);
   #used = 0;
   #large: ArrayBuffer[] = [];
 
   /** Copies `bytes` into the batch; the caller may reuse them at once. */
   add(bytes: Uint8Array): BytesRef {
-    if (bytes.length > PACKED_SIZE_MAX) {
-      this.#large.push(Uint8Array.from(bytes).buffer);
+    if (bytes.length >= LARGE_BUFFER_BYTES) {
+      this.#large.push(copyOf(bytes));
       return [this.#large.length, 0, bytes.length];
     }
     const offset = this.#used;
@@ -183,10 +190,10 @@ export class BatchBuffer {
   /** Returns the buffers of the batch for transfer and starts an empty batch. */
   seal(): ArrayBuffer[] {
     if (this.#used === 0 && this.#large.length === 0) return [];
-    const buffers = [this.#packed.buffer.slice(0, this.#used), ...this.#large];
+    const buffers = [copyOf(this.#packed.subarray(0, this.#used)), ...this.#large];
     this.#used = 0;
     this.#large = [];
-    if (this.#packed.length > 1024 * 1024) this.#packed = new Uint8Array(16 * 1024);
+    if (this.#packed.length > PACKED_KEPT_BYTES) this.#packed = new Uint8Array(PACKED_START_BYTES);
     return buffers;
   }
 }

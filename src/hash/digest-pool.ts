@@ -3,7 +3,7 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { assert, IdleRelease, RangeSender, startThread, type RetainedMemory, type SharedRange } from '../base/index.js';
+import { allocateBytes, assert, IdleRelease, RangeSender, startThread, type RetainedMemory, type SharedRange } from '../base/index.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
@@ -104,7 +104,8 @@ class DigestThread {
       await this.#ask({ kind: 'update', stream, chunk: this.#ranges.rangeOf(chunk) });
     } else {
       // Copy, because a Buffer's memory may belong to a pool and cannot be transferred.
-      const copy = new Uint8Array(chunk);
+      const copy = allocateBytes(chunk.length);
+      copy.set(chunk);
       await this.#ask({ kind: 'update', stream, chunk: copy }, [copy.buffer]);
     }
   }

@@ -4,7 +4,7 @@
  * the only body and may not wait for others, and otherwise the kernel's SIMD lanes.
  */
 import { parentPort } from 'node:worker_threads';
-import { assert, RangeReceiver } from '../base/index.js';
+import { assert, freeMemory, RangeReceiver } from '../base/index.js';
 import type { DigestName } from './digest-types.js';
 import { InlineDigest } from './digest.js';
 import type { DigestResponse, DigestRequest } from './digest-pool.js';
@@ -60,8 +60,13 @@ function update(stream: number, chunk: Uint8Array): void {
   const { digest, md5, mayWait } = bodyOf(stream);
   digest.update(chunk);
   if (md5 && mayWait) expected.add(md5);
-  if (lanes && md5) lanes.add(md5, chunk, () => answer({ stream }));
-  else answer({ stream });
+  const done = (): void => {
+    // A chunk outside shared memory is this thread's own copy.
+    freeMemory(chunk);
+    answer({ stream });
+  };
+  if (lanes && md5) lanes.add(md5, chunk, done);
+  else done();
 }
 
 function finish(stream: number): void {

@@ -1,5 +1,5 @@
 /** Handles batches of calls and batches their responses, in order except for calls that wait for a sync. */
-import { errorStack, StorageError, type DriveErrorCode } from '../../base/index.js';
+import { errorStack, freeMemory, LARGE_BUFFER_BYTES, StorageError, type DriveErrorCode } from '../../base/index.js';
 import { driveFailure } from '../failures.js';
 import type { OutgoingBatch } from '../mailbox.js';
 import {
@@ -32,23 +32,31 @@ export class Responder {
     this.#announce();
   }
 
-  take(batch: RequestBatch): void {
-    for (const request of batch.requests) this.#handle(request, batch.buffers);
+  take({ requests, buffers }: RequestBatch): void {
+    const running = requests.map((request) => this.#handle(request, buffers));
+    // They outlive a sync, so only a full collection would free them, which V8 starts at 64 MB in each thread.
+    const large = buffers.filter(({ byteLength }) => byteLength >= LARGE_BUFFER_BYTES);
+    if (large.length > 0)
+      void Promise.all(running.filter((call) => call !== undefined)).then(() => {
+        for (const buffer of large) freeMemory(new Uint8Array(buffer));
+      });
   }
 
-  #handle(request: Request, buffers: readonly ArrayBuffer[]): void {
+  /** Returns a promise if the call has not ended. */
+  #handle(request: Request, buffers: readonly ArrayBuffer[]): Promise<void> | undefined {
     const id = request[0];
     try {
       const result = this.#calls.answer(request, buffers);
       if (result instanceof Promise)
-        result.then(
+        return result.then(
           (value) => this.#succeed(id, value),
           (error: unknown) => this.#fail(id, error),
         );
-      else this.#succeed(id, result);
+      this.#succeed(id, result);
     } catch (error) {
       this.#fail(id, error);
     }
+    return undefined;
   }
 
   #succeed(id: number, value: unknown): void {

@@ -107,7 +107,7 @@ export class ThreadCalls {
     return this.#root.state;
   }
 
-  /** Carries out one call. Bytes in the result are views that the next call may overwrite. */
+  /** Carries out one call, after which `buffers` may be freed. Bytes in the result are valid until the next call. */
   answer(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
     if (this.isReadOnly && WRITING.has(name) && !(this.writesParts && WRITING_PARTS.has(name)))

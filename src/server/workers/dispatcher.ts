@@ -6,7 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
-import type { Clock } from '../../base/index.js';
+import { setBurst, type Clock } from '../../base/index.js';
 import {
   acceptConnections,
   isPeerUpgrade,
@@ -23,6 +23,8 @@ import type { WorkerLink } from './worker-link.js';
 
 /** How long a redirected node has to connect again. Older releases wait up to 2 s. */
 const REDIRECT_MS = 5000;
+/** The main process has more concurrent requests than this only until the workers have started. */
+const STEADY_REQUESTS_MAX = 4;
 
 export interface DispatcherOptions {
   readonly settings: Pick<WorkerSettings, 'address' | 'certificate' | 'clientAuthorities' | 'trustedProxies'>;
@@ -54,6 +56,7 @@ export class Dispatcher {
       ...settings,
       handler: (request, response) => {
         this.#requestsMax = Math.max(this.#requestsMax, this.#own.requestCount);
+        setBurst(this.#requestsMax > STEADY_REQUESTS_MAX);
         handler(request, response);
       },
       upgrades: peers && { isForPeers: isPeerUpgrade, upgrade: (...upgrade) => this.#upgrade(peers, ...upgrade) },
@@ -92,6 +95,7 @@ export class Dispatcher {
   sampleIsDivisible(): boolean {
     const requests = this.#requestsMax;
     this.#requestsMax = this.#own.requestCount;
+    setBurst(requests > STEADY_REQUESTS_MAX);
     return requests > 1 || this.#workerConnections > 0;
   }
 

@@ -1,4 +1,5 @@
 /** A small object's bytes from the shard streams in its drives' xl.meta. */
+import { allocateBytes } from '../../base/index.js';
 import { planBlocks, type BlockRead } from './block-plan.js';
 import type { StoredVersion } from './drive-shard.js';
 import { completeData, type Shards } from './good-shards.js';
@@ -20,7 +21,7 @@ export function decodeInline(
     streams[index] ??= inline;
     if (inline === undefined && record !== undefined) onBad?.();
   }
-  const body = new Uint8Array(version.size);
+  const body = allocateBytes(version.size);
   let at = 0;
   for (const block of planBlocks(version, { start: 0, length: version.size })) {
     const data = decodeBlock(streams, block, { dataShards, parityShards, onBad });

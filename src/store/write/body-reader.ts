@@ -1,5 +1,5 @@
 /** Copies a request body, or stored data being rewritten, into the store's buffers and enforces its declared length. */
-import { copyBytes, StorageError } from '../../base/index.js';
+import { allocateBytes, copyBytes, StorageError } from '../../base/index.js';
 import type { Named } from '../quorum.js';
 import type { Body } from '../types.js';
 
@@ -54,7 +54,7 @@ export class BodyReader {
     const pieceSize = this.#body.size ?? PIECE_BYTES;
     const pieces: Uint8Array[] = [];
     do {
-      const piece = new Uint8Array(pieceSize);
+      const piece = allocateBytes(pieceSize);
       pieces.push(piece.subarray(0, await this.fill(piece)));
     } while (this.#body.size === undefined && pieces.at(-1)?.length === pieceSize);
     const [first] = pieces;

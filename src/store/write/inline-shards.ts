@@ -1,4 +1,5 @@
 /** A small object's shards as they are kept in xl.meta: for each block a hash and a piece, the same stream as in a part file. */
+import { allocateBytes } from '../../base/index.js';
 import { erasureCodec } from '../../erasure/index.js';
 import type { ErasureLayout } from '../../format/index.js';
 import { HIGHWAY_HASH_SIZE, highwayHash256Into } from '../../hash/index.js';
@@ -15,7 +16,7 @@ export function encodeInline(body: Uint8Array, layout: ErasureLayout): Uint8Arra
     blocks.push({ start, size, shardSize });
     streamSize += HIGHWAY_HASH_SIZE + shardSize;
   }
-  const streams = Array.from({ length: dataShards + parityShards }, () => new Uint8Array(streamSize));
+  const streams = Array.from({ length: dataShards + parityShards }, () => allocateBytes(streamSize));
   let at = 0;
   for (const { start, size, shardSize } of blocks) {
     const pieces = streams.map((stream) => stream.subarray(at + HIGHWAY_HASH_SIZE, at + HIGHWAY_HASH_SIZE + shardSize));

@@ -1,5 +1,5 @@
 /** PutObject: small objects go into xl.meta, larger ones stripe by stripe into part files; both become visible by a transaction. */
-import { StorageError } from '../../base/index.js';
+import { freeMemory, LARGE_BUFFER_BYTES, StorageError } from '../../base/index.js';
 import { writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import {
   INLINE_DATA_KEY,
@@ -77,7 +77,10 @@ async function putInline(put: Put, reader: BodyReader, body: Body): Promise<Obje
   const digest = createDigest(body.digests, { threaded: bytes.length > UNTHREADED_DIGEST_BYTES_MAX });
   await digest.update(bytes);
   const bodyMetadata = put.options.finalize(await digest.finish(), bytes.length);
-  return commitInline(put, bytes, bodyMetadata);
+  const committed = commitInline(put, bytes, bodyMetadata);
+  // The shards are copies.
+  if (bytes.length >= LARGE_BUFFER_BYTES) freeMemory(bytes);
+  return committed;
 }
 
 function commitInline(put: Put, bytes: Uint8Array, bodyMetadata: BodyMetadata): Promise<ObjectInfo> {

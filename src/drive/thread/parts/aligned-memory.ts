@@ -1,12 +1,8 @@
 /** Page-aligned memory for direct I/O, in chunks that are used again. It is returned to the system when it is idle. */
-import { IdleRelease } from '../../../base/index.js';
+import { IdleRelease, ResizableBuffer } from '../../../base/index.js';
 
 /** Memory of one drive for part files being written: as much as clients send at once to a busy drive. */
 const CHUNKS_MAX = 64;
-
-/** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */
-type ResizableBuffer = ArrayBuffer & { resize(byteLength: number): void };
-const ResizableBuffer = ArrayBuffer as unknown as new (size: 0, options: { maxByteLength: number }) => ResizableBuffer;
 
 export class AlignedMemory {
   readonly #free: Uint8Array[] = [];

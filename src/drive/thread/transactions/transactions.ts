@@ -16,7 +16,7 @@
  */
 import { symlinkSync } from 'node:fs';
 
-import { assert, isStorageError, pause, StorageError } from '../../../base/index.js';
+import { assert, freeMemory, isStorageError, LARGE_BUFFER_BYTES, pause, StorageError } from '../../../base/index.js';
 import { LEGACY_DATA_DIR, SYSTEM_VOLUME } from '../../../format/index.js';
 import type { StageResult, VersionChange } from '../../drive.js';
 import { syncAndClose } from '../files/file-steps.js';
@@ -119,6 +119,7 @@ export class Transactions {
       const { file, ...form } = area.create(transaction, () =>
         this.#files.writeMeta(transaction, link, plan, change, spareUse),
       );
+      if (plan.bytes.length >= LARGE_BUFFER_BYTES) freeMemory(new Uint8Array(plan.bytes.buffer));
       this.#states.set(transaction, { ...common, ...form });
       await Promise.all([syncAndClose(file, this.tools.syncs), writers.sync(transaction)]);
     });

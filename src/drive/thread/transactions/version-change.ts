@@ -17,7 +17,7 @@ import {
 import type { VersionChange } from '../../drive.js';
 
 export interface ChangePlan {
-  /** The xl.meta as it will be; empty if the object is deleted. */
+  /** The xl.meta as it will be, in a buffer of its own; empty if the object is deleted. */
   readonly bytes: Uint8Array;
   readonly removesObject: boolean;
   /** Data dir that nothing uses after the change. */
