@@ -140,8 +140,16 @@ function filterSchema(v: SchemaBuilders): Schema<LifecycleFilter> {
 
 type Optional<Output> = Valibot.OptionalSchema<Schema<Output | undefined>, undefined>;
 
-function valueSchemas(v: SchemaBuilders) {
+interface ValueSchemas {
   /** A field that may be missing or null. */
+  readonly unset: <Output>(schema: Schema<Output>) => Optional<Output>;
+  readonly text: Optional<string>;
+  readonly count: Optional<number>;
+  readonly flag: Optional<boolean>;
+  readonly date: Optional<number>;
+}
+
+function valueSchemas(v: SchemaBuilders): ValueSchemas {
   const unset = <Output>(schema: Schema<Output>): Optional<Output> =>
     v.optional(converted(v, v.nullable(schema), (value) => value ?? undefined));
   const count = v.pipe(v.number(), v.integer(), v.minValue(0), v.toMaxValue(Number.MAX_SAFE_INTEGER));

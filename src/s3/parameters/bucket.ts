@@ -1,16 +1,19 @@
 /** Request parameters for bucket operations, and for bucket and object configuration documents. */
-import { isObjectOwnership } from '../../bucket/index.js';
+import { isObjectOwnership, type ObjectOwnership } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
-import { bodyClaims } from './checksums.js';
+import { bodyClaims, type BodyClaims } from './checksums.js';
 import { isForced } from './delete.js';
 import { bypassesGovernance } from './lock.js';
 
 /** CreateBucket. */
-export type CreateBucketParameters = Readonly<ReturnType<typeof createBucketParameters>>;
+export interface CreateBucketParameters {
+  readonly objectLock: boolean;
+  readonly ownership: ObjectOwnership | undefined;
+}
 
 /** @throws S3Error InvalidRequest, InvalidArgument */
-export function createBucketParameters(request: RawRequest) {
+export function createBucketParameters(request: RawRequest): CreateBucketParameters {
   const objectLock = header(request, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() ?? 'false';
   if (objectLock !== 'true' && objectLock !== 'false')
     throw new S3Error('InvalidRequest', 'x-amz-bucket-object-lock-enabled must be true or false.');
@@ -31,19 +34,23 @@ export function deleteBucketParameters(request: RawRequest): DeleteBucketParamet
 }
 
 /** GetBucketLifecycle. */
-export type GetLifecycleParameters = Readonly<ReturnType<typeof getLifecycleParameters>>;
+export interface GetLifecycleParameters {
+  readonly withUpdatedAt: boolean;
+}
 
 /** @throws S3Error XMinioInvalidLifecycleParameter */
-export function getLifecycleParameters({ target }: RawRequest) {
+export function getLifecycleParameters({ target }: RawRequest): GetLifecycleParameters {
   const text = target.query.get('withUpdatedAt')?.toLowerCase() ?? '';
   if (!['', '0', 'f', 'false', '1', 't', 'true'].includes(text)) throw new S3Error('XMinioInvalidLifecycleParameter');
   return { withUpdatedAt: ['1', 't', 'true'].includes(text) };
 }
 
 /** For requests whose body is a document. */
-export type DocumentParameters = Readonly<ReturnType<typeof documentParameters>>;
+export interface DocumentParameters {
+  readonly claims: BodyClaims;
+}
 
-export function documentParameters(request: RawRequest) {
+export function documentParameters(request: RawRequest): DocumentParameters {
   return { claims: bodyClaims(request) };
 }
 
@@ -58,16 +65,20 @@ export function putVersionDocumentParameters(request: RawRequest): PutVersionDoc
 }
 
 /** PutObjectRetention. */
-export type PutRetentionParameters = Readonly<ReturnType<typeof putRetentionParameters>>;
+export interface PutRetentionParameters extends PutVersionDocumentParameters {
+  readonly bypass: boolean;
+}
 
-export function putRetentionParameters(request: RawRequest) {
+export function putRetentionParameters(request: RawRequest): PutRetentionParameters {
   return { ...putVersionDocumentParameters(request), bypass: bypassesGovernance(request) };
 }
 
 /** PutBucketAcl and PutObjectAcl. */
-export type AclParameters = Readonly<ReturnType<typeof aclParameters>>;
+export interface AclParameters extends DocumentParameters {
+  readonly acl: string | undefined;
+}
 
-export function aclParameters(request: RawRequest) {
+export function aclParameters(request: RawRequest): AclParameters {
   return { acl: header(request, 'x-amz-acl'), claims: bodyClaims(request) };
 }
 

@@ -1,11 +1,11 @@
 /** Request parameters for CopyObject and UploadPartCopy. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
-import { readConditions, writeConditions, type ReadConditions } from './conditions.js';
+import { readConditions, writeConditions, type ReadConditions, type WriteConditions } from './conditions.js';
 import { parseCopySource, type SourceVersion } from './copy-source.js';
-import { requestedEncryption, customerKey, type CustomerKey } from './encryption.js';
+import { requestedEncryption, customerKey, type RequestedEncryption, type CustomerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
-import { refuseUnsupported, requestMetadata } from './metadata.js';
+import { refuseUnsupported, requestMetadata, type RequestMetadata } from './metadata.js';
 import { partParameter, uploadIdParameter } from './values.js';
 
 interface CopySource extends SourceVersion {
@@ -19,18 +19,24 @@ interface SourceParameters {
 }
 
 /** CopyObject. */
-export type CopyParameters = Readonly<ReturnType<typeof copyParameters>>;
+export interface CopyParameters extends RequestMetadata, SourceParameters {
+  readonly replacesMetadata: boolean;
+  /** As sent. */
+  readonly taggingDirective: string | undefined;
+  readonly checksumAlgorithm: string | undefined;
+  /** True also for STANDARD. */
+  readonly namesStorageClass: boolean;
+  readonly conditions: WriteConditions | undefined;
+}
 
 /** @throws S3Error InvalidArgument, and those of the metadata */
-export function copyParameters(request: RawRequest) {
+export function copyParameters(request: RawRequest): CopyParameters {
   return {
     replacesMetadata: replaces('x-amz-metadata-directive', header(request, 'x-amz-metadata-directive')),
     ...requestMetadata(request),
     ...sourceParameters(request),
-    /** As sent. */
     taggingDirective: header(request, 'x-amz-tagging-directive'),
     checksumAlgorithm: header(request, 'x-amz-checksum-algorithm'),
-    /** True also for STANDARD. */
     namesStorageClass: header(request, 'x-amz-storage-class') !== undefined,
     conditions: writeConditions(request),
   };
@@ -44,10 +50,16 @@ export function replaces(name: string, directive = 'COPY'): boolean {
 }
 
 /** UploadPartCopy. */
-export type PartCopyParameters = Readonly<ReturnType<typeof partCopyParameters>>;
+export interface PartCopyParameters extends SourceParameters {
+  readonly uploadId: string;
+  readonly number: number;
+  readonly encryption: RequestedEncryption | undefined;
+  /** As sent: what it means depends on the source's size. */
+  readonly range: string | undefined;
+}
 
 /** @throws S3Error NotImplemented, NoSuchUpload, InvalidArgument, InvalidRequest */
-export function partCopyParameters(request: RawRequest) {
+export function partCopyParameters(request: RawRequest): PartCopyParameters {
   const { query } = request.target;
   refuseUnsupported(request);
   refuseLock(request);
@@ -55,7 +67,6 @@ export function partCopyParameters(request: RawRequest) {
     uploadId: uploadIdParameter(query),
     number: partParameter(query),
     encryption: requestedEncryption(request),
-    /** As sent: what it means depends on the source's size. */
     range: header(request, 'x-amz-copy-source-range'),
     ...sourceParameters(request),
   };

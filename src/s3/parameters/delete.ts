@@ -1,7 +1,7 @@
 /** Request parameters for deleting objects. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
-import { bodyClaims } from './checksums.js';
+import { bodyClaims, type BodyClaims } from './checksums.js';
 import { deleteConditions, isConditional, type DeleteConditions } from './conditions.js';
 import { bypassesGovernance } from './lock.js';
 import { hasOriginHeaders, originClaim, type OriginClaim } from './origin.js';
@@ -42,8 +42,11 @@ export function isForced(request: RawRequest): boolean {
 }
 
 /** DeleteObjects. */
-export type DeleteObjectsParameters = Readonly<ReturnType<typeof deleteObjectsParameters>>;
+export interface DeleteObjectsParameters {
+  readonly claims: BodyClaims;
+  readonly bypass: boolean;
+}
 
-export function deleteObjectsParameters(request: RawRequest) {
+export function deleteObjectsParameters(request: RawRequest): DeleteObjectsParameters {
   return { claims: bodyClaims(request), bypass: bypassesGovernance(request) };
 }

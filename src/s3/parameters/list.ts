@@ -6,15 +6,19 @@ import { wantsExtraction } from './read.js';
 import { checkKey, listLimit, LONG_PAGE_MAX, wantsUrlEncoding } from './values.js';
 
 /** ListBuckets. */
-export type BucketsParameters = Readonly<ReturnType<typeof bucketsParameters>>;
+export interface BucketsParameters {
+  readonly prefix: string | undefined;
+  /** The last name of the previous page. */
+  readonly after: string;
+  readonly limit: number;
+}
 
 /** @throws S3Error InvalidArgument */
-export function bucketsParameters({ target: { query } }: RawRequest) {
+export function bucketsParameters({ target: { query } }: RawRequest): BucketsParameters {
   const limit = listLimit(query, 'max-buckets', LONG_PAGE_MAX);
   if (limit === 0) throw new S3Error('InvalidArgument', 'Argument max-buckets must be an integer between 1 and 10000.');
   return {
     prefix: query.get('prefix'),
-    /** The last name of the previous page. */
     after: Buffer.from(query.get('continuation-token') ?? '', 'base64').toString('utf8'),
     limit,
   };
@@ -28,9 +32,14 @@ export interface EntryOptions {
   readonly withMetadata: boolean;
 }
 
-export type PageParameters = Readonly<ReturnType<typeof pageParameters>>;
+export interface PageParameters {
+  readonly prefix: string;
+  readonly delimiter: string;
+  readonly limit: number;
+  readonly entries: EntryOptions;
+}
 
-function pageParameters(query: Query, withOwner: boolean) {
+function pageParameters(query: Query, withOwner: boolean): PageParameters {
   return {
     prefix: query.get('prefix') ?? '',
     delimiter: query.get('delimiter') ?? '',
@@ -45,18 +54,27 @@ function markerKey(marker: string): string {
 }
 
 /** ListObjects. */
-export type ObjectsParameters = Readonly<ReturnType<typeof objectsParameters>>;
+export interface ObjectsParameters extends PageParameters {
+  readonly marker: string;
+}
 
 /** @throws S3Error InvalidArgument */
-export function objectsParameters({ target: { query } }: RawRequest) {
+export function objectsParameters({ target: { query } }: RawRequest): ObjectsParameters {
   return { ...pageParameters(query, true), marker: markerKey(query.get('marker') ?? '') };
 }
 
 /** ListObjectsV2. */
-export type ObjectsV2Parameters = Readonly<ReturnType<typeof objectsV2Parameters>>;
+export interface ObjectsV2Parameters extends PageParameters {
+  readonly startAfter: string | undefined;
+  readonly token: string | undefined;
+  /** The last entry of the previous page, from `token` or `startAfter`. */
+  readonly after: string;
+  /** The prefix is inside a zip archive. */
+  readonly isInArchive: boolean;
+}
 
 /** @throws S3Error InvalidArgument, and those of a key */
-export function objectsV2Parameters(request: RawRequest) {
+export function objectsV2Parameters(request: RawRequest): ObjectsV2Parameters {
   const { query } = request.target;
   const page = pageParameters(query, query.get('fetch-owner') === 'true');
   const startAfter = query.get('start-after');
@@ -65,9 +83,7 @@ export function objectsV2Parameters(request: RawRequest) {
     ...page,
     startAfter,
     token,
-    /** The last entry of the previous page, from `token` or `startAfter`. */
     after: token === undefined ? (startAfter ?? '') : decodeToken(token),
-    /** The prefix is inside a zip archive. */
     isInArchive: wantsExtraction(request, page.prefix),
   };
 }
@@ -87,10 +103,13 @@ function decodeToken(token: string): string {
 }
 
 /** ListObjectVersions. */
-export type VersionsParameters = Readonly<ReturnType<typeof versionsParameters>>;
+export interface VersionsParameters extends PageParameters {
+  readonly keyMarker: string;
+  readonly versionMarker: string;
+}
 
 /** @throws S3Error InvalidArgument */
-export function versionsParameters({ target: { query } }: RawRequest) {
+export function versionsParameters({ target: { query } }: RawRequest): VersionsParameters {
   const page = pageParameters(query, true);
   const keyMarker = markerKey(query.get('key-marker') ?? '');
   const versionMarker = query.get('version-id-marker') ?? '';
@@ -100,10 +119,17 @@ export function versionsParameters({ target: { query } }: RawRequest) {
 }
 
 /** ListMultipartUploads. */
-export type UploadsParameters = Readonly<ReturnType<typeof uploadsParameters>>;
+export interface UploadsParameters {
+  readonly prefix: string;
+  readonly delimiter: string;
+  readonly limit: number;
+  readonly keyMarker: string;
+  readonly uploadIdMarker: string;
+  readonly isUrlEncoded: boolean;
+}
 
 /** @throws S3Error InvalidArgument */
-export function uploadsParameters({ target: { query } }: RawRequest) {
+export function uploadsParameters({ target: { query } }: RawRequest): UploadsParameters {
   return {
     prefix: query.get('prefix') ?? '',
     delimiter: query.get('delimiter') ?? '',

@@ -8,14 +8,15 @@ import {
   CHECKSUM_NAMES,
   checksumScope,
   parseChecksumName,
+  type BodyClaims,
   type ChecksumName,
   type ChecksumScope,
 } from './checksums.js';
-import { writeConditions } from './conditions.js';
-import { requestedEncryption, customerKey } from './encryption.js';
+import { writeConditions, type WriteConditions } from './conditions.js';
+import { requestedEncryption, customerKey, type RequestedEncryption, type CustomerKey } from './encryption.js';
 import { refuseLock } from './lock.js';
-import { requestMetadata } from './metadata.js';
-import { hasOriginHeaders, isReplicationRequest, originClaim } from './origin.js';
+import { requestMetadata, type RequestMetadata } from './metadata.js';
+import { hasOriginHeaders, isReplicationRequest, originClaim, type OriginClaim } from './origin.js';
 import {
   integerParameter,
   listLimit,
@@ -32,10 +33,13 @@ export interface UploadChecksum {
 }
 
 /** CreateMultipartUpload. */
-export type CreateParameters = Readonly<ReturnType<typeof createParameters>>;
+export interface CreateParameters extends RequestMetadata {
+  readonly checksum: UploadChecksum | undefined;
+  readonly origin: OriginClaim | undefined;
+}
 
 /** @throws S3Error of the metadata, InvalidArgument, InvalidRequest */
-export function createParameters(request: RawRequest) {
+export function createParameters(request: RawRequest): CreateParameters {
   return { ...requestMetadata(request), checksum: requestedChecksum(request), origin: originClaim(request) };
 }
 
@@ -67,18 +71,25 @@ function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope
 }
 
 /** AbortMultipartUpload, and the parameters common to all requests for an upload. */
-export type UploadParameters = Readonly<ReturnType<typeof uploadParameters>>;
+export interface UploadParameters {
+  readonly uploadId: string;
+}
 
 /** @throws S3Error NoSuchUpload */
-export function uploadParameters(request: RawRequest) {
+export function uploadParameters(request: RawRequest): UploadParameters {
   return { uploadId: uploadIdParameter(request.target.query) };
 }
 
 /** UploadPart. */
-export type PartParameters = Readonly<ReturnType<typeof partParameters>>;
+export interface PartParameters extends UploadParameters {
+  readonly number: number;
+  readonly encryption: RequestedEncryption | undefined;
+  readonly claims: BodyClaims;
+  readonly origin: OriginClaim | undefined;
+}
 
 /** @throws S3Error NoSuchUpload, InvalidArgument, InvalidRequest */
-export function partParameters(request: RawRequest) {
+export function partParameters(request: RawRequest): PartParameters {
   const { query } = request.target;
   return {
     uploadId: uploadIdParameter(query),
@@ -90,33 +101,45 @@ export function partParameters(request: RawRequest) {
 }
 
 /** CompleteMultipartUpload. */
-export type CompleteParameters = Readonly<ReturnType<typeof completeParameters>>;
+export interface CompleteParameters extends UploadParameters {
+  readonly conditions: WriteConditions | undefined;
+  readonly origin: OriginClaim | undefined;
+  /** Checksums of the object, not of the request body. */
+  readonly claims: BodyClaims;
+  readonly customer: CustomerKey | undefined;
+  /** Bytes of the object, as sent. */
+  readonly objectSize: string | undefined;
+  /** Plaintext bytes of the object on its replication source, as sent. */
+  readonly sourceSize: string | undefined;
+  /** The URL of the new object. */
+  readonly location: string;
+}
 
 /** @throws S3Error NoSuchUpload, InvalidArgument, InvalidRequest */
-export function completeParameters(request: RawRequest) {
+export function completeParameters(request: RawRequest): CompleteParameters {
   refuseLock(request);
   return {
     uploadId: uploadIdParameter(request.target.query),
     conditions: writeConditions(request),
     // The version ID is set when the upload is created; here it claims no origin.
     origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
-    /** Checksums of the object, not of the request body. */
     claims: bodyClaims(request),
     customer: customerKey(request),
-    /** Bytes of the object, as sent. */
     objectSize: header(request, 'x-amz-mp-object-size'),
-    /** Plaintext bytes of the object on its replication source, as sent. */
     sourceSize: header(request, 'x-minio-replication-actual-object-size'),
-    /** The URL of the new object. */
     location: objectLocation(request),
   };
 }
 
 /** ListParts. */
-export type PartsParameters = Readonly<ReturnType<typeof partsParameters>>;
+export interface PartsParameters extends UploadParameters {
+  readonly limit: number;
+  readonly marker: number;
+  readonly isUrlEncoded: boolean;
+}
 
 /** @throws S3Error NoSuchUpload, InvalidArgument */
-export function partsParameters(request: RawRequest) {
+export function partsParameters(request: RawRequest): PartsParameters {
   const { query } = request.target;
   return {
     uploadId: uploadIdParameter(query),

@@ -1,12 +1,16 @@
 /** Request parameters for listening to bucket notifications. */
-import { checkFilterValue, isEventPattern, unknownEventMessage } from '../../bucket/index.js';
+import { checkFilterValue, isEventPattern, unknownEventMessage, type KeyFilter } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
 
-export type ListenParameters = Readonly<ReturnType<typeof listenParameters>>;
+export interface ListenParameters extends KeyFilter {
+  readonly events: readonly string[];
+  /** The keep-alive interval; if undefined, spaces are sent as keep-alives. */
+  readonly pingSeconds: number | undefined;
+}
 
 /** @throws S3Error InvalidArgument */
-export function listenParameters({ target: { query } }: RawRequest) {
+export function listenParameters({ target: { query } }: RawRequest): ListenParameters {
   const all = (name: string): string[] => query.pairs.flatMap(([key, value]) => (key === name ? [value] : []));
   const filter = (name: string): string => {
     const [value = '', ...more] = all(name);
@@ -23,7 +27,6 @@ export function listenParameters({ target: { query } }: RawRequest) {
     events,
     prefix: filter('prefix'),
     suffix: filter('suffix'),
-    /** The keep-alive interval; if undefined, spaces are sent as keep-alives. */
     pingSeconds: ping === '' ? undefined : Number(ping),
   };
 }

@@ -3,34 +3,45 @@ import { S3Error } from '../errors.js';
 import { encodeHeaderText } from '../request/headers.js';
 import type { Query } from '../request/query.js';
 import { header, type RawRequest } from '../request/request.js';
-import { bodyClaims } from './checksums.js';
-import { readConditions } from './conditions.js';
-import { customerKey, refuseEncryptionOnRead } from './encryption.js';
+import { bodyClaims, type BodyClaims } from './checksums.js';
+import { readConditions, type ReadConditions } from './conditions.js';
+import { customerKey, refuseEncryptionOnRead, type CustomerKey } from './encryption.js';
 import { versionParameter } from './values.js';
 
 /** GetObject and HeadObject. */
-export type ReadParameters = Readonly<ReturnType<typeof readParameters>>;
+export interface ReadParameters {
+  readonly customer: CustomerKey | undefined;
+  readonly versionId: string | undefined;
+  readonly conditions: ReadConditions | undefined;
+  /** As sent: what it means depends on the object's size. */
+  readonly range: string | undefined;
+  /** The number of a part, as sent. */
+  readonly part: string | undefined;
+  readonly wantsChecksum: boolean;
+  /** The tags themselves are wanted, not only their count. */
+  readonly wantsTags: boolean;
+  /** A replication source asks whether it may send a delete marker for this key. */
+  readonly checksReadiness: boolean;
+  /** Response headers that the client overrides. */
+  readonly overrides: Readonly<Record<string, string>> | undefined;
+  /** The key is inside a zip archive. */
+  readonly isInArchive: boolean;
+}
 
 /** @throws S3Error BadRequest, InvalidArgument, InvalidRequest */
-export function readParameters(request: RawRequest) {
+export function readParameters(request: RawRequest): ReadParameters {
   const { query } = request.target;
   refuseEncryptionOnRead(request);
   return {
     customer: customerKey(request),
     versionId: versionParameter(query),
     conditions: readConditions(request),
-    /** As sent: what it means depends on the object's size. */
     range: header(request, 'range'),
-    /** The number of a part, as sent. */
     part: query.get('partNumber') || undefined,
     wantsChecksum: header(request, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED',
-    /** The tags themselves are wanted, not only their count. */
     wantsTags: header(request, 'x-amz-tagging-directive') === 'ACCESS',
-    /** A replication source asks whether it may send a delete marker for this key. */
     checksReadiness: header(request, 'x-minio-check-replication-ready') === 'true',
-    /** Response headers that the client overrides. */
     overrides: query.pairs.length === 0 ? undefined : overrides(query),
-    /** The key is inside a zip archive. */
     isInArchive: wantsExtraction(request, request.target.key),
   };
 }
@@ -60,16 +71,23 @@ function overrides(query: Query): Record<string, string> {
 
 const ATTRIBUTES = ['ETag', 'Checksum', 'ObjectParts', 'StorageClass', 'ObjectSize'];
 
-export type AttributesParameters = Readonly<ReturnType<typeof attributesParameters>>;
+export interface AttributesParameters {
+  readonly customer: CustomerKey | undefined;
+  readonly wanted: ReadonlySet<string>;
+  readonly versionId: string | undefined;
+  readonly conditions: ReadConditions | undefined;
+  /** As sent; used only if parts are returned. */
+  readonly maxParts: string | undefined;
+  readonly partNumberMarker: string | undefined;
+}
 
 /** @throws S3Error InvalidArgument, InvalidRequest */
-export function attributesParameters(request: RawRequest) {
+export function attributesParameters(request: RawRequest): AttributesParameters {
   return {
     customer: customerKey(request),
     wanted: wantedAttributes(request),
     versionId: versionParameter(request.target.query),
     conditions: readConditions(request),
-    /** As sent; used only if parts are returned. */
     maxParts: header(request, 'x-amz-max-parts'),
     partNumberMarker: header(request, 'x-amz-part-number-marker'),
   };
@@ -94,9 +112,13 @@ export function versionParameters(request: RawRequest): VersionParameters {
 }
 
 /** SelectObjectContent. */
-export type SelectParameters = Readonly<ReturnType<typeof selectParameters>>;
+export interface SelectParameters {
+  readonly claims: BodyClaims;
+  readonly customer: CustomerKey | undefined;
+  readonly versionId: string | undefined;
+}
 
-export function selectParameters(request: RawRequest) {
+export function selectParameters(request: RawRequest): SelectParameters {
   return {
     claims: bodyClaims(request),
     customer: customerKey(request),

@@ -1,17 +1,22 @@
 /** The CopyObject request with which a replication source changes the metadata of a version in place. */
+import type { ReplicaUpdate } from '../../bucket/index.js';
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
 import { copySourceOf } from './copy-source.js';
 import { replaces } from './copy.js';
 import { namesRetention } from './lock.js';
 import { requestMetadata, TAGGING_KEY } from './metadata.js';
-import { originClaim } from './origin.js';
+import { originClaim, type OriginClaim } from './origin.js';
 import { trimKey, versionParameter } from './values.js';
 
-export type ReplicaUpdateParameters = Readonly<ReturnType<typeof replicaUpdateParameters>>;
+export interface ReplicaUpdateParameters {
+  readonly versionId: string;
+  readonly origin: OriginClaim;
+  readonly update: ReplicaUpdate;
+}
 
 /** @throws S3Error InvalidRequest for any other copy, and those of the metadata */
-export function replicaUpdateParameters(request: RawRequest) {
+export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParameters {
   const { bucket, key, query } = request.target;
   const origin = originClaim(request);
   const source = copySourceOf(request);

@@ -18,8 +18,10 @@ export function resyncParameters({ target: { query } }: RawRequest): ResyncReque
   return { arn: query.get('arn'), id, olderThanMs };
 }
 
-export type MetricsParameters = Readonly<ReturnType<typeof metricsParameters>>;
+export interface MetricsParameters {
+  readonly isV2: boolean;
+}
 
-export function metricsParameters({ target: { query } }: RawRequest) {
+export function metricsParameters({ target: { query } }: RawRequest): MetricsParameters {
   return { isV2: query.get('replication-metrics') === '2' };
 }

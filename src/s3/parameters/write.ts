@@ -2,10 +2,10 @@
 import { objectLocation } from '../response/location.js';
 import { decodeHeaderText } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
-import { bodyClaims } from './checksums.js';
-import { writeConditions } from './conditions.js';
-import { requestMetadata } from './metadata.js';
-import { originClaim } from './origin.js';
+import { bodyClaims, type BodyClaims } from './checksums.js';
+import { writeConditions, type WriteConditions } from './conditions.js';
+import { requestMetadata, type RequestMetadata } from './metadata.js';
+import { originClaim, type OriginClaim } from './origin.js';
 
 /** The body is a tar archive, whose files are to become objects. */
 export interface ExtractOptions {
@@ -23,10 +23,14 @@ export interface PutParameters extends WriteParameters {
   readonly archive: ExtractOptions | undefined;
 }
 
-export type WriteParameters = Readonly<ReturnType<typeof writeParameters>>;
+export interface WriteParameters extends RequestMetadata {
+  readonly conditions: WriteConditions | undefined;
+  readonly origin: OriginClaim | undefined;
+  readonly claims: BodyClaims;
+}
 
 /** @throws S3Error of the metadata; what depends on the bucket or the body is checked with them */
-export function writeParameters(request: RawRequest) {
+export function writeParameters(request: RawRequest): WriteParameters {
   return {
     ...requestMetadata(request),
     conditions: writeConditions(request),
