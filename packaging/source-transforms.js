@@ -15,7 +15,10 @@ export function requireBuiltins(text) {
 /** A module that loads a package on first use does so with `createRequire`, which a bundler does not follow. */
 export function revealRequires(text) {
   if (!text.includes('createRequire(import.meta.url)')) return text;
-  return text.replaceAll('createRequire(import.meta.url)', 'require').replace(/(?<![.\w])load\('/g, "require('");
+  return text
+    .replace("import { createRequire } from 'node:module';", '')
+    .replaceAll('createRequire(import.meta.url)', 'require')
+    .replace(/(?<![.\w])load\('/g, "require('");
 }
 
 /**

@@ -2,17 +2,22 @@
  * Frees a buffer's memory immediately. V8 counts dead buffers against a small heap, and runs full collections
  * repeatedly while bodies stream through.
  */
-import { MessageChannel } from 'node:worker_threads';
+import type { MessagePort } from 'node:worker_threads';
 
-const { port1, port2: closedPort } = new MessageChannel();
-port1.close();
+let closedPort: MessagePort | undefined;
+
+function createClosedPort(): MessagePort {
+  const { port1, port2 } = new (process.getBuiltinModule('node:worker_threads').MessageChannel)();
+  port1.close();
+  return port2;
+}
 
 /** Detaches a buffer that has no other holder (its length becomes 0). A view of a larger buffer is left alone. */
 export function freeMemory(bytes: Uint8Array): void {
   const { buffer } = bytes;
   if (bytes.byteLength === 0 || bytes.byteLength !== buffer.byteLength || !(buffer instanceof ArrayBuffer)) return;
   // A buffer transferred to a closed port is dropped.
-  closedPort.postMessage(undefined, [buffer]);
+  (closedPort ??= createClosedPort()).postMessage(undefined, [buffer]);
 }
 
 const IDLE_MS = 10_000;

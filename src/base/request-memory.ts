@@ -3,7 +3,6 @@
  * stays as large as its busiest moment. During a burst, large buffers are therefore mapped one by one. That costs a page
  * fault for each page, but they return to the system when they are freed.
  */
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 /** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */
 export type ResizableBuffer = ArrayBuffer & { resize(byteLength: number): void };
@@ -16,17 +15,24 @@ export const ResizableBuffer = ArrayBuffer as unknown as new (
 export const LARGE_BUFFER_BYTES = 16 * 1024;
 
 const BURST_KEY = 'mts.burst';
-/** Shared with the threads of this process. */
-const burst = (getEnvironmentData(BURST_KEY) as Uint8Array | undefined) ?? new Uint8Array(new SharedArrayBuffer(1));
-setEnvironmentData(BURST_KEY, burst);
+let burst: Uint8Array | undefined;
+
+/** One byte that this thread shares with its parent, and with the threads that it starts afterwards. */
+export function burstFlag(): Uint8Array {
+  if (burst !== undefined) return burst;
+  const { getEnvironmentData, setEnvironmentData } = process.getBuiltinModule('node:worker_threads');
+  burst = (getEnvironmentData(BURST_KEY) as Uint8Array | undefined) ?? new Uint8Array(new SharedArrayBuffer(1));
+  setEnvironmentData(BURST_KEY, burst);
+  return burst;
+}
 
 /** Marks load that this process has only for a short time. */
 export function setBurst(isBurst: boolean): void {
-  burst[0] = Number(isBurst);
+  burstFlag()[0] = Number(isBurst);
 }
 
 /** Zeroed bytes in a buffer of their own. */
 export function allocateBytes(size: number): Uint8Array<ArrayBuffer> {
-  if (size < LARGE_BUFFER_BYTES || burst[0] === 0) return new Uint8Array(size);
+  if (size < LARGE_BUFFER_BYTES || burstFlag()[0] === 0) return new Uint8Array(size);
   return new Uint8Array(new ResizableBuffer(size, { maxByteLength: size }), 0, size);
 }

@@ -1,4 +1,5 @@
-import { Worker, type WorkerOptions } from 'node:worker_threads';
+import type { Worker, WorkerOptions } from 'node:worker_threads';
+import { burstFlag } from './request-memory.js';
 
 /**
  * A thread that runs a script of this project.
@@ -10,9 +11,10 @@ export function startThread(
   youngHeapMb: number,
   { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
+  burstFlag();
   // Node rejects --input-type for script files, and threads inherit it from a program given on the command line.
   const isInherited = process.execArgv.some((flag) => flag.startsWith('--input-type'));
-  return new Worker(script, {
+  return new (process.getBuiltinModule('node:worker_threads').Worker)(script, {
     ...options,
     ...(isInherited && { execArgv: [] }),
     resourceLimits: {

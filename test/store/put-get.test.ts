@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import fc from 'fast-check';
-import { StorageError } from '../../src/base/index.js';
+import { setBurst, StorageError } from '../../src/base/index.js';
 import { deleteObject } from '../../src/store/write/delete.js';
 import { openObject, statObject } from '../../src/store/read/get.js';
 import { importVersion } from '../../src/store/transfer/import-version.js';
@@ -42,6 +42,18 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
       expect(leftovers(testSet)).toEqual([]);
     },
   );
+
+  it.each([20_000, 131072, 3_500_001])('are read back unchanged during a burst: %i bytes', async (size) => {
+    setBurst(true);
+    onTestFinished(() => setBurst(false));
+    const objects = Array.from({ length: 6 }, (_, index) => content(size, index));
+    await Promise.all(
+      objects.map(async (bytes, index) => {
+        expect((await testSet.put(`burst/${index}`, bytes)).metaUser.get('etag')).toBe(md5(bytes));
+        expect((await testSet.get(`burst/${index}`)).equals(bytes)).toBe(true);
+      }),
+    );
+  });
 
   it('of several parts within one block, as in compressed uploads, are read in ranges', async () => {
     const bytes = content(9000, 11);
