@@ -8,7 +8,7 @@ import { assert, freeMemory, RangeReceiver } from '../base/index.js';
 import type { DigestName } from './digest-types.js';
 import { InlineDigest } from './digest.js';
 import type { DigestResponse, DigestRequest } from './digest-pool.js';
-import { Md5Kernel } from './md5-kernel.js';
+import { MD5_LANES_MAX, Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';
 
@@ -20,8 +20,6 @@ interface Body {
   readonly mayWait: boolean;
 }
 
-/** One SIMD vector. */
-const LANES_WANTED = 4;
 const WAIT_MS = 10;
 
 assert(parentPort, 'digest-thread runs as a worker thread');
@@ -91,7 +89,7 @@ function startWork(): void {
   if (isWorking || !lanes || lanes.isIdle) return;
   if (expected.size > 0) {
     const { pending } = lanes;
-    if (pending.size < Math.min(expected.size, LANES_WANTED) && [...pending].every((md5) => expected.has(md5))) {
+    if (pending.size < Math.min(expected.size, MD5_LANES_MAX) && [...pending].every((md5) => expected.has(md5))) {
       waiting ??= setTimeout(stopWaiting, WAIT_MS);
       return;
     }

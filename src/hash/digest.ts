@@ -11,7 +11,7 @@ export { closeDigestThreads } from './digest-pool.js';
 export interface DigestOptions {
   /** In a digest thread: for bodies above some hundred KiB. Chunks in shared memory are read in place, others are copied. */
   readonly threaded: boolean;
-  /** A threaded MD5 may wait a few milliseconds for other bodies, because hashing four costs no more than hashing one. */
+  /** A threaded MD5 may wait a few milliseconds for other bodies, because hashing eight costs little more than one. */
   readonly mayWait?: boolean;
 }
 

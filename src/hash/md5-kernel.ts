@@ -1,5 +1,5 @@
 /**
- * The AssemblyScript kernel of assembly/md5.ts: MD5 of up to eight streams at a time, in a memory of its own (192 KiB) into which the streams'
+ * The AssemblyScript kernel of assembly/md5.ts: MD5 of up to eight streams at a time, in a memory of its own (576 KiB) into which the streams'
  * bytes are copied.
  */
 import { readFileSync } from 'node:fs';
@@ -37,13 +37,16 @@ export class Md5Kernel {
   readonly windowSize: number;
   readonly #exports: KernelExports;
   readonly #memory: Buffer;
+  /** The address of each lane's window. */
+  readonly #windows: readonly number[];
   readonly #states: Uint32Array;
 
   private constructor(module: WebAssembly.Module) {
     this.#exports = new WebAssembly.Instance(module, {}).exports as KernelExports;
-    const { memory, states, windowSize } = this.#exports;
+    const { memory, states, windows, windowSize, windowStride } = this.#exports;
     this.windowSize = windowSize.value;
     this.#memory = Buffer.from(memory.buffer);
+    this.#windows = Array.from({ length: MD5_LANES_MAX }, (_, lane) => windows.value + lane * windowStride.value);
     this.#states = new Uint32Array(memory.buffer, states.value, 4 * MD5_LANES_MAX);
   }
 
@@ -60,28 +63,25 @@ export class Md5Kernel {
       byteCount % MD5_BLOCK_SIZE === 0 && byteCount <= this.windowSize,
       'the kernel hashes whole blocks, at most a window of them',
     );
-    const { windows, windowStride } = this.#exports;
     lanes.forEach(({ state, bytes }, lane) => {
-      const window = windows.value + lane * windowStride.value;
+      const window = this.#windows[lane] ?? 0;
       // Unlike `set`, `fill` copies from shared memory with memcpy.
       this.#memory.fill(bytes, window, window + byteCount);
-      state.forEach((word, index) => (this.#states[offsetOf(lane, index)] = word));
+      for (let word = 0, at = offsetOf(lane); word < 4; word++, at += 4) this.#states[at] = state[word] ?? 0;
     });
     // Lanes without a stream hash what is left over in their windows.
     const blockCount = byteCount / MD5_BLOCK_SIZE;
     if (lanes.length === 1) this.#exports.hash1(blockCount);
     else if (lanes.length <= 4) this.#exports.hash4(blockCount);
     else this.#exports.hash8(blockCount);
-    lanes.forEach(({ state }, lane) =>
-      state.forEach((_, index) => (state[index] = this.#states[offsetOf(lane, index)] ?? 0)),
-    );
+    lanes.forEach(({ state }, lane) => {
+      for (let word = 0, at = offsetOf(lane); word < 4; word++, at += 4) state[word] = this.#states[at] ?? 0;
+    });
   }
 }
 
-/** The words of four streams are interleaved. */
-function offsetOf(lane: number, word: number): number {
-  return (lane >> 2) * 16 + word * 4 + (lane & 3);
-}
+/** Of a lane's first word. The words of four streams are interleaved. */
+const offsetOf = (lane: number): number => (lane >> 2) * 16 + (lane & 3);
 
 function readKernel(): Uint8Array {
   const file = new URL('./md5.wasm', import.meta.url);

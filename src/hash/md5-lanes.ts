@@ -2,9 +2,6 @@
 import { MD5_LANES_MAX, type Md5Kernel } from './md5-kernel.js';
 import type { Md5Stream } from './md5-stream.js';
 
-/** Kernel windows hashed per call of `work`: about 200 microseconds. */
-const STRETCH_WINDOWS = 4;
-
 interface Job {
   readonly stream: Md5Stream;
   readonly chunk: Uint8Array;
@@ -44,12 +41,11 @@ export class Md5Lanes {
     for (const { done } of dropped) done();
   }
 
-  /** Hashes one slice of the active chunks, in steps no longer than the shortest of them. */
+  /** Hashes at most one window of each active chunk, which takes about 200 microseconds. */
   work(): void {
     this.#fillLanes();
-    for (let window = 0; window < STRETCH_WINDOWS; window++) {
-      const lanes = this.#active.map(({ stream }) => stream).filter(({ bytes }) => bytes.length > 0);
-      if (lanes.length === 0) break;
+    const lanes = this.#active.map(({ stream }) => stream).filter(({ bytes }) => bytes.length > 0);
+    if (lanes.length > 0) {
       const byteCount = Math.min(this.#kernel.windowSize, ...lanes.map(({ bytes }) => bytes.length));
       this.#kernel.hash(lanes, byteCount);
       for (const lane of lanes) lane.advance(byteCount);

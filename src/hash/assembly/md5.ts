@@ -9,11 +9,11 @@
  */
 
 /** Bytes of each stream that one call can take. */
-export const windowSize: i32 = 16384;
+export const windowSize: i32 = 65536;
 /** Distance between windows, chosen so that equal offsets in them do not map to the same L1 cache line. */
-export const windowStride: i32 = 16384 + 320;
+export const windowStride: i32 = 65536 + 320;
 /** The input buffers of the streams. */
-export const windows: usize = memory.data(8 * 16704, 16);
+export const windows: usize = memory.data(8 * 65856, 16);
 /** The states: for each group of four streams, for each of the words A, B, C, D, the four streams' words. */
 export const states: usize = memory.data(128, 16);
 

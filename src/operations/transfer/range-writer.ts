@@ -1,6 +1,6 @@
 /** Writes data from a socket to a file in large blocks and computes its digest. */
 import type { FileHandle } from 'node:fs/promises';
-import { freeMemory, isErrno } from '../../base/index.js';
+import { freeMemory, getOrInsert, isErrno, Slots } from '../../base/index.js';
 import type { Digest } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
 import { finishHex } from './body-digest.js';
@@ -8,6 +8,8 @@ import { writeFully } from './local-target.js';
 
 /** A multiple of every device's block size. */
 const DIRECT_ALIGNMENT = 64 * 1024;
+
+const turns = new WeakMap<FileHandle, Slots>();
 
 export class RangeWriter {
   readonly #blocks: Blocks;
@@ -57,6 +59,7 @@ export class RangeWriter {
         this.direct = undefined;
       }
     }
-    await writeFully(this.file, block, at);
+    // The kernel writes to a file's page cache one call at a time, and the other threads would spin.
+    await getOrInsert(turns, this.file, () => new Slots(1)).run(() => writeFully(this.file, block, at));
   }
 }
