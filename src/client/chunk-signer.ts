@@ -1,5 +1,5 @@
 /** Bodies of unknown hash over plain HTTP: `STREAMING-AWS4-HMAC-SHA256-PAYLOAD`, each chunk signed after the one before. */
-import { amzDate, EMPTY_SHA256, hmac, sha256Hex, signingKey, type SigningContext } from './sign.js';
+import { amzDate, EMPTY_SHA256, hmacHex, sha256Hex, signingKey, type SigningContext } from './sign.js';
 
 /**
  * Data bytes of a chunk; MinIO and AWS want at least 8 KiB. Each chunk costs a signature and two writes, but nothing is
@@ -33,7 +33,7 @@ export async function* signChunks(
   const prefix = `AWS4-HMAC-SHA256-PAYLOAD\n${date}\n${date.slice(0, 8)}/${context.region}/s3/aws4_request`;
   let [signature, previousEnd] = [seed, ''];
   const headerOf = (data: Uint8Array): string => {
-    signature = hmac(key, `${prefix}\n${signature}\n${EMPTY_SHA256}\n${sha256Hex(data)}`).toString('hex');
+    signature = hmacHex(key, `${prefix}\n${signature}\n${EMPTY_SHA256}\n${sha256Hex(data)}`);
     return `${previousEnd}${data.length.toString(16)};chunk-signature=${signature}\r\n`;
   };
   for await (const data of inChunks(body, chunkBytes)) {

@@ -50,6 +50,8 @@ const REROUTES_MAX = 3;
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3)(\/|$)/;
 /** A smaller body is sent before a refusal can close the connection. */
 const LARGE_BODY_BYTES = 256 * 1024;
+/** Values of the Server header. Some other servers discard the signatures of chunks. */
+const CHECKS_CHUNKS = /^(?:AmazonS3|MinIO|mts)\b/;
 const THROTTLING_STATUS = new Set([429, 503]);
 
 /**
@@ -122,6 +124,8 @@ export class S3Connection {
    * that, large uploads ask first.
    */
   #expectsContinue = false;
+  /** The Server header of the last response. */
+  #server = '';
 
   constructor(alias: Alias, options: S3Options = {}, transport?: Transport) {
     this.alias = alias;
@@ -155,6 +159,15 @@ export class S3Connection {
   /** The region that the alias's host name implies. */
   protected get endpointRegion(): string | undefined {
     return this.#routes.endpointRegion;
+  }
+
+  /** True if streamed bodies are signed in chunks, and the server is known to check each chunk's SHA-256. */
+  get hasVerifiedChunks(): boolean {
+    return this.#signsChunks && CHECKS_CHUNKS.test(this.#server);
+  }
+
+  get #signsChunks(): boolean {
+    return this.alias.api !== 's3v2' && this.#credentials.accessKey !== '' && this.#endpoint.protocol === 'http:';
   }
 
   /** Changes with the object's encryption settings. */
@@ -303,6 +316,7 @@ export class S3Connection {
         expectsContinue: this.#expectsContinue && isLarge(body),
         body: isStream ? signed || chunks : body,
       });
+      this.#server = String(answer.headers['server']);
       if (answer.status >= 200 && answer.status < 300)
         return { status: answer.status, headers: answer.headers, body: answer.body };
       throw await refusal(answer, request);
@@ -326,7 +340,7 @@ export class S3Connection {
     const isAnonymous =
       this.#credentials.accessKey === '' || (request.plainPath !== undefined && UNSIGNED_PATH.test(request.plainPath));
     const isStream = body !== undefined && !(body instanceof Uint8Array);
-    const isChunked = isStream && !isV2 && !isAnonymous && this.#endpoint.protocol === 'http:';
+    const isChunked = isStream && !isAnonymous && this.#signsChunks;
     const size = body === undefined ? undefined : body instanceof Uint8Array ? body.byteLength : body.sizeBytes;
     const length: Record<string, string> =
       size === undefined

@@ -17,7 +17,7 @@ export const UNSIGNED_PAYLOAD = 'UNSIGNED-PAYLOAD';
 export const STREAMING_PAYLOAD = 'STREAMING-AWS4-HMAC-SHA256-PAYLOAD';
 
 export const sha256Hex = (data: Uint8Array | string): string => hash('sha256', data);
-export const hmac = (key: Uint8Array | string, text: string): Buffer => createHmac('sha256', key).update(text).digest();
+export const hmacHex = (key: Uint8Array, text: string): string => createHmac('sha256', key).update(text).digest('hex');
 
 let lastDate = { seconds: NaN, text: '' };
 
@@ -39,6 +39,7 @@ export type Query = Readonly<Record<string, string | readonly string[] | undefin
 
 /** `a=1&b=2`, sorted by encoded name, each part encoded: what is signed and also what is sent. */
 export function canonicalQuery(query: Query): string {
+  if (Object.values(query).every((value) => value === undefined)) return '';
   // Sort by name, then by value: as a single string, `select-type=` would sort before `select=`.
   return Object.entries(query)
     .flatMap(([name, value = []]) => [value].flat().map((one) => [encodeStrict(name), encodeStrict(one)].join('\0')))
@@ -87,19 +88,14 @@ function signatureV4(
   context: SigningContext,
   payloadHash: string,
 ): { signature: string; signedHeaders: string } {
-  const headers = Object.entries({ ...request.headers, host: request.host }).sort(([a], [b]) => (a < b ? -1 : 1));
-  const signedHeaders = headers.map(([name]) => name).join(';');
-  const canonical = [
-    request.method,
-    request.path,
-    canonicalQuery(request.query),
-    ...headers.map(([name, value]) => `${name}:${value.replace(SPACES, ' ').trim()}`),
-    '',
-    signedHeaders,
-    payloadHash,
-  ].join('\n');
+  const headers: Record<string, string> = { ...request.headers, host: request.host };
+  const names = Object.keys(headers).sort();
+  const signedHeaders = names.join(';');
+  let canonical = `${request.method}\n${request.path}\n${canonicalQuery(request.query)}\n`;
+  for (const name of names) canonical += `${name}:${headers[name]?.replace(SPACES, ' ').trim()}\n`;
+  canonical += `\n${signedHeaders}\n${payloadHash}`;
   const toSign = `AWS4-HMAC-SHA256\n${amzDate(context.date)}\n${scopeOf(context)}\n${sha256Hex(canonical)}`;
-  return { signature: hmac(signingKey(context), toSign).toString('hex'), signedHeaders };
+  return { signature: hmacHex(signingKey(context), toSign), signedHeaders };
 }
 
 /** Headers that authorise the request; content-length and what proxies change stay outside the signature. */
@@ -154,5 +150,5 @@ export function postPolicyFields(
     conditions: [...conditions, ...Object.entries(fixed).map(([name, value]) => ['eq', `$${name}`, value])],
   };
   const policy = Buffer.from(JSON.stringify(document)).toString('base64');
-  return { ...fixed, policy, 'x-amz-signature': hmac(signingKey(context), policy).toString('hex') };
+  return { ...fixed, policy, 'x-amz-signature': hmacHex(signingKey(context), policy) };
 }

@@ -176,11 +176,12 @@ export class Transport {
       outgoing.setTimeout(request.isSlow === true ? SLOW_TIMEOUT_MS : IDLE_TIMEOUT_MS, () =>
         outgoing.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })),
       );
-      outgoing.on('error', (error) => {
+      const failure = (error: unknown): Error => {
         const through = proxy === undefined ? '' : ` through the proxy ${proxy.hostname}:${proxy.port}`;
         const what = `${titleCase(method)} "${target.origin.origin}${target.path}"${through}`;
-        reject(signal?.aborted === true ? asError(signal.reason) : connectionError(error, what));
-      });
+        return signal?.aborted === true ? asError(signal.reason) : connectionError(error, what);
+      };
+      outgoing.on('error', (error) => reject(failure(error)));
       outgoing.on('response', (incoming) => {
         if (link.isForwarded && isProxyError(incoming)) return void outgoing.destroy(proxyError(incoming));
         // A server may respond before it has read the whole body; stop sending the rest.
@@ -188,12 +189,13 @@ export class Transport {
           incoming.on('end', () => {
             if (!outgoing.writableFinished) outgoing.destroy();
           });
-        resolve({
-          status: incoming.statusCode ?? 0,
-          statusText: incoming.statusMessage ?? '',
-          headers: incoming.headers,
-          body: incoming,
-        });
+        const { statusCode: status = 0, statusMessage: statusText = '', headers } = incoming;
+        const respond = (): HttpResponse => {
+          // The caller's listeners would come too late.
+          if (incoming.errored !== null) throw failure(incoming.errored);
+          return { status, statusText, headers, body: incoming };
+        };
+        resolve(endOfTurn().then(respond));
       });
       if (signal !== undefined) destroyOnAbort(outgoing, signal);
       if (waits) afterContinue(outgoing, () => writeBody(outgoing, body, true));
@@ -280,6 +282,20 @@ export class Transport {
     };
   }
 }
+
+let turn: Promise<void> | undefined;
+
+/**
+ * The responses of one turn of the event loop continue together. Each step of their callers then runs for all of them in a
+ * row, while its code is in the CPU's caches.
+ */
+const endOfTurn = (): Promise<void> =>
+  (turn ??= new Promise((resume) =>
+    setImmediate(() => {
+      turn = undefined;
+      resume();
+    }),
+  ));
 
 /** A proxy must not answer from its cache, or `mv` could copy an old object and delete the current one. */
 const NO_CACHE = { 'cache-control': 'no-cache' } as const;

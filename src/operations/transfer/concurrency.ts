@@ -3,7 +3,7 @@
  * them. The limit follows twice the bandwidth-delay product: the rate of completions times the shortest duration.
  */
 
-const START = 16;
+const START = 32;
 /** With SMALL_BYTES_MAX, bounds the memory of small objects. */
 const MAX = 128;
 

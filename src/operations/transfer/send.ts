@@ -54,8 +54,8 @@ export interface TransferContext {
 const EMPTY_MD5 = hash('md5', '');
 
 /**
- * Stores all of `source` as `target` with the given headers and resolves to the ETag. Verifies the length, and the MD5
- * if the ETag is one. If the signal fires after a part was stored, or retries of a network or server failure run out,
+ * Stores all of `source` as `target` with the given headers and resolves to the ETag. Verifies the length, and the content
+ * by its signature or by the ETag. If the signal fires after a part was stored, or retries of a network or server failure run out,
  * the upload and its session are kept for the next run.
  */
 export async function sendObject(
@@ -110,7 +110,7 @@ async function sendWhole(
   return withRetry(
     async () => {
       const checksum = await context.checksum?.compute(await openRange(source, range, context.signal));
-      const { written } = await attemptSend(target.s3, source, range, context, (body, proof) =>
+      const written = await attemptSend(target.s3, source, range, context, (body, proof) =>
         target.s3.put(target.bucket, target.key, body, {
           // A repetition with Content-MD5 replaces this upload's own object.
           headers: { ...headers, ...checksum?.headers, ...('content-md5' in proof ? proof : context.writeCondition) },
@@ -143,8 +143,8 @@ async function verified(
 }
 
 /**
- * Sends a range as a request body and verifies that the stored data has the same MD5. Resolves to that MD5. The S3
- * client may open the body several times; each open resets the count and the hash.
+ * Sends a range as a request body and verifies that the stored data has the same MD5, unless the server checks a stronger
+ * digest. The S3 client may open the body several times; each open resets the count and the hash.
  */
 async function attemptSend(
   s3: S3,
@@ -152,15 +152,15 @@ async function attemptSend(
   range: ByteRange,
   context: TransferContext,
   send: (body: S3Body, proof: Readonly<Record<string, string>>) => Promise<Written>,
-): Promise<{ readonly md5: string; readonly written: Written }> {
+): Promise<Written> {
   const sizeBytes = range.last - range.first + 1;
   const limits = [context.uploadLimit].filter((limit) => limit !== undefined);
-  let sent: { readonly meter: Meter; readonly md5: BodyDigest } | undefined;
+  let sent: { readonly meter: Meter; readonly md5: BodyDigest | undefined } | undefined;
   const read = (): AsyncIterable<Uint8Array> => lazily(() => openRange(source, range, context.signal));
   const open = (): AsyncIterable<Uint8Array> => {
     sent?.meter.undo();
-    sent?.md5.close();
-    const md5 = new BodyDigest('md5', sizeBytes);
+    sent?.md5?.close();
+    const md5 = s3.hasVerifiedChunks ? undefined : new BodyDigest('md5', sizeBytes);
     const meter = new Meter({ sizeBytes, limits, onBytes: context.onBytes, signal: context.signal });
     sent = { meter, md5 };
     return meter.chunks(lazily(() => source.open(range, context.signal, md5)));
@@ -169,13 +169,13 @@ async function attemptSend(
     const body =
       sizeBytes === 0 ? new Uint8Array(0) : { sizeBytes, open, read, isFast: limits.length === 0 && source.isLocal };
     const written = await send(body, {});
-    const md5 = (await sent?.md5.finish()) ?? EMPTY_MD5;
-    return { md5, written: await verified(s3, written, md5, (proof) => send(body, proof)) };
+    const md5 = sent === undefined ? EMPTY_MD5 : await sent.md5?.finish();
+    return md5 === undefined ? written : await verified(s3, written, md5, (proof) => send(body, proof));
   } catch (error) {
     sent?.meter.undo();
     throw error;
   } finally {
-    sent?.md5.close();
+    sent?.md5?.close();
   }
 }
 
@@ -290,7 +290,7 @@ class MultipartSend {
     await withRetry(
       async () => {
         const checksum = await context.checksum?.compute(await openRange(source, range, context.signal));
-        const { md5, written } = await attemptSend(target.s3, source, range, context, (body, proof) =>
+        const written = await attemptSend(target.s3, source, range, context, (body, proof) =>
           target.s3.uploadPart(target.bucket, target.key, uploadId, range.number, body, {
             headers: { ...checksum?.headers, ...proof },
             signal: context.signal,
@@ -298,7 +298,7 @@ class MultipartSend {
         );
         const part = { etag: written.etag, checksum: checksum?.element ?? {} };
         this.#finished.set(range.number, { partNumber: range.number, ...part });
-        session?.add({ number: range.number, md5, ...part });
+        session?.add({ number: range.number, md5: '', ...part });
       },
       context.signal,
       context.retry,

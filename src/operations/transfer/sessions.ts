@@ -33,7 +33,7 @@ interface SessionHead extends SessionKey {
 /** A finished part; for uploads, with the ETag that the server returned. */
 interface SessionPart {
   readonly number: number;
-  /** The digest of its bytes in hex: MD5, or for a download the one that verifies it. */
+  /** For a download, the digest in hex that verifies its bytes. */
   readonly md5: string;
   readonly etag: string;
   readonly checksum: Readonly<Record<string, string>>;
@@ -135,7 +135,7 @@ function isPart(value: unknown): value is SessionPart {
   return (
     typeof part === 'object' &&
     Number.isInteger(part?.number) &&
-    /^[0-9a-f]{8,64}$/.test(part?.md5 ?? '') &&
+    /^[0-9a-f]{0,64}$/.test(part?.md5 ?? '-') &&
     typeof part?.etag === 'string' &&
     typeof part.checksum === 'object'
   );

@@ -24,7 +24,8 @@ export function storedDigests(etag: string, headers: IncomingHttpHeaders): Store
   const [, etagHex, etagParts] = /^([0-9a-f]{32})(?:-(\d+))?$/.exec(etag) ?? [];
   const digests = CHECKSUMS.flatMap(([name, length]): StoredDigest[] => {
     const text = headers[`x-amz-checksum-${name}`];
-    const [, base64 = '', ownParts] = /^([\w+/]+=*)(?:-(\d+))?$/.exec(typeof text === 'string' ? text : '') ?? [];
+    if (typeof text !== 'string') return [];
+    const [, base64 = '', ownParts] = /^([\w+/]+=*)(?:-(\d+))?$/.exec(text) ?? [];
     const value = Buffer.from(base64, 'base64');
     if (value.length !== length) return [];
     // Some servers omit the part count from composite checksums.

@@ -2,8 +2,8 @@ const UNTIL_MS = 3000;
 let isDeferred = false;
 
 /**
- * Keeps V8's optimizing compiler off for a few seconds, in a command that runs little JavaScript or ends soon. There it
- * would take up to a third of the CPU time. Built-in modules and threads should be loaded within `afterMs`, because a
+ * Keeps V8's optimizing compiler off for the first seconds of a command. Until then it would take up to a third of the
+ * CPU time, more than it saves. Built-in modules and threads should be loaded within `afterMs`, because a
  * changed flag invalidates their code cache.
  */
 export function deferOptimization(afterMs: number): void {

@@ -25,8 +25,6 @@ import { deferOptimization } from '../cli/defer-optimization.js';
 
 /** The lines of this period are written together. */
 const FLUSH_MS = 20;
-/** Transfers of this size spend their time in native code and in the digest thread. */
-const LARGE_BYTES = 8 * 1024 * 1024;
 const THREAD_START_MS = 120;
 
 export const writeFlags = {
@@ -227,7 +225,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       listener: {
         onStart: (item, totals) => {
           const [source, target] = [sourceName(item.source), locationName(item.target)];
-          if (item.sizeBytes >= LARGE_BYTES) deferOptimization(THREAD_START_MS);
+          deferOptimization(THREAD_START_MS);
           if (hasBar) caption = printable(source);
           show(totals);
           isDataOnStdout ||= item.target.kind === 'local' && ownStream(item.target.text) === process.stdout;

@@ -35,5 +35,5 @@ it.each([1, 4, 40])('stays near the %i requests that a throttling server accepts
 });
 
 it('keeps a valid limit if requests take no measurable time', () => {
-  expect(limitsWith({ roundTripMs: 0, rate: Infinity }).at(-1)).toBe(16);
+  expect(limitsWith({ roundTripMs: 0, rate: Infinity }).at(-1)).toBe(32);
 });

@@ -1,15 +1,16 @@
-/** Downloads from a server that states digests as the test says, and may corrupt what it sends. */
+/** Transfers with a server that states digests as the test says, and may corrupt what it sends. */
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
 import { crc, type CrcName } from '../../../src/hash/index.js';
-import { objectSource } from '../../../src/operations/transfer/byte-source.js';
+import { fileSource, objectSource } from '../../../src/operations/transfer/byte-source.js';
 import { receiveObject } from '../../../src/operations/transfer/receive.js';
 import { transferContext } from '../../../src/operations/transfer/run.js';
+import { sendObject } from '../../../src/operations/transfer/send.js';
 import { withServer, type Reply } from '../../client/fake-server.js';
 
 const MIB = 1024 * 1024;
@@ -111,5 +112,34 @@ describe('a download of a multipart object', () => {
     const options = { isRanged: true, etag: `${MD5}-3`, ...stated };
     expect(await download(options)).toBe(3);
     await expect(download({ ...options, corruptCount: 1 })).rejects.toThrow('does not match');
+  });
+});
+
+describe('an upload over HTTP whose ETag is not its MD5', () => {
+  it.each([
+    ['is repeated with Content-MD5 if the server may ignore chunk signatures', 'Other', [false, true]],
+    ['is sent once if the server checks chunk signatures', 'MinIO', [false]],
+  ])('%s', async (_, server, expected) => {
+    const path = join(root, `file-${serial++}`);
+    writeFileSync(path, DATA);
+    const withMd5: boolean[] = [];
+    const reply: Reply = ({ method, headers }, response) => {
+      if (method === 'PUT') {
+        expect(headers['x-amz-content-sha256']).toBe('STREAMING-AWS4-HMAC-SHA256-PAYLOAD');
+        withMd5.push('content-md5' in headers);
+      }
+      response.writeHead(200, { server, etag: '0'.repeat(32) }).end();
+    };
+    await withServer([reply], async (s3) => {
+      await s3.headBucket('bucket');
+      const context = { ...transferContext(join(root, 'config'), new AbortController().signal), onBytes: () => {} };
+      await sendObject(
+        fileSource(path, statSync(path, { bigint: true })),
+        { s3, bucket: 'bucket', key: 'key' },
+        {},
+        context,
+      );
+    });
+    expect(withMd5).toEqual(expected);
   });
 });
