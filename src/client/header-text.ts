@@ -28,8 +28,10 @@ export function fromHeader(value: string): string {
 /** The headers of an object with its metadata as text. */
 export function readableHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   const readable = { ...headers };
-  for (const [name, value] of Object.entries(headers))
-    if (typeof value === 'string' && /^(x-amz-meta|content|cache)-/.test(name)) readable[name] = fromHeader(value);
+  for (const name in headers) {
+    const value = /^(?:x-amz-meta|content|cache)-/.test(name) ? headers[name] : undefined;
+    if (typeof value === 'string') readable[name] = fromHeader(value);
+  }
   return readable;
 }
 

@@ -1,9 +1,10 @@
 /**
- * The number of small objects in flight. A distant server needs many requests at once, and a near one is only slowed by
- * them. The limit follows twice the bandwidth-delay product: the rate of completions times the shortest duration.
+ * The number of small objects in flight. A distant server needs many requests at once, and a near one gains nothing from
+ * more. The limit follows twice the bandwidth-delay product: the rate of completions times the shortest duration.
  */
 
-const START = 32;
+/** Also the least. Handling many responses in one turn of the event loop saves CPU time. */
+const START = 64;
 /** With SMALL_BYTES_MAX, bounds the memory of small objects. */
 const MAX = 128;
 

@@ -76,13 +76,18 @@ async function danglingEnd(path: string): Promise<string> {
   return end;
 }
 
+let partialCount = 0;
+
 /**
  * Returns the temporary file's path: in the same directory, with a short name whatever the final name's length. `owner`
  * makes it private to one process; without it, a later run can find the file.
  */
 export function partialPath(path: string, owner?: number): string {
-  const digest = hash('sha256', basename(path)).slice(0, 16);
-  return join(dirname(path), `.${digest}${owner === undefined ? '' : `.${owner}`}.part.mts`);
+  const name =
+    owner === undefined
+      ? hash('sha256', basename(path)).slice(0, 16)
+      : `${(++partialCount).toString(16).padStart(16, '0')}.${owner}`;
+  return join(dirname(path), `.${name}.part.mts`);
 }
 
 /**

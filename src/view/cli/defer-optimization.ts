@@ -10,6 +10,7 @@ export function deferOptimization(afterMs: number): void {
   if (isDeferred) return;
   isDeferred = true;
   const setFlag = (flag: string) => (): void => process.getBuiltinModule('node:v8').setFlagsFromString(flag);
-  setTimeout(setFlag('--no-turbofan'), afterMs).unref();
+  // On a busy machine, waiting for the helper threads takes longer than the collection of the young generation.
+  setTimeout(setFlag('--no-turbofan --no-parallel-scavenge'), afterMs).unref();
   setTimeout(setFlag('--turbofan'), UNTIL_MS).unref();
 }
