@@ -8,7 +8,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
 import type { RebuiltDrive } from './types.js';
 
-interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
+export interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
   /** A healing tracker to be written too, before the identity. */
   readonly tracker?: Uint8Array | undefined;
 }
@@ -32,7 +32,7 @@ export async function writeIdentities(drives: readonly NewIdentity[], nowMs: num
  * Locks the drive while writing. Returns the backup path of the replaced file. Throws a UsageError if a server is using
  * the drive.
  */
-async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
+export async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
   const drive = new LocalDrive(identity.path);
   const claims = new DriveClaims(silentLog);
   try {

@@ -113,6 +113,8 @@ describe('a key whose versions lie in two pools', () => {
     await using one = new FreshDeployment(4);
     await using two = new FreshDeployment(4);
     const pools = [one.deployment.pools[0]!, { ...two.deployment.pools[0]!, index: 1 }];
+    // The drive threads may start slowly.
+    await Promise.all([...one.drives, ...two.drives].map((drive) => drive.listVolumes()));
     const versionIds: string[] = [];
     for (const pool of [pools[0]!, pools[1]!, pools[0]!]) {
       const store = createStore({
@@ -122,7 +124,7 @@ describe('a key whose versions lie in two pools', () => {
         random: systemRandom,
         log: silentLog,
       });
-      await store.makeBucket('united', { versioning: 'enabled' }).catch(() => undefined);
+      if (versionIds.length < 2) await store.makeBucket('united', { versioning: 'enabled' });
       const body = { size: 1, stream: Readable.from([Buffer.from('x')]), digests: [] };
       const put = await store.put('united', 'key', body, {
         metaUser: new Map(),
