@@ -4,6 +4,7 @@
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isInterruptedCode, isUnreachableCode, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import type { Encryption } from './encryption.js';
@@ -53,6 +54,9 @@ const LARGE_BODY_BYTES = 256 * 1024;
 /** Values of the Server header. Some other servers discard the signatures of chunks. */
 const CHECKS_CHUNKS = /^(?:AmazonS3|MinIO|mts)\b/;
 const THROTTLING_STATUS = new Set([429, 503]);
+/** While a throttling server serves other requests, a refused one waits for its turn without using up its attempts. */
+const TURNS_MAX = 30;
+const TURN_WAIT_MS_MAX = 400;
 
 /**
  * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
@@ -126,6 +130,7 @@ export class S3Connection {
   #expectsContinue = false;
   /** The Server header of the last response. */
   #server = '';
+  #servedCount = 0;
 
   constructor(alias: Alias, options: S3Options = {}, transport?: Transport) {
     this.alias = alias;
@@ -240,10 +245,10 @@ export class S3Connection {
   async #repeat<T>(request: S3Request, once: (sent: S3Request, mayBeDone: boolean) => Promise<T>): Promise<T> {
     const policy = request.attempts === undefined ? REQUEST_RETRY : { ...REQUEST_RETRY, attempts: request.attempts };
     const { bucket = '', body } = request;
-    let reroutes = 0;
+    let [reroutes, turns, servedCount] = [0, 0, this.#servedCount];
     let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {
-      for (; ; reroutes += 1) {
+      for (;;) {
         if (body !== undefined && this.#checksumBuckets.has(bucket) && sent.headers?.['content-md5'] === undefined)
           sent = { ...request, headers: { ...request.headers, 'content-md5': await contentMd5(body, request.signal) } };
         const route = this.#routes.of(bucket);
@@ -254,7 +259,12 @@ export class S3Connection {
             this.#expectsContinue = true;
           if (!(error instanceof S3Error)) throw error;
           if (THROTTLING_STATUS.has(error.status)) this.throttledCount += 1;
-          if (reroutes === REROUTES_MAX || !(await this.#adapt(sent, route, error))) throw error;
+          const isQueued = this.#servedCount > servedCount && (error.status === 429 || error.code === 'SlowDown');
+          servedCount = this.#servedCount;
+          if (isQueued && request.attempts === undefined && turns++ < TURNS_MAX)
+            await sleep(Math.random() * TURN_WAIT_MS_MAX, undefined, { signal: request.signal });
+          else if (reroutes < REROUTES_MAX && (await this.#adapt(sent, route, error))) reroutes += 1;
+          else throw error;
         }
       }
     };
@@ -317,9 +327,9 @@ export class S3Connection {
         body: isStream ? signed || chunks : body,
       });
       this.#server = String(answer.headers['server']);
-      if (answer.status >= 200 && answer.status < 300)
-        return { status: answer.status, headers: answer.headers, body: answer.body };
-      throw await refusal(answer, request);
+      if (answer.status < 200 || answer.status >= 300) throw await refusal(answer, request);
+      this.#servedCount += 1;
+      return { status: answer.status, headers: answer.headers, body: answer.body };
     } catch (error) {
       if (chunks instanceof Readable) chunks.destroy();
       throw error;

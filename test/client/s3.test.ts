@@ -18,6 +18,20 @@ test('retries a request to a busy server', async () => {
   });
 });
 
+test('does not count SlowDown as an attempt while the server serves other requests', async () => {
+  let client: S3;
+  let refusals = 0;
+  const reply: Reply = (asked, response) => {
+    if (asked.method === 'HEAD' || ++refusals > 6) return answer(200)(asked, response);
+    void client.headBucket('bkt').then(() => answer(503, error('SlowDown'))(asked, response));
+  };
+  await withServer([reply], async (s3) => {
+    client = s3;
+    await s3.put('bkt', 'k', Buffer.from('x'));
+  });
+  expect(refusals).toBe(7);
+});
+
 test('reconnects if the connection breaks before the response', async () => {
   await withServer([(_asked, response) => void response.destroy(), answer(200)], async (s3, asked) => {
     await s3.headBucket('bkt');

@@ -4,7 +4,7 @@
  */
 
 /** Also the least. Handling many responses in one turn of the event loop saves CPU time. */
-const START = 64;
+const START = 32;
 /** With SMALL_BYTES_MAX, bounds the memory of small objects. */
 const MAX = 128;
 

@@ -25,7 +25,7 @@ it('fills the round trip to a distant server within a few rounds, up to the maxi
 });
 
 it('stops at twice the number of requests that saturates the server', () => {
-  expect(limitsWith({ roundTripMs: 50, rate: 1 }).at(-1)).toBe(100);
+  expect(limitsWith({ roundTripMs: 50, rate: 0.5 }).at(-1)).toBe(50);
 });
 
 it.each([1, 4, 40])('stays near the %i requests that a throttling server accepts', (inFlightMax) => {
@@ -35,5 +35,5 @@ it.each([1, 4, 40])('stays near the %i requests that a throttling server accepts
 });
 
 it('keeps a valid limit if requests take no measurable time', () => {
-  expect(limitsWith({ roundTripMs: 0, rate: Infinity }).at(-1)).toBe(64);
+  expect(limitsWith({ roundTripMs: 0, rate: Infinity }).at(-1)).toBe(32);
 });
