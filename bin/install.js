@@ -16,4 +16,5 @@ for (const commands of [join(__dirname, '../../.bin'), join(project, 'node_modul
 
 // Code caches depend on the version of Node.js, so the package has none. In a checkout, whose bundles may be those of
 // another commit, the build follows and writes them.
-if (!existsSync(join(__dirname, '../esbuild.config.js'))) require('./bundles.js').writeCaches();
+const has = (path) => existsSync(join(__dirname, '..', path));
+if (has('dist/bundles') && !has('esbuild.config.js')) require('./bundles.js').writeCaches();

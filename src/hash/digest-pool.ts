@@ -3,7 +3,15 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import { allocateBytes, assert, IdleRelease, RangeSender, startThread, type RetainedMemory, type SharedRange } from '../base/index.js';
+import {
+  allocateBytes,
+  assert,
+  IdleRelease,
+  RangeSender,
+  startThread,
+  type RetainedMemory,
+  type SharedRange,
+} from '../base/index.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
 
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
