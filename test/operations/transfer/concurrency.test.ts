@@ -25,7 +25,7 @@ it('fills the round trip to a distant server within a few rounds, up to the maxi
 });
 
 it('stops at twice the number of requests that saturates the server', () => {
-  expect(limitsWith({ roundTripMs: 50, rate: 0.5 }).at(-1)).toBe(50);
+  expect(limitsWith({ roundTripMs: 50, rate: 0.8 }).at(-1)).toBe(80);
 });
 
 it.each([1, 4, 40])('stays near the %i requests that a throttling server accepts', (inFlightMax) => {
