@@ -27,8 +27,8 @@ import type { ObjectInfo, Tiers } from './types.js';
 export interface HealNotices {
   /** An object is missing data on some drive, or is corrupted there (`scan` is then `deep`). */
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
-  /** Heals an object without delay. Resolves when the attempt has ended. Absent where another process heals. */
-  healNow?(set: ErasureSet, volume: string, path: string): Promise<void>;
+  /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. */
+  healNow(set: ErasureSet, volume: string, path: string): Promise<void>;
 }
 
 /** `emptying`: a decommission is running or has failed. `emptied`: it is complete, and the drives will be removed. */

@@ -39,3 +39,4 @@ export { DEFAULT_SPEEDS, type Speeds } from './speeds.js';
 export * from './types.js';
 export type { TierActivity, TierEvent, TransitionCount } from './tier/types.js';
 export type { QuotaLedger, QuotaLedgers } from './buckets/quota.js';
+export type { HealNotices } from './context.js';

@@ -225,6 +225,7 @@ export function createStore(options: StoreOptions): Store {
     reported: {
       changed: () => activity.change(),
       damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
+      healNow: (set, volume, path) => notices.healNow(set, volume, path),
     },
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),

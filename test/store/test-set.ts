@@ -58,7 +58,7 @@ export function contextOver(deployment: Deployment, log: Partial<Log> = {}): Sto
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     leavingPools: () => Promise.resolve(new Map()),
-    notices: { damaged: () => {} },
+    notices: { damaged: () => {}, healNow: () => Promise.resolve() },
   };
 }
 

@@ -7,6 +7,7 @@ import type { Replication } from '../../replication/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { RecordedChange, Store } from '../../store/index.js';
 import type { NodeDrives } from '../node/drives.js';
+import { serveNotices } from './node-notices.js';
 import { serveQuotas } from './node-quotas.js';
 
 export interface NodeContext {
@@ -40,15 +41,5 @@ export function serveWorkers(
     replication.proxied(...(payload as Parameters<Replication['proxied']>)),
   );
   service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
-  service.handle('object.damaged', ({ payload }) => {
-    const [poolIndex, setIndex, volume, path, scan] = payload as readonly [
-      number,
-      number,
-      string,
-      string,
-      'normal' | 'deep',
-    ];
-    const set = opened.deployment.pools[poolIndex]?.sets[setIndex];
-    if (set !== undefined) store.reported.damaged(set, volume, path, scan);
-  });
+  serveNotices(service, opened, store.reported);
 }

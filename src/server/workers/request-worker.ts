@@ -61,6 +61,7 @@ import type {
   WorkerStatus,
 } from './messages.js';
 import { NODE_NAME, removeSocket } from './node-endpoint.js';
+import { nodeNotices } from './node-notices.js';
 import { nodeQuotas } from './node-quotas.js';
 import { relayRequest } from './relay.js';
 import { reportingTo, workerProxy } from './worker-replication.js';
@@ -162,12 +163,7 @@ export class RequestWorker implements WorkerCalls {
           .call('bucket.changed', bucket, { connectionKind: 'control', deadlineMs: 2 * ANNOUNCE_MS })
           .catch(() => undefined)),
       forwardTierWork: (...key) => void node.call('tier.work', key).catch(() => undefined),
-      notices: {
-        damaged: ({ poolIndex, setIndex }, ...object) =>
-          void node
-            .call('object.damaged', [poolIndex, setIndex, ...object], { connectionKind: 'control' })
-            .catch(() => undefined),
-      },
+      notices: nodeNotices(node),
     });
     this.#store = store;
     const documents = new SystemDocuments(store, keysOf(settings, kms));

@@ -75,7 +75,7 @@ export function openFsStore(root: string, why: string): Store {
       moves: () => Promise.reject(new PoolError('single-pool', 'A drive without erasure coding has no pools')),
     },
     forgetBucket: () => undefined,
-    reported: { changed: () => undefined, damaged: () => undefined },
+    reported: { changed: () => undefined, damaged: () => undefined, healNow: () => Promise.resolve() },
     idle: () => Promise.resolve(),
   };
 }

@@ -65,8 +65,6 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
 
 /** Concurrent heals per set. Small objects wait for their drive's journal, which handles many at once. */
 const SET_OBJECTS_AT_ONCE = 16;
-/** Missed writes are healed within this time after a drive is detected as back online. */
-const JOURNAL_PAUSE_MS = 5000;
 const DRIVES_PAUSE_MS = 10_000;
 /** An old copy of a drive is recognized when it is older than this. */
 const RAISE_PAUSE_MS = 60_000;
@@ -180,13 +178,16 @@ export class StoreHealing implements Healing {
       heal: async (missed, confirm) => noticed.count(await healer.missed(missed, confirm)),
       healWholeDrive: (set, slot) => healWholeDrive(set, slot, clock),
     }));
-    const rounds = (pauseMs: number, round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
+    const rounds = (pauseMs: number | (() => number), round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
       new PeriodicTask(schedule, pauseMs, round, onFailure);
     this.#rounds = [
-      rounds(JOURNAL_PAUSE_MS, async (signal) => {
-        await generations.checkDrives();
-        await journal.round(signal);
-      }),
+      rounds(
+        () => journal.pauseMs,
+        async (signal) => {
+          await generations.checkDrives();
+          await journal.round(signal);
+        },
+      ),
       rounds(DRIVES_PAUSE_MS, () => this.#findLostBuckets()),
       rounds(RAISE_PAUSE_MS, () => generations.raise()),
       ...allSets(deployment).map((set) => rounds(DRIVES_PAUSE_MS, (signal) => driveHeals.round(set, signal))),

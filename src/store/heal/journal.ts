@@ -21,6 +21,10 @@ import type { HealItem, JournalStatus } from './types.js';
 const BATCH = 1000;
 /** Objects that are healed concurrently. */
 const AT_ONCE = 4;
+const PAUSE_MS = 5000;
+const QUICK_PAUSE_MS = 500;
+/** Together longer than other nodes take to reconnect. */
+const QUICK_ROUNDS = 20;
 
 export interface JournalOptions {
   readonly deployment: Deployment;
@@ -47,6 +51,9 @@ interface Pending {
 
 export class Journal {
   readonly #retries = new Map<ErasureSet, Retries>();
+  /** The number of drives that were not online in the last round. */
+  readonly #offline = new Map<ErasureSet, number>();
+  #quickRounds = 0;
 
   constructor(private readonly options: JournalOptions) {}
 
@@ -70,8 +77,14 @@ export class Journal {
     );
   }
 
+  /** The pause before the next round. Drives that go or return, and missed writes, are signs of more missed writes. */
+  get pauseMs(): number {
+    return this.#quickRounds > 0 ? QUICK_PAUSE_MS : PAUSE_MS;
+  }
+
   /** Makes one pass over all journal entries and heals what it can. */
   async round(signal: AbortSignal): Promise<void> {
+    this.#quickRounds = Math.max(0, this.#quickRounds - 1);
     for (const set of allSets(this.options.deployment)) {
       await this.#bring(set, signal);
       if (signal.aborted) return;
@@ -91,6 +104,7 @@ export class Journal {
   async #bring(set: ErasureSet, signal: AbortSignal): Promise<void> {
     const pending = await this.#pending(set, () => true);
     set.drives.forEach((drive, slot) => drive && setBehind(drive, pending.has(slot)));
+    const offline = set.drives.filter((drive) => drive?.state !== 'online').length;
     const back = [...pending].filter(
       ([slot]) => set.drives[slot]?.isLocal === true && set.drives[slot].state === 'online',
     );
@@ -109,6 +123,8 @@ export class Journal {
       brought += done.forgotten;
       isMoving = done.isMore && done.forgotten > 0;
     }
+    if (brought > 0 || offline !== (this.#offline.get(set) ?? 0)) this.#quickRounds = QUICK_ROUNDS;
+    this.#offline.set(set, offline);
     if (brought > 0)
       this.options.log.info('healed writes that drives had missed', {
         pool: set.poolIndex + 1,

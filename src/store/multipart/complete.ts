@@ -1,5 +1,5 @@
 /** CompleteMultipartUpload: the upload's record gets its parts, and its data dir becomes the object's. */
-import { PART_SIZE_MIN, StorageError, withLimit } from '../../base/index.js';
+import { PART_SIZE_MIN, StorageError } from '../../base/index.js';
 import { isReplica } from '../../bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../format/index.js';
@@ -8,8 +8,9 @@ import { refuseReplacing } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
+import { isHealable, restoreRedundancy } from '../write/redundancy.js';
 import { reportingRemoval, type RemovalObserver } from '../write/removed-bytes.js';
-import { runTransaction, type DriveChange } from '../write/transaction.js';
+import { runTransaction, type DriveChange, type TransactionResult } from '../write/transaction.js';
 import type { BodyMetadata, CompletePart, ObjectInfo, ObjectStore } from '../types.js';
 import { removeWithSuccessor } from './abort.js';
 import {
@@ -35,8 +36,6 @@ import {
 
 /** Metadata that only unfinished uploads have (which checksums the parts carry). */
 const UPLOAD_ONLY_META = new Set(['x-minio-multipart-checksum', 'x-minio-multipart-checksum-type']);
-/** How long the response waits for missing shards to be rebuilt; the heal of a large object continues afterwards. */
-const HEAL_WAIT_MS = 2000;
 const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
 
 type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4] &
@@ -82,31 +81,15 @@ async function complete(
     chosen.map(({ info }) => info),
     upload.info,
   );
-  const info = await withLock(context, lockName(upload.ref), (lock) =>
+  const { info, lacking } = await withLock(context, lockName(upload.ref), (lock) =>
     commit(context, upload, chosen, bodyMetadata, options, lock),
   );
   const isReplaced = await tidy(context, upload, chosen);
-  await restoreRedundancy(context, upload, chosen, isReplaced);
+  // Uploads are not healed, so a drive that was replaced or cut off during one lacks its parts although it is online.
+  const { set, ref, version } = upload;
+  if (isReplaced || lacking.some((slot) => isHealable(context, set, slot)))
+    await restoreRedundancy(context, { set, ref, erasure: version.erasure, lacking });
   return info;
-}
-
-/**
- * Uploads are not healed, so a drive that was replaced during one lacks its parts although it is online and healthy.
- * The object would have less redundancy than its storage class promises until the next pass of the heal journal.
- */
-async function restoreRedundancy(
-  { driveQueues, notices }: StoreContext,
-  { set, ref }: Upload,
-  chosen: readonly AgreedPart[],
-  isReplaced: boolean,
-): Promise<void> {
-  const isLacking = set.drives.some(
-    (drive, slot) =>
-      drive?.state === 'online' && !driveQueues.isOverdue(drive) && chosen.some(({ slots }) => !slots.includes(slot)),
-  );
-  if (!isLacking && !isReplaced) return;
-  if (notices.healNow === undefined) notices.damaged(set, ref.bucket, ref.path, 'normal');
-  else await withLimit(notices.healNow(set, ref.bucket, ref.path), HEAL_WAIT_MS);
 }
 
 /** The successor from which a pre-2021 upload is completed: all requested parts, verified and in the current format. */
@@ -217,7 +200,7 @@ export function choose(
   return chosen;
 }
 
-/** The caller holds the locks of upload and object. */
+/** The caller holds the locks of upload and object. `lacking`: the slots without all parts of the object. */
 async function commit(
   context: StoreContext,
   upload: Upload,
@@ -225,7 +208,7 @@ async function commit(
   bodyMetadata: BodyMetadata,
   options: CompleteOptions,
   lock: LockHandle,
-): Promise<ObjectInfo> {
+): Promise<{ readonly info: ObjectInfo; readonly lacking: readonly number[] }> {
   const { ref, set, folder } = upload;
   const { bucket, key, path } = ref;
   if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
@@ -264,7 +247,7 @@ async function commit(
     lock,
     incomplete,
   };
-  const write = (): Promise<unknown> =>
+  const write = (): Promise<TransactionResult> =>
     runTransaction(
       context.driveQueues,
       {
@@ -276,8 +259,8 @@ async function commit(
       context.log,
     );
   const copy = { ref, set, lock, versionId, staysInPool: true };
-  await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
-  return { ...version, key, isLatest: true };
+  const { missed } = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
+  return { info: { ...version, key, isLatest: true }, lacking: [...new Set([...incomplete, ...missed])] };
 }
 
 /**

@@ -35,7 +35,7 @@ export async function readPoolList(
     driveQueues: new DriveQueues(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
-    notices: { damaged: () => undefined },
+    notices: { damaged: () => undefined, healNow: () => Promise.resolve() },
     lockTime: new LockTime(tools.clock),
   };
   return orUndefined(readCopy(withPool(context, pool)));

@@ -24,11 +24,12 @@ import { encodeInline } from './inline-shards.js';
 import { refuseReplacing } from '../locks.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { writeOnlyCopy } from './only-copy.js';
+import { hasSpareShard, isHealable, restoreRedundancy } from './redundancy.js';
 import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
 import { isInlineSize, shapeFor, storageClassMeta, type Shape } from './shape.js';
 import { ShardWriters } from './shard-writers.js';
 import { UNTHREADED_DIGEST_BYTES_MAX, writeStripes } from './stripe-writer.js';
-import { runTransaction, type DriveChange } from './transaction.js';
+import { runTransaction, type DriveChange, type TransactionResult } from './transaction.js';
 import { currentVersioning, type KeyVersioning } from './versioning.js';
 import type { Body, BodyMetadata, ObjectInfo, PutOptions } from '../types.js';
 
@@ -142,7 +143,7 @@ interface Written {
 async function commit(put: Put, written: Written): Promise<ObjectInfo> {
   const { context, ref, set, options } = put;
   const { bucket, key, path } = ref;
-  const work = async (lock: LockHandle): Promise<ObjectInfo> => {
+  const work = async (lock: LockHandle): Promise<readonly [ObjectInfo, TransactionResult]> => {
     if (options.signal?.aborted === true)
       throw new StorageError('aborted', `The client disconnected while uploading ${key}`, { bucket, key });
     if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
@@ -174,7 +175,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
         );
       });
     };
-    const write = (): Promise<unknown> => {
+    const write = (): Promise<TransactionResult> => {
       written.onStaging?.();
       return runTransaction(
         context.driveQueues,
@@ -195,10 +196,15 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
       );
     };
     const copy = { ref, set, lock, versionId: isNew ? undefined : versionId };
-    await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
-    return { ...version, key, isLatest: true };
+    const result = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
+    return [{ ...version, key, isLatest: true }, result];
   };
-  return withLock(context, lockName(ref), work, options.signal);
+  const [info, { missed, unreachable }] = await withLock(context, lockName(ref), work, options.signal);
+  const version = { set, ref, erasure: put.shape.erasure, lacking: missed };
+  // A drive that was only cut off can take its shard now. One that is full or failing would slow every write in vain.
+  if (!hasSpareShard(version) && unreachable.some((slot) => isHealable(context, set, slot)))
+    await restoreRedundancy(context, version);
+  return info;
 }
 
 function newVersion(

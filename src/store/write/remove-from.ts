@@ -6,7 +6,7 @@ import { encodeVersion, type DeleteMarker } from '../../format/index.js';
 import { isEmptiedPool, locate, type ObjectRef, type StoreContext } from '../context.js';
 import { runTransaction, type TransactionRequest, type TransactionResult } from './transaction.js';
 
-const UNCHANGED: TransactionResult = { committed: [], missed: [], changed: false };
+const UNCHANGED: TransactionResult = { committed: [], missed: [], unreachable: [], changed: false };
 
 /** Removes a version from one set; a no-op if it is absent. Throws write-quorum. */
 export function removeFrom(

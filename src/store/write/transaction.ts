@@ -2,7 +2,7 @@
  * One change of one object on all drives of its set: stage, commit, settle (docs/internals/writes.md). The caller holds the
  * object's write lock from before `runTransaction` until it resolves.
  */
-import { errorMessage, StorageError, type Log } from '../../base/index.js';
+import { errorMessage, isStorageError, StorageError, type Log } from '../../base/index.js';
 import { majorityOf, type LockHandle } from '../../cluster/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 import { parseXlMeta } from '../../format/index.js';
@@ -42,6 +42,8 @@ export interface TransactionResult {
   readonly committed: readonly number[];
   /** Slots that missed the change or have not finished it. They need healing unless they catch up. */
   readonly missed: readonly number[];
+  /** Those of `missed` whose drive was offline or lost its connection. */
+  readonly unreachable: readonly number[];
   /** False if no drive found anything to change, or the change was not needed. */
   readonly changed: boolean;
 }
@@ -129,7 +131,7 @@ export async function runTransaction(
     staged = await vote(progress.map((driveProgress) => driveProgress.staged));
     requireWriteQuorum(toOutcomes(staged, request), request.quorum, request.what, request);
     const before = staged.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
-    if (request.isNeeded?.(before) === false) return { committed: [], missed: [], changed: false };
+    if (request.isNeeded?.(before) === false) return { committed: [], missed: [], unreachable: [], changed: false };
     const changed = staged.some((outcome) => outcome?.ok === true && outcome.value.changed);
 
     await request.lock?.check();
@@ -144,7 +146,14 @@ export async function runTransaction(
       kind: 'settle',
       missed: changed ? [...new Set([...missed, ...(request.incomplete ?? [])])] : [],
     });
-    return { committed: outcomes.flatMap((outcome, slot) => (outcome.ok ? [slot] : [])), missed, changed };
+    return {
+      committed: outcomes.flatMap((outcome, slot) => (outcome.ok ? [slot] : [])),
+      missed,
+      unreachable: outcomes.flatMap((outcome, slot) =>
+        !outcome.ok && isStorageError(outcome.error, 'drive-not-found') ? [slot] : [],
+      ),
+      changed,
+    };
   } finally {
     // Whatever was not resolved above failed.
     restage.resolve(undefined);

@@ -51,7 +51,48 @@ function storeOver(testSet: TestSet): Store {
   return createStore({ deployment, locker, clock, random, log: silentLog, schedule: fastPause });
 }
 
+function journalOf(testSet: TestSet): Journal {
+  const { deployment, locker } = testSet.context;
+  return new Journal({
+    problems: new DriveProblems(silentLog),
+    deployment,
+    locker,
+    log: silentLog,
+    queue: new HealQueue(4),
+    heal: async ({ set, volume, path, slots }, confirm) => {
+      await healObject(
+        { context: testSet.context, set, volume, path },
+        { isDryRun: false, scan: 'normal', missedBy: slots, onDangling: removeStale, confirm },
+      );
+    },
+    healWholeDrive: () => Promise.reject(new Error('not asked for')),
+  });
+}
+
 describe('a missed write', () => {
+  it('makes the journal run more often for a while, and so does a drive that goes or returns', async () => {
+    await using testSet = await TestSet.begin(4);
+    const journal = journalOf(testSet);
+    const quickRounds = async (): Promise<number> => {
+      let count = -1;
+      do {
+        await journal.round(AbortSignal.timeout(60_000));
+        count++;
+      } while (journal.pauseMs < 5000 && count < 100);
+      return count;
+    };
+    expect(await quickRounds()).toBe(0);
+    for (const state of ['offline', undefined] as const) {
+      testSet.faulty[2]!.pretend(state);
+      expect(await quickRounds()).toBe(20);
+    }
+    testSet.faulty[2]!.misbehave('stage', { fail: 'drive-not-found' }, 1);
+    await testSet.put('key', content(5000));
+    await testSet.idle();
+    expect(await quickRounds()).toBe(20);
+    expect(await journalEntries(testSet)).toBe(0);
+  });
+
   it('is cleared for a deleted object while three of five drives are online', async () => {
     await using testSet = await TestSet.begin(5);
     testSet.faulty[4]!.pretend('offline');
@@ -227,21 +268,7 @@ describe('a missed write', () => {
       testSet.faulty[2]!.pretend('offline');
       await change(testSet);
       testSet.faulty[2]!.pretend(undefined);
-      const { deployment, locker } = testSet.context;
-      const journal = new Journal({
-        problems: new DriveProblems(silentLog),
-        deployment,
-        locker,
-        log: silentLog,
-        queue: new HealQueue(4),
-        heal: async ({ set, volume, path, slots }, confirm) => {
-          await healObject(
-            { context: testSet.context, set, volume, path },
-            { isDryRun: false, scan: 'normal', missedBy: slots, onDangling: removeStale, confirm },
-          );
-        },
-        healWholeDrive: () => Promise.reject(new Error('not asked for')),
-      });
+      const journal = journalOf(testSet);
       const before = await journalEntries(testSet, 2);
       testSet.faulty[2]!.misbehave('readXlMeta', { fail: code });
       await journal.round(AbortSignal.timeout(60_000));

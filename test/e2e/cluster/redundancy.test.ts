@@ -1,0 +1,96 @@
+/**
+ * A write that loses its connection to a node can end on exactly as many drives as a read needs. The drives' files are the
+ * oracle: when the response arrives, the object must survive the loss of another drive.
+ * @module-tag long
+ */
+import { randomBytes } from 'node:crypto';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import {
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  PutObjectCommand,
+  S3Client,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+
+import { scaled } from '../../soak.js';
+import { ACCESS_KEY, SECRET_KEY, workersOf, writesPartFile } from '../server-process.js';
+import { TestCluster, until, type TestNode } from './harness.js';
+import { get, makeBucket } from './s3.js';
+
+const DATA_SHARDS = 4;
+const MIB = 1024 * 1024;
+
+type Write = (s3: S3Client, Key: string, Body: PassThrough, ContentLength: number) => Promise<unknown>;
+
+const Bucket = 'test1';
+const WRITES: Readonly<Record<string, Write>> = {
+  PutObject: (s3, Key, Body, ContentLength) => s3.send(new PutObjectCommand({ Bucket, Key, Body, ContentLength })),
+  async UploadPart(s3, Key, Body, ContentLength) {
+    const { UploadId } = await s3.send(new CreateMultipartUploadCommand({ Bucket, Key }));
+    const { ETag } = await s3.send(
+      new UploadPartCommand({ Bucket, Key, UploadId, PartNumber: 1, Body, ContentLength }),
+    );
+    const MultipartUpload = { Parts: [{ PartNumber: 1, ETag }] };
+    await s3.send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload }));
+  },
+};
+
+const clientOf = ({ url }: TestNode): S3Client =>
+  new S3Client({
+    endpoint: url,
+    region: 'us-east-1',
+    forcePathStyle: true,
+    maxAttempts: 1,
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
+  });
+
+function hasShard(drive: string, key: string): boolean {
+  const folder = join(drive, Bucket, key);
+  return (
+    existsSync(join(folder, 'xl.meta')) && readdirSync(folder).some((name) => existsSync(join(folder, name, 'part.1')))
+  );
+}
+
+it('a write has a spare shard when it is acknowledged, although a worker of another node was killed', async () => {
+  await using cluster = await TestCluster.start({
+    nodes: 3,
+    drivesPerNode: 2,
+    env: { MTS_REQUEST_WORKERS: '2', MINIO_STORAGE_CLASS_STANDARD: 'EC:2' },
+  });
+  for (const node of cluster.nodes) await node.seesOthers();
+  await makeBucket(cluster.node(1), Bucket);
+  const drives = cluster.nodes.flatMap((node) => node.drives);
+  const cases = fc.record({
+    order: fc.shuffledSubarray([...cluster.nodes], { minLength: 2, maxLength: 2 }),
+    sentBytes: fc.integer({ min: 3 * MIB, max: 4 * MIB }),
+    restBytes: fc.integer({ min: 1, max: 2 * MIB }),
+  });
+  let count = 0;
+  for (const { order, sentBytes, restBytes } of fc.sample(cases, { seed: 1, numRuns: scaled(1, 12) })) {
+    const [entry, victim] = order as [TestNode, TestNode];
+    const s3 = clientOf(entry);
+    for (const [name, write] of Object.entries(WRITES)) {
+      // Until a worker has its own connection, its shards pass through the main processes.
+      await until(`the shards of ${name} go to a worker`, async () => {
+        const [key, bytes, body] = [`key-${count++}`, randomBytes(sentBytes + restBytes), new PassThrough()];
+        const written = write(s3, key, body, bytes.length);
+        body.write(bytes.subarray(0, sentBytes));
+        const writer = await until('the other node writes shards', () =>
+          [victim.pid, ...workersOf(victim)].find(writesPartFile),
+        );
+        if (writer !== victim.pid) process.kill(writer, 'SIGKILL');
+        body.end(bytes.subarray(sentBytes));
+        await written;
+        expect(drives.filter((drive) => hasShard(drive, key)).length, name).toBeGreaterThan(DATA_SHARDS);
+        expect((await get(victim, key)).equals(bytes)).toBe(true);
+        return writer !== victim.pid;
+      });
+    }
+  }
+});
