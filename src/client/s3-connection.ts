@@ -41,6 +41,9 @@ import { readText } from './body.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
 /** A request fails at once if the server cannot be reached. A transfer waits for it. */
+/** For a body that does not match its signature. */
+const RESENDS_MAX = 2;
+
 const REQUEST_RETRY: RetryPolicy = {
   ...RETRY_DEFAULT,
   isRetried: (error) => !(error instanceof ConnectionError && isUnreachableCode(error.code)),
@@ -245,7 +248,7 @@ export class S3Connection {
   async #repeat<T>(request: S3Request, once: (sent: S3Request, mayBeDone: boolean) => Promise<T>): Promise<T> {
     const policy = request.attempts === undefined ? REQUEST_RETRY : { ...REQUEST_RETRY, attempts: request.attempts };
     const { bucket = '', body } = request;
-    let [reroutes, turns, servedCount] = [0, 0, this.#servedCount];
+    let [reroutes, turns, resends, servedCount] = [0, 0, 0, this.#servedCount];
     let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {
       for (;;) {
@@ -264,6 +267,7 @@ export class S3Connection {
           if (isQueued && request.attempts === undefined && turns++ < TURNS_MAX)
             await sleep(Math.random() * TURN_WAIT_MS_MAX, undefined, { signal: request.signal });
           else if (reroutes < REROUTES_MAX && (await this.#adapt(sent, route, error))) reroutes += 1;
+          else if (resends < RESENDS_MAX && this.#mayBeCorrupted(request, error)) resends += 1;
           else throw error;
         }
       }
@@ -273,6 +277,15 @@ export class S3Connection {
     } catch (error) {
       throw (await this.#wantsTls(error)) ? requiresTls(this.#endpoint) : error;
     }
+  }
+
+  /** A chunk that was altered in transit gets the same error as a wrong secret key, which an earlier success rules out. */
+  #mayBeCorrupted({ body, attempts }: S3Request, { code }: S3Error): boolean {
+    if (body === undefined || attempts !== undefined) return false;
+    const isChunked = !(body instanceof Uint8Array) && this.#signsChunks;
+    return (
+      code === 'XAmzContentSHA256Mismatch' || (code === 'SignatureDoesNotMatch' && isChunked && this.#servedCount > 0)
+    );
   }
 
   /** Returns a presigned URL that is valid for `expirySeconds`. */

@@ -32,6 +32,26 @@ test('does not count SlowDown as an attempt while the server serves other reques
   expect(refusals).toBe(7);
 });
 
+test.each([
+  { code: 'XAmzContentSHA256Mismatch', isStream: false, isAccepted: false, sent: 3 },
+  { code: 'SignatureDoesNotMatch', isStream: true, isAccepted: true, sent: 3 },
+  { code: 'SignatureDoesNotMatch', isStream: true, isAccepted: false, sent: 1 },
+  { code: 'SignatureDoesNotMatch', isStream: false, isAccepted: true, sent: 1 },
+])(
+  'sends a body again only if it may have been altered in transit: %j',
+  async ({ code, isStream, isAccepted, sent }) => {
+    const reply: Reply = (asked, response) =>
+      (asked.method === 'PUT' ? answer(403, error(code)) : answer(200))(asked, response);
+    await withServer([reply], async (s3, asked) => {
+      if (isAccepted) await s3.headBucket('bkt');
+      const bytes = Buffer.from('content');
+      const body = isStream ? { sizeBytes: bytes.length, open: () => Readable.from([bytes]) } : bytes;
+      await expect(s3.put('bkt', 'k', body)).rejects.toMatchObject({ code });
+      expect(asked.filter(({ method }) => method === 'PUT')).toHaveLength(sent);
+    });
+  },
+);
+
 test('reconnects if the connection breaks before the response', async () => {
   await withServer([(_asked, response) => void response.destroy(), answer(200)], async (s3, asked) => {
     await s3.headBucket('bkt');
