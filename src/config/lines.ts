@@ -28,10 +28,12 @@ export function setLines(stored: StoredSettings, text: string): Edit {
     if (switchOf(configTarget.subsystem) !== undefined && !values.has('enable')) values.set('enable', 'on');
     const after = withValues(before, configTarget.subsystem.name, configTarget.target, values);
     checkWhole(after, configTarget);
-    const idle = [...values.keys()].filter(
-      (key) => key !== COMMENT.key && settingNamed(configTarget.subsystem, key)?.isIdle === true,
-    );
-    return { stored: after, idle: idle.map((key) => `${nameOf(configTarget)} ${key}`) };
+    // An exported configuration lists every default.
+    const idle = [...values].filter(([key, value]) => {
+      const setting = key === COMMENT.key ? undefined : settingNamed(configTarget.subsystem, key);
+      return setting?.isIdle === true && value !== setting.default;
+    });
+    return { stored: after, idle: idle.map(([key]) => `${nameOf(configTarget)} ${key}`) };
   });
 }
 

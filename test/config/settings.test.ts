@@ -94,6 +94,7 @@ describe('a configuration line', () => {
 
   it('is reported if this server ignores it', () => {
     expect(setLines({}, 'api requests_max=5 root_access=on').idle).toEqual(['api requests_max']);
+    expect(setLines({}, 'api requests_max=0').idle).toEqual([]);
   });
 });
 
