@@ -98,6 +98,15 @@ interface Connected {
   readonly name: string;
 }
 
+function localUser(host: string): string {
+  try {
+    return userInfo().username;
+  } catch {
+    // In containers the user often has no name.
+    throw new UsageError('the current user has no name to log in with', `specify one, as in USER@${host}`);
+  }
+}
+
 async function connect(target: SshTarget, options: SshOptions, chain: Client[], depth: number): Promise<Connected> {
   if (depth > JUMPS_MAX)
     throw new UsageError(
@@ -107,7 +116,7 @@ async function connect(target: SshTarget, options: SshOptions, chain: Client[], 
   const settings = settingsFor(target.host, await textOf(join(homedir(), '.ssh', 'config')));
   const host = settings.hostName ?? target.host;
   const port = target.port ?? settings.port ?? 22;
-  const username = target.user ?? settings.user ?? userInfo().username;
+  const username = target.user ?? settings.user ?? localUser(target.host);
   const name = `${username}@${host}:${port}`;
   const jump = depth === 0 && options.jump !== undefined ? options.jump : settings.proxyJump;
   const sock = jump === undefined ? undefined : await throughJump(jump, { host, port }, options, chain, depth);
