@@ -9,10 +9,6 @@ export const ADMIN_ERRORS = {
   XMinioAdminVersionMismatch: { status: 426, message: 'This admin call is not supported by the server.' },
   XMinioHealInvalidClientToken: { status: 400, message: 'The client token does not belong to a heal of this path.' },
   XMinioHealOverlappingPaths: { status: 400, message: 'A heal is already running on an overlapping path.' },
-  XMinioHealAlreadyRunning: {
-    status: 400,
-    message: 'A heal is already running on this path; stop it first or force a new one.',
-  },
   XMinioHealNoSuchProcess: { status: 400, message: 'No heal is running on this path.' },
   XMinioAdminConfigBadJSON: { status: 400, message: 'The request body is not valid JSON for this operation.' },
   XMinioAdminInvalidArgument: { status: 400, message: 'An argument of the request is invalid.' },
