@@ -8,7 +8,7 @@ import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKe
 export default class Cat extends MtsCommand<typeof Cat> {
   static override summary = 'Write the contents of objects and files to standard output.';
   static override description = `Use \`-\` to copy standard input. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
     'version-id': Flags.string({ aliases: ['vid'], description: 'read this object version' }),
@@ -31,7 +31,7 @@ export default class Cat extends MtsCommand<typeof Cat> {
 
   async run(): Promise<void> {
     const { rewind, offset, tail, 'version-id': versionId, 'part-number': partNumber } = this.flags;
-    const targets = await this.given(1);
+    const targets = await this.given();
     if (offset !== undefined && tail !== undefined)
       throw new UsageError('You cannot specify both --tail and --offset.');
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());

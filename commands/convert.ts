@@ -1,8 +1,8 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/base/index.js';
 import type { RemoteLocation } from '../src/operations/index.js';
 import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
-import { convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
+import { argument, convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
 
 export default class Convert extends MtsCommand<typeof Convert> {
   static override summary = 'Migrate objects from old MinIO drives to new drives or to a server.';
@@ -32,11 +32,8 @@ export default class Convert extends MtsCommand<typeof Convert> {
     'Exit status: 0 all versions migrated and verified, 1 failed or some versions were not migrated (these are ' +
     'listed), 130 interrupted.';
   static override args = {
-    source: Args.string({ description: 'source drive or range of drives', ignoreStdin: true }),
-    target: Args.string({
-      description: 'target drives or alias; use --to for multiple sources or targets',
-      ignoreStdin: true,
-    }),
+    source: argument('source drive or range of drives'),
+    target: argument('target drives or alias; use --to for multiple sources or targets', 'optional list'),
   };
   static override flags = {
     to: Flags.string({
@@ -68,7 +65,7 @@ export default class Convert extends MtsCommand<typeof Convert> {
 
   async run(): Promise<void> {
     const { to = [] } = this.flags;
-    const given = await this.given(1);
+    const given = await this.given();
     const paths =
       to.length > 0 ? { sources: given, targets: to } : { sources: given.slice(0, 1), targets: given.slice(1) };
     if (paths.sources.length === 0 || paths.targets.length === 0)

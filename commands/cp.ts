@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { loadObjectLock, loadTransfers } from '../src/operations/index.js';
-import { copyFlags, EXIT_HELP, targetArguments, TransferCommand } from '../src/view/index.js';
+import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/view/index.js';
 
 export default class Cp extends TransferCommand<typeof Cp> {
   static override summary = 'Copy files and objects.';
@@ -17,7 +17,10 @@ export default class Cp extends TransferCommand<typeof Cp> {
     '<%= config.bin %> cp --attr "Cache-Control=max-age=90;artist=Unknown" --tags "a=b" song.mp3 local/music/',
     '<%= config.bin %> cp -r --rewind 7d local/album/ ./album-last-week/',
   ];
-  static override args = targetArguments;
+  static override args = {
+    source: argument('ALIAS/BUCKET/KEY or prefix, or a local path', 'list'),
+    target: argument('the destination, in the same forms'),
+  };
   static override flags = {
     ...copyFlags,
     rewind: Flags.string({
@@ -30,7 +33,7 @@ export default class Cp extends TransferCommand<typeof Cp> {
   };
 
   async run(): Promise<void> {
-    const texts = await this.given(2);
+    const texts = await this.given();
     const { planCopies } = await loadTransfers();
     const { flags } = this;
     const locations = texts.map((text, index) => this.location(text, index < texts.length - 1 ? 'source' : 'target'));

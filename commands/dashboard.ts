@@ -1,5 +1,4 @@
-import { Args } from '@oclif/core';
-import { AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/view/index.js';
+import { argument, AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/view/index.js';
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster in a live terminal dashboard.';
@@ -9,7 +8,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     'Keys: arrow keys to move, Tab for the next panel, / to filter, h to heal the selection (after ' +
     'confirmation), t for a live trace, ? for help, q to quit.\n' +
     `The dashboard requires a terminal; without one, use \`mts cluster status ALIAS --watch\`. ${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override examples = [
     { description: 'Open the dashboard.', command: '<%= config.bin %> dashboard local' },
     {
@@ -19,7 +18,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { admin, alias } = await this.target(text);
     if (this.flags.json || !this.terminal.isTty || process.stdin.isTTY !== true || process.env['TERM'] === 'dumb') {
       throw new Failure(

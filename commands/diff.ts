@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../src/base/index.js';
 import { kindOf, loadMirror, loadTransfers, type Location } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, printable, targetArguments } from '../src/view/index.js';
+import { EXIT_HELP, Failure, MtsCommand, printable, argument } from '../src/view/index.js';
 
 export default class Diff extends MtsCommand<typeof Diff> {
   static override summary = 'List differences in name, size and content between two directories or buckets.';
@@ -11,13 +11,16 @@ export default class Diff extends MtsCommand<typeof Diff> {
     'SSE-KMS, are read. Results are cached in the ' +
     'configuration directory until the file or object changes. Differences do not cause a failure exit status. ' +
     `${EXIT_HELP}`;
-  static override args = { first: targetArguments.target, second: targetArguments.target };
+  static override args = {
+    first: argument('ALIAS/BUCKET/PREFIX, or a local directory'),
+    second: argument('ALIAS/BUCKET/PREFIX, or a local directory'),
+  };
   static override examples = [
     { description: 'Compare a directory with a bucket.', command: '<%= config.bin %> diff ./photos local/photos' },
   ];
 
   async run(): Promise<void> {
-    const [first = '', second = ''] = await this.given(2, 2);
+    const [first = '', second = ''] = await this.given();
     const locations = [await this.#folder(first), await this.#folder(second)] as const;
     const { compareFolders, DIFFERENCE } = await loadMirror();
     const { childLocation } = await loadTransfers();

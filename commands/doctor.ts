@@ -18,7 +18,7 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
     'supports it.\n\n' +
     'Exit status: 0 no findings, 1 warnings or unsupported features, 2 critical findings or blockers, 3 a check could ' +
     'not run (unknown alias, server unreachable, access denied or invalid usage), 130 interrupted.';
-  static override args = { target: argument('ALIAS; with --migration also drive directories') };
+  static override args = { target: argument('ALIAS; with --migration also drive directories', 'list') };
   static override flags = {
     migration: Flags.boolean({ description: 'list the features in use and whether mts supports them' }),
     ignore: Flags.option({ options: CHECKS, multiple: true })({

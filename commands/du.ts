@@ -16,7 +16,7 @@ import { EXIT_HELP, Failure, formatTightSize, MtsCommand, printable, targetArgum
 export default class Du extends MtsCommand<typeof Du> {
   static override summary = 'Show the disk usage of a bucket, prefix or directory.';
   static override description = EXIT_HELP;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     depth: Flags.integer({
       char: 'd',
@@ -43,7 +43,7 @@ export default class Du extends MtsCommand<typeof Du> {
       followsLinks: false,
       signal: this.signal,
     };
-    for (const target of await this.given(1)) {
+    for (const target of await this.given()) {
       const location = this.location(target);
       try {
         if ((await kindOf(location, this.signal)) !== 'folder') {

@@ -36,7 +36,7 @@ export default class Find extends MtsCommand<typeof Find> {
     'full path if they start with ALIAS/BUCKET/. In --exec and --print, {} is replaced by the ' +
     'key, {base} by its last path element and {dir} by its parent. {size}, {time}, {version} and {url} (a ' +
     `presigned URL) are also available. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments('optional');
   static override flags = {
     name: Flags.string({ description: 'match the last path element against this pattern, or any element exactly' }),
     path: Flags.string({ description: 'match the path below the target against this pattern' }),
@@ -75,7 +75,7 @@ export default class Find extends MtsCommand<typeof Find> {
   ];
 
   async run(): Promise<void> {
-    const [target = '.'] = await this.given(0, 1);
+    const [target = '.'] = await this.given();
     const location = this.location(target);
     const { makeFilter, makePairTests, withDetails } = await loadFind();
     const { flags } = this;

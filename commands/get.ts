@@ -1,12 +1,13 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, readKeyFlags, TransferCommand } from '../src/view/index.js';
+import { argument, EXIT_HELP, Failure, readKeyFlags, TransferCommand } from '../src/view/index.js';
 
 export default class Get extends TransferCommand<typeof Get> {
   static override summary = 'Download one object.';
   static override description = `Downloads an object to a file. Large objects are downloaded in parallel ranges. ${EXIT_HELP}`;
   static override usage = 'get [FLAGS] SOURCE FILE';
+  static override args = { source: argument('ALIAS/BUCKET/KEY'), file: argument('local file or directory') };
   static override examples = ['<%= config.bin %> get local/images/disk.img ./disk.img'];
   static override flags = {
     'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
@@ -14,7 +15,7 @@ export default class Get extends TransferCommand<typeof Get> {
   };
 
   async run(): Promise<void> {
-    const [from = '', file = ''] = await this.given(2, 2);
+    const [from = '', file = ''] = await this.given();
     const { planCopies } = await loadTransfers();
     const [source, target] = [this.location(from, 'source'), this.location(file, 'target')];
     if (source.kind !== 'remote') throw new Failure('Unable to download.', new UsageError('Source is not s3.'));

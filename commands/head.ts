@@ -7,7 +7,7 @@ import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKe
 export default class Head extends MtsCommand<typeof Head> {
   static override summary = 'Show the first lines of objects and files.';
   static override description = `gzip-compressed content is decompressed automatically. Without a target, reads standard input. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments('optional list');
   static override flags = {
     lines: Flags.integer({ char: 'n', description: 'number of lines to show', default: 10, min: 0 }),
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
@@ -28,7 +28,7 @@ export default class Head extends MtsCommand<typeof Head> {
 
   async run(): Promise<void> {
     const { lines, rewind, 'version-id': versionId } = this.flags;
-    const targets = await this.given(0);
+    const targets = await this.given();
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     for (const target of targets.length === 0 ? ['-'] : targets) {
       try {

@@ -1,6 +1,6 @@
-import { Args } from '@oclif/core';
 import { inspectMetadata, inspectObject } from '../src/offline/index.js';
 import {
+  argument,
   EXIT,
   metadataReportObject,
   metadataReportText,
@@ -22,7 +22,7 @@ export default class Inspect extends MtsCommand<typeof Inspect> {
     'Secrets are redacted. The command is read-only and needs no server.\n' +
     'Exit status: 0 no problems found, 1 otherwise.';
   static override args = {
-    object: Args.string({ description: "metadata file, or an object's directory on a drive", ignoreStdin: true }),
+    object: argument("metadata file, or an object's directory on a drive", 'list'),
   };
   static override examples = [
     {
@@ -41,7 +41,7 @@ export default class Inspect extends MtsCommand<typeof Inspect> {
 
   async run(): Promise<void> {
     let isSound = true;
-    for (const path of await this.given(1)) {
+    for (const path of await this.given()) {
       try {
         const metadata = await inspectMetadata(path);
         if (metadata !== undefined) {

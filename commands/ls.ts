@@ -15,7 +15,7 @@ export default class Ls extends MtsCommand<typeof Ls> {
   static override summary = 'List buckets, objects and local files.';
   static override description = `A target without a trailing slash lists every name that starts with it. ${EXIT_HELP}`;
   static override hiddenAliases = ['list'];
-  static override args = targetArguments;
+  static override args = targetArguments('optional list');
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'list recursively' }),
     versions: Flags.boolean({ description: 'list all versions and delete markers' }),
@@ -40,7 +40,7 @@ export default class Ls extends MtsCommand<typeof Ls> {
 
   async run(): Promise<void> {
     const { recursive, versions, rewind, incomplete } = this.flags;
-    const targets = await this.given(0);
+    const targets = await this.given();
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
     const options: ListingOptions = {
       isRecursive: recursive,

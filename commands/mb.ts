@@ -8,7 +8,7 @@ import { UsageError } from '../src/base/index.js';
 export default class Mb extends MtsCommand<typeof Mb> {
   static override summary = 'Create buckets or local directories.';
   static override description = `BUCKET/PREFIX creates the bucket if needed, and an empty object PREFIX/. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     'ignore-existing': Flags.boolean({ char: 'p', description: 'succeed if the bucket already exists' }),
     'with-lock': Flags.boolean({ char: 'l', description: 'enable object lock (and versioning)' }),
@@ -24,7 +24,7 @@ export default class Mb extends MtsCommand<typeof Mb> {
   ];
 
   async run(): Promise<void> {
-    const locations = (await this.given(1)).map((target) => this.location(target, 'target'));
+    const locations = (await this.given()).map((target) => this.location(target, 'target'));
     for (const location of locations) {
       const target = location.text;
       try {

@@ -14,6 +14,7 @@ import {
   type TransferTotals,
 } from '../src/operations/index.js';
 import {
+  argument,
   bulkFlags,
   EXIT_HELP,
   Failure,
@@ -36,6 +37,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     'If the target is an alias, missing buckets are created, and each subdirectory of a local source becomes a ' +
     `bucket. With --preserve, new buckets get the policy and object lock configuration of their source. ${EXIT_HELP}`;
   static override usage = 'mirror [FLAGS] SOURCE TARGET';
+  static override args = {
+    source: argument('ALIAS[/BUCKET[/PREFIX]], or a local directory'),
+    target: argument('the destination, in the same forms'),
+  };
   static override examples = [
     '<%= config.bin %> mirror ./photos local/album',
     '<%= config.bin %> mirror --overwrite --remove local/album other/album',
@@ -84,7 +89,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   };
 
   async run(): Promise<void> {
-    const [from = '', to = ''] = await this.given(2, 2);
+    const [from = '', to = ''] = await this.given();
     const { remove, dangerous } = this.flags;
     if (remove) refuseEmptyFlags(this.flags, ['include', 'exclude', 'exclude-bucket', 'exclude-storageclass']);
     const source = asFolder(this.location(from, 'source'));

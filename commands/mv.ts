@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { loadTransfers } from '../src/operations/index.js';
-import { copyFlags, EXIT_HELP, targetArguments, TransferCommand } from '../src/view/index.js';
+import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/view/index.js';
 
 export default class Mv extends TransferCommand<typeof Mv> {
   static override summary = 'Move files and objects.';
@@ -12,14 +12,17 @@ export default class Mv extends TransferCommand<typeof Mv> {
     '<%= config.bin %> mv report.pdf local/archive/',
     '<%= config.bin %> mv -r local/inbox/ local/archive/2024/',
   ];
-  static override args = targetArguments;
+  static override args = {
+    source: argument('ALIAS/BUCKET/KEY or prefix, or a local path', 'list'),
+    target: argument('the destination, in the same forms'),
+  };
   static override flags = {
     ...copyFlags,
     dangerous: Flags.boolean({ description: 'with -r, allow an entire server as the source' }),
   };
 
   async run(): Promise<void> {
-    const texts = await this.given(2);
+    const texts = await this.given();
     const { locationName, planCopies, sourceName } = await loadTransfers();
     const { flags } = this;
     const sourceUse = flags.recursive ? 'clear' : 'remove';

@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers, PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/operations/index.js';
 import {
+  argument,
   EXIT_HELP,
   failWith,
   formatSize,
@@ -26,6 +27,7 @@ export default class Perf extends RowsCommand<typeof Perf> {
     'created.\n\nWith --drives or --network, an mts or MinIO server measures its own drives or the network between ' +
     `its nodes. This slows down its clients. ${EXIT_HELP}`;
   static override usage = 'perf [FLAGS] ALIAS';
+  static override args = { alias: argument('alias of the server to measure') };
   static override examples = [
     '<%= config.bin %> perf local',
     '<%= config.bin %> perf local --vs other --op get,stat --size 4KiB -c 16 -d 10s',
@@ -60,7 +62,7 @@ export default class Perf extends RowsCommand<typeof Perf> {
   };
 
   async run(): Promise<void> {
-    const [name = ''] = await this.given(1, 1);
+    const [name = ''] = await this.given();
     const { parseSize } = await loadTransfers();
     const { flags } = this;
     if (flags.drives) return this.#drives(name, parseSize(flags['file-size'] ?? '256MiB', '--file-size'));

@@ -22,7 +22,7 @@ const milliseconds = (ns: number): string => `${(ns / 1e6).toFixed(2)}ms`;
 export default class Ping extends MtsCommand<typeof Ping> {
   static override summary = 'Ping servers to check liveness and latency.';
   static override description = `Runs until you press Ctrl-C, unless you specify --count. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     count: Flags.integer({ char: 'c', description: 'number of pings; 0 for unlimited', default: 0, min: 0 }),
     'error-count': Flags.integer({ char: 'e', description: 'exit after this many consecutive errors', min: 1 }),
@@ -35,7 +35,7 @@ export default class Ping extends MtsCommand<typeof Ping> {
   ];
 
   async run(): Promise<void> {
-    const locations = (await this.given(1)).map((target) => this.#server(target));
+    const locations = (await this.given()).map((target) => this.#server(target));
     const tallies = locations.map(({ s3 }): Tally => ({
       s3,
       url: new URL(s3.alias.url),

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { contentTypeOf, UsageError } from '../src/base/index.js';
 import { loadTransfers, type Location } from '../src/operations/index.js';
-import { copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
+import { argument, copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
 
 /** The default initial part size. Parts grow with the input. */
 const PART_SIZE = 16 * 1024 * 1024;
@@ -12,6 +12,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     'Reads standard input until end of file and stores it as an object or a file. Nothing is stored if reading ' +
     `the input fails or you press Ctrl-C. ${EXIT_HELP}`;
   static override usage = 'pipe [FLAGS] TARGET';
+  static override args = { target: argument('ALIAS/BUCKET/KEY, or a local file') };
   static override examples = ['tar c photos | <%= config.bin %> pipe local/backups/photos.tar'];
   static override flags = {
     attr: copyFlags.attr,
@@ -29,7 +30,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
   };
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const target = this.location(text, 'target');
     const size = await this.untilDone(this.#store(target)).catch((error: unknown) => {
       throw new Failure('Unable to write to one or more targets.', error);

@@ -1,12 +1,13 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
-import { encryptionFlags, EXIT_HELP, Failure, TransferCommand, writeFlags } from '../src/view/index.js';
+import { argument, encryptionFlags, EXIT_HELP, Failure, TransferCommand, writeFlags } from '../src/view/index.js';
 
 export default class Put extends TransferCommand<typeof Put> {
   static override summary = 'Upload one file.';
   static override description = `Uploads a file, with control over the part size and concurrency of the multipart upload. ${EXIT_HELP}`;
   static override usage = 'put [FLAGS] FILE TARGET';
+  static override args = { file: argument('local file'), target: argument('ALIAS/BUCKET[/KEY]') };
   static override examples = [
     '<%= config.bin %> put disk.img local/images/',
     '<%= config.bin %> put -s 64MiB -P 8 disk.img local/images/disk.img',
@@ -27,7 +28,7 @@ export default class Put extends TransferCommand<typeof Put> {
   };
 
   async run(): Promise<void> {
-    const [file = '', to = ''] = await this.given(2, 2);
+    const [file = '', to = ''] = await this.given();
     const { parseSize, planCopies } = await loadTransfers();
     const { flags } = this;
     const [source, target] = [this.location(file, 'source'), this.location(to, 'target')];

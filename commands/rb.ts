@@ -9,7 +9,7 @@ export default class Rb extends MtsCommand<typeof Rb> {
   static override description =
     'Without --force, only empty buckets are removed. With --force, all objects and versions in the bucket are ' +
     `permanently deleted, and a bucket that does not exist is not an error. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     force: Flags.boolean({ description: 'also delete all objects and versions' }),
     dangerous: Flags.boolean({ description: 'with --force, allow removing all buckets of a server' }),
@@ -21,7 +21,7 @@ export default class Rb extends MtsCommand<typeof Rb> {
 
   async run(): Promise<void> {
     const { force, dangerous } = this.flags;
-    const targets = await this.given(1);
+    const targets = await this.given();
     const locations = targets.map((target) => this.location(target, 'clear', force && dangerous));
     for (const location of locations) {
       if (location.kind === 'remote' && location.bucket === '') {

@@ -15,7 +15,7 @@ interface Health {
 export default class Ready extends MtsCommand<typeof Ready> {
   static override summary = 'Wait until a cluster is ready to serve requests.';
   static override description = `Polls the health endpoint every 5 seconds until the cluster is ready. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments('one');
   static override flags = {
     'cluster-read': Flags.boolean({ description: 'wait for read quorum only' }),
     maintenance: Flags.boolean({
@@ -30,7 +30,7 @@ export default class Ready extends MtsCommand<typeof Ready> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const location = this.location(target);
     if (location.kind === 'local')
       throw new Failure(`Unable to check the readiness of \`${target}\`.`, unknownAlias(target).cause);

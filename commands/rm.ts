@@ -29,7 +29,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
     '<%= config.bin %> rm -r --force --versions --non-current --older-than 30d local/album',
     '<%= config.bin %> rm -I -r --force local/album',
   ];
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     ...ageFlags,
     ...filterFlags,

@@ -8,7 +8,7 @@ export default class Sql extends MtsCommand<typeof Sql> {
   static override description = `The server scans each object and returns only the result. The format and compression follow from the name: \`.csv\`, \`.tsv\`, \`.json\`, \`.jsonl\` or \`.parquet\`, optionally followed by \`.gz\` or \`.bz2\`. Other objects are read as CSV. Without --csv-input, the first line of a CSV file is its header, and semicolons, tabs and vertical bars are detected as delimiters.
 
 Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IGNORE or NONE), field delimiter (fd), record delimiter (rd), quote character (qc), quote escape character (qec), comment prefix (cc), and for output, quote fields (qf: ASNEEDED or ALWAYS). ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     query: Flags.string({ char: 'e', description: 'the SQL query', default: 'select * from s3object' }),
     recursive: Flags.boolean({
@@ -37,7 +37,7 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
 
   async run(): Promise<void> {
     const { flags } = this;
-    const targets = await this.given(1);
+    const targets = await this.given();
     const { hasOwnHeader, selectRows } = await loadSelect();
     let header = flags['csv-output-header'];
     if (header !== undefined && (flags['json-output'] !== undefined || flags.json))

@@ -33,7 +33,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
   static override description =
     'For a bucket, shows its configuration and usage. With a trailing slash, shows the contents of the prefix or ' +
     `directory. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'show all objects under a prefix' }),
     versions: Flags.boolean({ description: 'show all versions' }),
@@ -52,7 +52,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
   }
 
   async run(): Promise<void> {
-    for (const target of await this.given(1)) {
+    for (const target of await this.given()) {
       const location = this.location(target);
       try {
         if (location.kind === 'local') await this.#statLocal(location);

@@ -14,7 +14,7 @@ import {
 export default class Tree extends MtsCommand<typeof Tree> {
   static override summary = 'Show buckets, prefixes and directories as a tree.';
   static override description = EXIT_HELP;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     files: Flags.boolean({ char: 'f', description: 'include objects and files' }),
     depth: Flags.integer({ char: 'd', description: 'number of levels to show below the first', min: 1 }),
@@ -26,7 +26,7 @@ export default class Tree extends MtsCommand<typeof Tree> {
   ];
 
   async run(): Promise<void> {
-    for (const target of await this.given(1)) {
+    for (const target of await this.given()) {
       try {
         const location = await this.#asFolder(this.location(target));
         if (this.flags.json) await this.#sayAll(location);

@@ -26,7 +26,7 @@ export default class Undo extends MtsCommand<typeof Undo> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { last: count, recursive, force, 'dry-run': isDryRun } = this.flags;
     const action = this.#action();
     const location = asBucket(this.location(target, recursive ? 'clear' : 'remove'));

@@ -1,10 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { Args } from '@oclif/core';
 import { plural } from '../src/base/index.js';
 import { loadAdmin, type HealResultItem } from '../src/client/index.js';
 import { loadCluster } from '../src/operations/index.js';
 import { loadRescue, type VerifySummary, type ShardMismatch } from '../src/offline/index.js';
-import { EXIT, Failure, formatSize, loadHealView, renderTable, RescueCommand } from '../src/view/index.js';
+import { argument, EXIT, Failure, formatSize, loadHealView, renderTable, RescueCommand } from '../src/view/index.js';
 
 export default class Verify extends RescueCommand<typeof Verify> {
   static override summary = 'Verify data integrity (bitrot and parity) and identify faulty drives.';
@@ -19,10 +18,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
     'interrupted.';
   static override usage = 'verify [FLAGS] ALIAS[/BUCKET[/PREFIX]] | DRIVE... [BUCKET/PREFIX]';
   static override args = {
-    target: Args.string({
-      description: 'ALIAS or drive directories; /data{1...4} expands to four drives',
-      ignoreStdin: true,
-    }),
+    target: argument('ALIAS or drive directories; /data{1...4} expands to four drives', 'list'),
   };
   static override examples = [
     { description: 'Verify all drives of a stopped server.', command: '<%= config.bin %> verify /mnt/drive{1...4}' },
@@ -35,7 +31,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
   ];
 
   async run(): Promise<void> {
-    const words = await this.given(1);
+    const words = await this.given();
     const [first = ''] = words;
     const isFolder = first.includes('{') || (await stat(first).catch(() => undefined)) !== undefined;
     if (!isFolder && words.length === 1 && this.location(first).kind === 'remote') return this.#server(first);

@@ -39,7 +39,7 @@ export default class Watch extends MtsCommand<typeof Watch> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const location = this.location(target);
     if (location.kind === 'local') return this.#watchFolder(location.text);
     const { events: words, prefix, suffix } = this.flags;

@@ -1,8 +1,16 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { isS3Error, type Admin } from '../../src/client/index.js';
 import { loadCluster } from '../../src/operations/index.js';
-import { AdminCommand, EXIT, EXIT_HELP, Failure, loadHealView, type AdminTarget } from '../../src/view/index.js';
+import {
+  argument,
+  AdminCommand,
+  EXIT,
+  EXIT_HELP,
+  Failure,
+  loadHealView,
+  type AdminTarget,
+} from '../../src/view/index.js';
 
 /** Interval between redraws. */
 const REDRAW_MS = 125;
@@ -17,7 +25,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
     'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal.\n' +
     `${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS[/BUCKET[/PREFIX]]', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS[/BUCKET[/PREFIX]]') };
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'heal recursively; with only an alias, heal all buckets' }),
     'dry-run': Flags.boolean({ char: 'n', description: 'report what would be healed without changing anything' }),
@@ -49,7 +57,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { flags } = this;
     const target = await this.target(text, flags.remove ? 'target' : 'look');
     if (flags.set !== undefined && flags.pool === undefined)

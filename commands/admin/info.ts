@@ -1,12 +1,12 @@
-import { Args, Flags } from '@oclif/core';
-import { AdminCommand, EXIT_HELP, Failure, infoText } from '../../src/view/index.js';
+import { Flags } from '@oclif/core';
+import { argument, AdminCommand, EXIT_HELP, Failure, infoText } from '../../src/view/index.js';
 
 export default class AdminInfo extends AdminCommand<typeof AdminInfo> {
   static override summary = 'Show server information: nodes, drives and storage usage.';
   static override description =
     'To see how many drive failures the cluster can tolerate, with a matching exit status, use `cluster status`. ' +
     `${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override flags = { offline: Flags.boolean({ description: 'show only nodes and drives that are not online' }) };
   static override examples = [
     { description: 'Show information about a cluster.', command: '<%= config.bin %> admin info local' },
@@ -14,7 +14,7 @@ export default class AdminInfo extends AdminCommand<typeof AdminInfo> {
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { admin } = await this.target(text);
     const info = await admin.info(this.signal).catch((error: unknown) => {
       throw new Failure('Unable to get service info.', error);

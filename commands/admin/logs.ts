@@ -1,12 +1,12 @@
-import { Args, Flags } from '@oclif/core';
-import { AdminCommand, EXIT_HELP, Failure, logObject, logText } from '../../src/view/index.js';
+import { Flags } from '@oclif/core';
+import { argument, AdminCommand, EXIT_HELP, Failure, logObject, logText } from '../../src/view/index.js';
 
 export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
   static override summary = 'Show and follow the server log.';
   static override description = `Prints recent log entries, then follows new entries until you press Ctrl-C. ${EXIT_HELP}`;
   static override args = {
-    target: Args.string({ description: 'ALIAS', ignoreStdin: true }),
-    node: Args.string({ description: 'show entries from this node only: HOST:PORT', ignoreStdin: true }),
+    target: argument('ALIAS'),
+    node: argument('show entries from this node only: HOST:PORT', 'optional'),
   };
   static override flags = {
     last: Flags.integer({
@@ -25,7 +25,7 @@ export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
   static override examples = [{ description: 'Follow the log.', command: '<%= config.bin %> admin logs local' }];
 
   async run(): Promise<void> {
-    const [text = '', node] = await this.given(1, 2);
+    const [text = '', node] = await this.given();
     const { admin } = await this.target(text);
     try {
       for await (const line of admin.logs({

@@ -17,7 +17,7 @@ export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { duration, output } = this.flags;
     const unwritable = failWith(`Unable to write \`${output}\`.`);
     await checkArchivePath(output).catch(unwritable);

@@ -20,7 +20,7 @@ export default class AdminSupportBundle extends AdminCommand<typeof AdminSupport
   protected override readonly userAgent = DOCTOR_USER_AGENT;
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { output } = this.flags;
     const unwritable = failWith(`Unable to write \`${output}\`.`);
     await checkArchivePath(output).catch(unwritable);

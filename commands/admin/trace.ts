@@ -1,8 +1,8 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { parseDurationMs, UsageError } from '../../src/base/index.js';
 import { loadAdmin, type TraceType } from '../../src/client/index.js';
 import { loadCluster } from '../../src/operations/index.js';
-import { AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/view/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;
 
@@ -22,7 +22,7 @@ export default class AdminTrace extends AdminCommand<typeof AdminTrace> {
   static override description =
     'Runs until you press Ctrl-C. Signatures and tokens are redacted. Tracing adds no server overhead while no ' +
     `trace is running. ${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override flags = {
     verbose: Flags.boolean({ char: 'v', description: 'show request and response headers' }),
     all: Flags.boolean({ char: 'a', description: 'trace all call types' }),
@@ -54,7 +54,7 @@ export default class AdminTrace extends AdminCommand<typeof AdminTrace> {
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { flags } = this;
     const { admin } = await this.target(text);
     const [{ TRACE_TYPES }, { isWanted }, view] = [await loadAdmin(), await loadCluster(), await loadTraceView()];

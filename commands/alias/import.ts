@@ -1,8 +1,7 @@
-import { Args } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src/client/index.js';
 import { loadDocumentFile } from '../../src/operations/index.js';
-import { aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/view/index.js';
+import { argument, aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/view/index.js';
 
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
   static override summary = 'Import an alias from JSON.';
@@ -11,8 +10,8 @@ export default class AliasImport extends MtsCommand<typeof AliasImport> {
     `written by \`alias export\`. The server is not contacted. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:i'];
   static override args = {
-    alias: Args.string({ description: 'alias name', ignoreStdin: true }),
-    file: Args.string({ description: 'file to read; defaults to standard input', ignoreStdin: true }),
+    alias: argument('alias name'),
+    file: argument('file to read; defaults to standard input', 'optional'),
   };
   static override examples = [
     {
@@ -22,7 +21,7 @@ export default class AliasImport extends MtsCommand<typeof AliasImport> {
   ];
 
   async run(): Promise<void> {
-    const [name = '', file = '-'] = await this.given(1, 2);
+    const [name = '', file = '-'] = await this.given();
     checkAliasName(name);
     const { readJsonFile, sourceName } = await loadDocumentFile();
     try {

@@ -1,15 +1,14 @@
-import { Args } from '@oclif/core';
-import { aliasBlock, aliasObject, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
+import { argument, aliasBlock, aliasObject, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
 
 export default class AliasList extends MtsCommand<typeof AliasList> {
   static override summary = 'List aliases.';
   static override description = `The list includes aliases defined by MC_HOST_* environment variables. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:ls'];
-  static override args = { alias: Args.string({ description: 'show only this alias', ignoreStdin: true }) };
+  static override args = { alias: argument('show only this alias', 'optional') };
   static override examples = [{ description: 'List all aliases.', command: '<%= config.bin %> alias list' }];
 
   async run(): Promise<void> {
-    const [wanted] = await this.given(0, 1);
+    const [wanted] = await this.given();
     const name = wanted?.replace(/\/$/, '');
     const aliases = this.session.aliases.list().filter((alias) => name === undefined || alias.name === name);
     if (name !== undefined && aliases.length === 0) throw unknownAlias(name);

@@ -1,15 +1,14 @@
-import { Args } from '@oclif/core';
-import { EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
+import { argument, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
 
 export default class AliasRemove extends MtsCommand<typeof AliasRemove> {
   static override summary = 'Remove an alias.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['alias:rm'];
-  static override args = { alias: Args.string({ description: 'alias name', ignoreStdin: true }) };
+  static override args = { alias: argument('alias name') };
   static override examples = [{ description: 'Remove an alias.', command: '<%= config.bin %> alias remove mine' }];
 
   async run(): Promise<void> {
-    const [given = ''] = await this.given(1, 1);
+    const [given = ''] = await this.given();
     const name = given.replace(/\/$/, '');
     if (!this.session.aliases.remove(name)) throw unknownAlias(name);
     this.say({ status: 'success', alias: name, URL: '' }, `Removed \`${name}\` successfully.`);

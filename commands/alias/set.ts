@@ -1,8 +1,9 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { checkAliasName, parseEndpoint, type Alias } from '../../src/client/index.js';
 import { loadProbe } from '../../src/operations/index.js';
 import {
+  argument,
   ACCESS_KEY_PROMPT,
   aliasObject,
   prompt,
@@ -20,10 +21,10 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
     `each command gets them from the AWS SDK. ${EXIT_HELP}`;
   static override hiddenAliases = ['alias:s'];
   static override args = {
-    alias: Args.string({ description: 'alias name: a letter followed by letters, digits, - or _', ignoreStdin: true }),
-    url: Args.string({ description: 'http(s)://host[:port]', ignoreStdin: true }),
-    accessKey: Args.string({ ignoreStdin: true }),
-    secretKey: Args.string({ ignoreStdin: true }),
+    alias: argument('alias name: a letter followed by letters, digits, - or _'),
+    url: argument('http(s)://host[:port]'),
+    accessKey: argument('access key; prompted for if omitted', 'optional'),
+    secretKey: argument('secret key; prompted for if omitted', 'optional'),
   };
   static override flags = {
     api: Flags.string({
@@ -59,7 +60,7 @@ export default class AliasSet extends MtsCommand<typeof AliasSet> {
   ];
 
   async run(): Promise<void> {
-    const [name = '', url = '', ...keys] = await this.given(2, 4);
+    const [name = '', url = '', ...keys] = await this.given();
     const { api, path, 'aws-profile': awsProfile } = this.flags;
     const isProvided = awsProfile !== undefined || this.flags['aws-credentials'];
     if (awsProfile === '') throw new UsageError('--aws-profile is empty.', 'Specify the name of a profile.');

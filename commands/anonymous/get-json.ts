@@ -15,7 +15,7 @@ export default class AnonymousGetJson extends MtsCommand<typeof AnonymousGetJson
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket, key } = asBucket(this.location(target));
     const anonymous = await getBucketPolicy(s3, bucket).catch(failWith(`Unable to get anonymous for \`${target}\`.`));
     const permission = accessOf(anonymous, bucket, key);

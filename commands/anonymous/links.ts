@@ -17,7 +17,7 @@ export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const location = asBucket(this.location(target));
     const { s3, bucket, key } = location;
     const policy = await getBucketPolicy(s3, bucket).catch(failWith(`Unable to list policies of \`${target}\`.`));

@@ -15,7 +15,7 @@ export default class AnonymousList extends MtsCommand<typeof AnonymousList> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket, key } = asBucket(this.location(target));
     const policy = await getBucketPolicy(s3, bucket).catch(failWith(`Unable to list policies of \`${target}\`.`));
     for (const { resource, access } of accessRules(policy, bucket, key))

@@ -16,7 +16,7 @@ export default class AnonymousSetJson extends MtsCommand<typeof AnonymousSetJson
   ];
 
   async run(): Promise<void> {
-    const [file = '', target = ''] = await this.given(2, 2);
+    const [file = '', target = ''] = await this.given();
     const { s3, bucket } = asBucket(this.location(target, 'target'));
     const { readPolicyFile } = await loadPolicyFile();
     await putBucketPolicy(s3, bucket, await readPolicyFile(file)).catch(

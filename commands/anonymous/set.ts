@@ -32,7 +32,7 @@ export default class AnonymousSet extends MtsCommand<typeof AnonymousSet> {
   ];
 
   async run(): Promise<void> {
-    const [wanted = '', target = ''] = await this.given(2, 2);
+    const [wanted = '', target = ''] = await this.given();
     const access = SETTABLE_ACCESS.find((one) => one === (wanted === 'none' ? 'private' : wanted));
     if (access === undefined)
       throw new UsageError(`\`${wanted}\` is not a valid permission.`, `Valid values: ${SETTABLE_ACCESS.join(', ')}.`);

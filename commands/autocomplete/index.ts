@@ -1,17 +1,21 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { Args, Flags } from '@oclif/core';
-import { completionFile, completionScripts, EXIT_HELP, MtsCommand, shellOf, SHELLS } from '../../src/view/index.js';
+import { Flags } from '@oclif/core';
+import {
+  argument,
+  completionFile,
+  completionScripts,
+  EXIT_HELP,
+  MtsCommand,
+  shellOf,
+  SHELLS,
+} from '../../src/view/index.js';
 
 export default class Autocomplete extends MtsCommand<typeof Autocomplete> {
   static override summary = 'Set up shell completion for commands, files, aliases, buckets and object keys.';
   static override description = `Writes the completion script and prints instructions for loading it. ${EXIT_HELP}`;
   static override args = {
-    shell: Args.string({
-      description: 'bash, zsh or powershell [default: your shell]',
-      options: SHELLS,
-      ignoreStdin: true,
-    }),
+    shell: argument('bash, zsh or powershell [default: your shell]', 'optional'),
   };
   static override flags = {
     'refresh-cache': Flags.boolean({ char: 'r', description: 'regenerate the completion script only' }),
@@ -24,7 +28,7 @@ export default class Autocomplete extends MtsCommand<typeof Autocomplete> {
   ];
 
   async run(): Promise<void> {
-    const [given] = await this.given(0, 1);
+    const [given] = await this.given();
     for (const shell of SHELLS) {
       const file = completionFile(this.config.cacheDir, shell);
       mkdirSync(dirname(file), { recursive: true });

@@ -1,16 +1,16 @@
-import { Args, Config } from '@oclif/core';
-import { completionFile, EXIT_HELP, MtsCommand, shellOf, SHELLS } from '../../src/view/index.js';
+import { Config } from '@oclif/core';
+import { argument, completionFile, EXIT_HELP, MtsCommand, shellOf } from '../../src/view/index.js';
 
 export default class AutocompleteScript extends MtsCommand<typeof AutocompleteScript> {
   static override summary = 'Print the shell profile line that loads shell completion.';
   static override description = EXIT_HELP;
   static override hidden = true;
   static override args = {
-    shell: Args.string({ description: 'bash, zsh or powershell', options: SHELLS, ignoreStdin: true }),
+    shell: argument('bash, zsh or powershell', 'optional'),
   };
 
   async run(): Promise<void> {
-    const [given] = await this.given(0, 1);
+    const [given] = await this.given();
     // `this.config` lacks the directories and the shell; only the framework's own Config has them.
     const config = await Config.load(this.config.root);
     const shell = shellOf(given, config.shell);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { completeLocation, loadFind } from '../../src/operations/index.js';
-import { expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
+import { argument, expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
 
 /** The longest acceptable delay after TAB. */
 const LOOKUP_MS = 2000;
@@ -10,9 +10,13 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
   static override summary = 'Print completions for a command line. The shell calls this when you press Tab.';
   static override hidden = true;
   static override usage = 'autocomplete words SHELL -- LINE';
+  static override args = {
+    shell: argument('bash, zsh or powershell'),
+    line: argument('the command line up to the cursor'),
+  };
 
   async run(): Promise<void> {
-    const [shell, line = ''] = await this.given(2, 2);
+    const [shell, line = ''] = await this.given();
     const words = await this.#wordsOf(line);
     const table = JSON.parse(readFileSync(join(this.config.root, 'oclif.manifest.json'), 'utf8')) as CommandTable;
     const wanted = expected(words, table);

@@ -1,10 +1,13 @@
 import { Flags } from '@oclif/core';
-import { batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/view/index.js';
+import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/view/index.js';
 
 export default class BatchCancel extends BatchCommand<typeof BatchCancel> {
   static override summary = 'Cancel a batch job.';
   static override description = `Work that the job has already done is not undone. ${EXIT_HELP}`;
-  static override args = batchArguments;
+  static override args = {
+    ...batchArguments,
+    id: argument('job ID from `batch start` or `batch list`; or use --id', 'optional'),
+  };
   static override flags = { id: Flags.string({ description: 'job ID, instead of the argument' }) };
   static override examples = [
     { description: 'Cancel a job.', command: '<%= config.bin %> batch cancel local expire-1f6c0a93b2d47e85' },

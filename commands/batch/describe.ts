@@ -12,7 +12,7 @@ export default class BatchDescribe extends BatchCommand<typeof BatchDescribe> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', id = ''] = await this.given(2, 2);
+    const [target = '', id = ''] = await this.given();
     const definition = await (
       await this.batch(target)
     )

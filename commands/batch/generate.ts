@@ -14,7 +14,7 @@ export default class BatchGenerate extends MtsCommand<typeof BatchGenerate> {
   ];
 
   async run(): Promise<void> {
-    const [, type = ''] = await this.given(2, 2);
+    const [, type = ''] = await this.given();
     const { TEMPLATES } = await loadBatchFiles();
     const types = [...TEMPLATES.keys()];
     if (type === 'list') return this.say(types, types.join('\n'));

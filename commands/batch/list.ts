@@ -14,7 +14,7 @@ export default class BatchList extends BatchCommand<typeof BatchList> {
   static override examples = [{ description: 'List all batch jobs.', command: '<%= config.bin %> batch list local' }];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const calls = await this.batch(target);
     const failure = failWith('Unable to list the jobs.');
     const jobs = [];

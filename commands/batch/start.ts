@@ -19,7 +19,7 @@ export default class BatchStart extends BatchCommand<typeof BatchStart> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', file = ''] = await this.given(2, 2);
+    const [target = '', file = ''] = await this.given();
     const calls = await this.batch(target);
     const yaml = await (await loadBatchFiles()).readJobFile(file);
     if (this.flags['dry-run'])

@@ -16,7 +16,7 @@ export default class BatchJobStatus extends BatchCommand<typeof BatchJobStatus> 
   ];
 
   async run(): Promise<void> {
-    const [target = '', id = ''] = await this.given(2, 2);
+    const [target = '', id = ''] = await this.given();
     const calls = await this.batch(target);
     const failure = failWith('Unable to look up the job status.');
     for (let last = ''; ; await sleep(POLL_MS, undefined, { signal: this.signal })) {

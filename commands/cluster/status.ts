@@ -1,7 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { loadCluster, type ClusterState } from '../../src/operations/index.js';
-import { AdminCommand, CLUSTER_EXIT, CLUSTER_EXIT_HELP, Failure, loadClusterView } from '../../src/view/index.js';
+import {
+  argument,
+  AdminCommand,
+  CLUSTER_EXIT,
+  CLUSTER_EXIT_HELP,
+  Failure,
+  loadClusterView,
+} from '../../src/view/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster status: health of nodes, erasure sets and drives, and failure tolerance.';
@@ -13,7 +20,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
     'or unknown. Clock offsets are relative to the node that served the request.\n\n' +
     `${CLUSTER_EXIT_HELP}`;
   static override args = {
-    target: Args.string({ description: 'ALIAS, or drive directories with --local', ignoreStdin: true }),
+    target: argument('ALIAS, or drive directories with --local', 'list'),
   };
   static override flags = {
     local: Flags.boolean({ description: 'inspect the given drive directories without a server' }),

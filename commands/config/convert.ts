@@ -20,7 +20,7 @@ export default class ConfigConvert extends MtsCommand<typeof ConfigConvert> {
   ];
 
   async run(): Promise<void> {
-    const [location = ''] = await this.given(1, 1);
+    const [location = ''] = await this.given();
     const { readOldConfig } = await loadOldConfig();
     const { version, environment, lines, dropped, faults } = readOldConfig(location);
     const comments = [

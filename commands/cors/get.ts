@@ -15,7 +15,7 @@ export default class CorsGet extends MtsCommand<typeof CorsGet> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asBucket(this.location(target));
     const { corsObject, getBucketCors } = await loadCors();
     const document = await getBucketCors(s3, bucket).catch(

@@ -12,7 +12,7 @@ export default class CorsRemove extends MtsCommand<typeof CorsRemove> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { putBucketCors } = await loadCors();
     await putBucketCors(s3, bucket, '').catch(failWith(`Unable to remove bucket CORS configuration for ${target}.`));

@@ -16,7 +16,7 @@ export default class CorsSet extends MtsCommand<typeof CorsSet> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', file = ''] = await this.given(2, 2);
+    const [target = '', file = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { putBucketCors, readCorsFile } = await loadCors();
     await putBucketCors(s3, bucket, await readCorsFile(file)).catch(

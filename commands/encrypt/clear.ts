@@ -11,7 +11,7 @@ export default class EncryptClear extends MtsCommand<typeof EncryptClear> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     await s3.setEncryption(bucket, undefined).catch(failWith('Unable to clear auto encryption configuration.'));
     this.say(

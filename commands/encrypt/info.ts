@@ -14,7 +14,7 @@ export default class EncryptInfo extends MtsCommand<typeof EncryptInfo> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target));
     const encryption = await s3.encryptionOf(bucket).catch(failWith('Unable to get encryption info.'));
     const { algorithm, keyId } = encryption;

@@ -22,7 +22,7 @@ export default class EventAdd extends MtsCommand<typeof EventAdd> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', arn = ''] = await this.given(2, 2);
+    const [target = '', arn = ''] = await this.given();
     const { event, prefix, suffix, 'ignore-existing': mayExist } = this.flags;
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { addEventRule, ruleEvents } = await loadEvents();

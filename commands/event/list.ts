@@ -7,14 +7,14 @@ export default class EventList extends MtsCommand<typeof EventList> {
   static override hiddenAliases = ['event:ls'];
   static override args = {
     target: argument('ALIAS/BUCKET'),
-    arn: argument('list only rules for this target ARN'),
+    arn: argument('list only rules for this target ARN', 'optional'),
   };
   static override examples = [
     { description: 'List the notification rules of a bucket.', command: '<%= config.bin %> event list local/photos' },
   ];
 
   async run(): Promise<void> {
-    const [target = '', wanted = ''] = await this.given(1, 2);
+    const [target = '', wanted = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target));
     const { eventRules } = await loadEvents();
     const rules = await eventRules(s3, bucket).catch(failWith('Unable to list notifications on the specified bucket.'));

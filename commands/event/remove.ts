@@ -9,7 +9,7 @@ export default class EventRemove extends MtsCommand<typeof EventRemove> {
   static override hiddenAliases = ['event:rm'];
   static override args = {
     target: argument('ALIAS/BUCKET'),
-    arn: argument('target ARN, as shown by `event list`'),
+    arn: argument('target ARN, as shown by `event list`', 'optional'),
   };
   static override flags = {
     ...targetRuleFlags,
@@ -27,7 +27,7 @@ export default class EventRemove extends MtsCommand<typeof EventRemove> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', arn] = await this.given(1, 2);
+    const [target = '', arn] = await this.given();
     const { event, prefix, suffix, force } = this.flags;
     if (arn === '') throw new UsageError('The ARN argument is empty.', 'Check for an unset shell variable.');
     if (arn === undefined && (['event', 'prefix', 'suffix'] as const).some((name) => this.hasFlag(name)))

@@ -1,6 +1,12 @@
-import { Args } from '@oclif/core';
 import { inspectFormats } from '../../src/offline/index.js';
-import { EXIT, FormatCommand, formatFlags, formatReportObject, formatReportText } from '../../src/view/index.js';
+import {
+  argument,
+  EXIT,
+  FormatCommand,
+  formatFlags,
+  formatReportObject,
+  formatReportText,
+} from '../../src/view/index.js';
 
 export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
   static override summary = 'Inspect the format.json of drives: deployment, pool, erasure set and position.';
@@ -14,10 +20,7 @@ export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
     'password is read from MTS_SSH_PASSWORD.\n' +
     'Exit status: 0 all drives agree and none is missing, 1 otherwise.';
   static override args = {
-    drive: Args.string({
-      description: 'directory, user@host:/path, ALIAS or URL; /data{1...4} expands to four drives',
-      ignoreStdin: true,
-    }),
+    drive: argument('directory, user@host:/path, ALIAS or URL; /data{1...4} expands to four drives', 'list'),
   };
   static override flags = formatFlags;
   static override examples = [
@@ -40,7 +43,7 @@ export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
   ];
 
   async run(): Promise<void> {
-    const report = await inspectFormats(await this.given(1), this.access(this.flags));
+    const report = await inspectFormats(await this.given(), this.access(this.flags));
     this.say(
       formatReportObject(report),
       this.flags.json ? undefined : await formatReportText(report, this.paint, this.terminal.columns),

@@ -1,4 +1,4 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import {
   candidateText,
   applyRebuild,
@@ -7,7 +7,7 @@ import {
   type RebuildPlan,
   type SlotCandidate,
 } from '../../src/offline/index.js';
-import { FormatCommand, formatFlags, rebuildObject, rebuildText } from '../../src/view/index.js';
+import { argument, FormatCommand, formatFlags, rebuildObject, rebuildText } from '../../src/view/index.js';
 
 export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   static override summary = "Rebuild a drive's missing format.json from its peers.";
@@ -29,7 +29,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
     '  4. Start the server and heal: mts admin heal --recursive ALIAS\n\n' +
     'Exit status: 0 done or nothing to do, 1 refused (nothing is written) or failed, 130 interrupted.';
   static override args = {
-    drive: Args.string({ description: 'local directory of the drive to rebuild', ignoreStdin: true }),
+    drive: argument('local directory of the drive to rebuild', 'list'),
   };
   static override flags = {
     from: Flags.string({
@@ -73,7 +73,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   ];
 
   async run(): Promise<void> {
-    const drives = await this.given(1);
+    const drives = await this.given();
     const { from = [], slot = [], layout = [], host } = this.flags;
     const plan = await prepareRebuild({
       drives,

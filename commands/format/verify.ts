@@ -1,6 +1,6 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { completeArguments, inspectLocations, verifyLayout } from '../../src/offline/index.js';
-import { EXIT, FormatCommand, formatFlags, verifyText } from '../../src/view/index.js';
+import { argument, EXIT, FormatCommand, formatFlags, verifyText } from '../../src/view/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
   static override summary = 'Verify that a server would start with the format of the given drives.';
@@ -12,7 +12,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
     'MINIO_ERASURE_SET_DRIVE_COUNT and MINIO_CI_CD apply as they do for the server.\n' +
     'Exit status: 0 the server would start, 1 it would not.';
   static override args = {
-    drive: Args.string({ description: 'drive arguments, as for `mts server`', ignoreStdin: true }),
+    drive: argument('drive arguments, as for `mts server`', 'list'),
   };
   static override flags = {
     layout: Flags.string({
@@ -44,7 +44,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
 
   async run(): Promise<void> {
     const layout = this.flags.layout ?? [];
-    const given = layout.length > 0 ? layout.flatMap((text) => text.match(/\S+/g) ?? []) : await this.given(1);
+    const given = layout.length > 0 ? layout.flatMap((text) => text.match(/\S+/g) ?? []) : await this.given();
     const args = await completeArguments(given, process.env);
     const seen = await inspectLocations(this.flags.from ?? [], this.access(this.flags, args));
     const address = this.flags.address ?? process.env['MINIO_ADDRESS'] ?? ':9000';

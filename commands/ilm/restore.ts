@@ -38,7 +38,7 @@ export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
   }
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { days, recursive: isRecursive, versions: withVersions, 'version-id': versionId } = this.flags;
     if (versionId !== undefined && (isRecursive || withVersions))
       throw new UsageError('--version-id selects a single version.', 'Omit --recursive and --versions.');

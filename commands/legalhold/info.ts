@@ -18,7 +18,7 @@ export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { getLegalHold } = await loadObjectLock();
     await this.forEachVersion(
       this.location(target),

@@ -11,7 +11,7 @@ export default class QuotaClear extends AdminCommand<typeof QuotaClear> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { admin, path: bucket } = await this.target(target, 'target');
     await admin.setQuota(bucket, 0).catch(failWith('Unable to clear the bucket quota.'));
     this.say({ status: 'success', bucket }, `Successfully cleared bucket quota configured on \`${bucket}\``);

@@ -9,7 +9,7 @@ export default class QuotaInfo extends AdminCommand<typeof QuotaInfo> {
   static override examples = [{ description: 'Show the quota.', command: '<%= config.bin %> quota info local/photos' }];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { admin, path: bucket } = await this.target(target);
     const found = await admin.quota(bucket).catch(failWith('Unable to get the bucket quota.'));
     const quota = found.size || found.quota;

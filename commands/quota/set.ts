@@ -19,7 +19,7 @@ export default class QuotaSet extends AdminCommand<typeof QuotaSet> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { size } = this.flags;
     if (size === undefined)
       throw new UsageError('The quota size is missing.', 'Specify it with --size, e.g. --size 64MiB.');

@@ -42,7 +42,7 @@ export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket, prefix } = await this.replicatedBucket(url, true, 'target');
     const { flags } = this;
     const remote = flags['remote-bucket'];

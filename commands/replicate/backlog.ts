@@ -22,7 +22,7 @@ export default class ReplicateBacklog extends ReplicationCommand<typeof Replicat
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket, prefix } = await this.replicatedBucket(url, true);
     const { full, arn, verbose, nodes } = this.flags;
     if (!full && (arn !== undefined || verbose)) throw new UsageError('--arn and --verbose require --full.');

@@ -14,7 +14,7 @@ export default class ReplicateExport extends ReplicationCommand<typeof Replicate
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url);
     const { getRules, rulesJson } = await loadReplicationRules();
     const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));

@@ -14,7 +14,7 @@ export default class ReplicateImport extends ReplicationCommand<typeof Replicate
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
     const { putRules, readRulesFile, rulesJson } = await loadReplicationRules();
     const rules = await readRulesFile('-');

@@ -16,7 +16,7 @@ export default class ReplicateList extends ReplicationCommand<typeof ReplicateLi
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url);
     const [{ getRules, ruleJson }, { ruleText }] = await Promise.all([loadReplicationRules(), loadReplicationView()]);
     const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));

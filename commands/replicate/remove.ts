@@ -19,7 +19,7 @@ export default class ReplicateRemove extends ReplicationCommand<typeof Replicate
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
     const { id = '', all, force } = this.flags;
     if (all !== force) throw new UsageError('--all and --force must be used together.');

@@ -16,7 +16,7 @@ export default class ReplicateStatus extends ReplicationCommand<typeof Replicate
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url);
     const [{ getRules }, { backlogLine, nodesText, statusText }] = await Promise.all([
       loadReplicationRules(),

@@ -37,7 +37,7 @@ export default class ReplicateUpdate extends ReplicationCommand<typeof Replicate
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket, prefix } = await this.replicatedBucket(url, true, 'target');
     const { id, state, priority, tags, replicate, sync, proxy, path, bandwidth } = this.flags;
     const { 'storage-class': storageClass, 'remote-bucket': remote, 'healthcheck-seconds': seconds } = this.flags;

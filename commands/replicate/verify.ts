@@ -29,7 +29,10 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     'in the backlog count as differences. Exit status: 0 no difference, 1 a difference or a failure, 130 interrupted.';
   static override args = {
     source: argument('ALIAS/BUCKET[/PREFIX], or the ALIAS of the old site'),
-    target: argument('ALIAS/BUCKET of the replica, required if the source is MinIO; or the ALIAS of the new site'),
+    target: argument(
+      'ALIAS/BUCKET of the replica, required if the source is MinIO; or the ALIAS of the new site',
+      'optional',
+    ),
   };
   static override flags = {
     bytes: Flags.boolean({ description: 'also read and compare the content' }),
@@ -50,7 +53,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
   ];
 
   async run(): Promise<void> {
-    const [source = '', target] = await this.given(1, 2);
+    const [source = '', target] = await this.given();
     if (target !== undefined && (this.flags.repair || this.flags['remote-bucket'] !== undefined))
       throw new UsageError(
         '--repair and --remote-bucket cannot be used with a second bucket or alias.',

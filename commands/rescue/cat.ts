@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { loadRescue } from '../../src/offline/index.js';
-import { EXIT_HELP, Failure, RescueCommand } from '../../src/view/index.js';
+import { argument, EXIT_HELP, Failure, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueCat extends RescueCommand<typeof RescueCat> {
   static override summary = 'Recover an object from offline drives and write it to standard output.';
@@ -11,7 +11,7 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
     'against the ETag; the command fails on a mismatch. Encrypted objects require MINIO_KMS_SECRET_KEY or ' +
     `MINIO_KMS_KES_* as set on the server, or --enc-c. The drives are not modified. ${EXIT_HELP}`;
   static override args = {
-    drive: Args.string({ description: 'drive directories, followed by BUCKET/KEY', ignoreStdin: true }),
+    drive: argument('drive directories, followed by BUCKET/KEY', 'list'),
   };
   static override flags = {
     ...RescueCommand.keyFlags,

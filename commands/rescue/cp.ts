@@ -1,7 +1,7 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { plural, UsageError } from '../../src/base/index.js';
 import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/index.js';
-import { EXIT, Failure, formatJsonTime, formatSize, RescueCommand } from '../../src/view/index.js';
+import { argument, EXIT, Failure, formatJsonTime, formatSize, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
   static override summary = 'Recover objects from offline drives to a directory or a server.';
@@ -22,10 +22,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
     'Exit status: 0 all objects recovered, 1 some objects are lost or could not be stored, 130 interrupted.';
   static override usage = 'rescue cp [FLAGS] DRIVE... BUCKET/PREFIX FOLDER|ALIAS[/BUCKET]';
   static override args = {
-    drive: Args.string({
-      description: 'drive directories, followed by BUCKET/PREFIX or /, followed by the destination',
-      ignoreStdin: true,
-    }),
+    drive: argument('drive directories, followed by BUCKET/PREFIX or /, followed by the destination', 'list'),
   };
   static override flags = {
     ...RescueCommand.keyFlags,

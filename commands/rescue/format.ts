@@ -1,6 +1,6 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { loadRescue, type FormatPlan } from '../../src/offline/index.js';
-import { renderTable, RescueCommand } from '../../src/view/index.js';
+import { argument, renderTable, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
   static override summary = 'Recover missing format.json files from the object metadata on offline drives.';
@@ -15,7 +15,7 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
     'recovers objects without writing to them.\n' +
     'Exit status: 0 done or nothing to do, 1 refused (nothing is written) or failed, 130 interrupted.';
   static override args = {
-    drive: Args.string({ description: 'drive directory; /data{1...4} expands to four drives', ignoreStdin: true }),
+    drive: argument('drive directory; /data{1...4} expands to four drives', 'list'),
   };
   static override flags = {
     'deployment-id': Flags.string({
@@ -32,7 +32,7 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
 
   async run(): Promise<void> {
     const { applyFormats, prepareFormats } = await loadRescue();
-    const plan = await prepareFormats(await this.given(1), this.flags['deployment-id']);
+    const plan = await prepareFormats(await this.given(), this.flags['deployment-id']);
     const unwritten = plan.drives.filter(({ isDone }) => !isDone);
     if (!this.flags.json) this.print(await this.#planText(plan));
     if (this.flags['dry-run'] || unwritten.length === 0) {

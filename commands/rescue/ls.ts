@@ -1,6 +1,7 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { loadRescue, type ObjectVersion, type RescuedKey } from '../../src/offline/index.js';
 import {
+  argument,
   EXIT_HELP,
   Failure,
   formatJsonTime,
@@ -16,7 +17,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
     'each: whole (healthy), degraded or lost.\n' +
     `The drives are not modified. ${EXIT_HELP}`;
   static override args = {
-    drive: Args.string({ description: 'drive directories, followed by BUCKET[/PREFIX]', ignoreStdin: true }),
+    drive: argument('drive directories, followed by BUCKET[/PREFIX]', 'list'),
   };
   static override flags = {
     versions: Flags.boolean({ description: 'list all versions, delete markers and leftovers of incomplete writes' }),
@@ -31,7 +32,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
 
   async run(): Promise<void> {
     const { bucketsOf, clientSize, latestOf, openRescue, rescuedKeys, tierAloneOf } = await loadRescue();
-    const words = await this.given(1);
+    const words = await this.given();
     const { drives, source } = await this.drivesAndSource(words);
     const rescue = await openRescue(drives);
     try {

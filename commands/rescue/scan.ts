@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { loadRescue, type ScanProblem } from '../../src/offline/index.js';
-import { EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/view/index.js';
+import { argument, EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/view/index.js';
 
 /** The most problems that the page shows. */
 const PAGE_PROBLEMS_MAX = 1000;
@@ -18,7 +18,7 @@ export default class RescueScan extends RescueCommand<typeof RescueScan> {
     'Exit status: 0 all versions are readable, 1 some versions are lost or a directory was not identified, 130 ' +
     'interrupted.';
   static override args = {
-    drive: Args.string({ description: 'drive directory; /data{1...4} expands to four drives', ignoreStdin: true }),
+    drive: argument('drive directory; /data{1...4} expands to four drives', 'list'),
   };
   static override flags = {
     deep: Flags.boolean({ description: 'verify all data against its bitrot checksums' }),
@@ -45,7 +45,7 @@ export default class RescueScan extends RescueCommand<typeof RescueScan> {
     const { openRescue, scanDrives } = await loadRescue();
     const view = await loadRescueView();
     const { flags } = this;
-    const rescue = await openRescue(await this.given(1));
+    const rescue = await openRescue(await this.given());
     try {
       const problems: ScanProblem[] = [];
       let problemCount = 0;

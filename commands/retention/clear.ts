@@ -38,7 +38,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     if (this.flags.default) return this.#clearDefault(target);
     const { putRetention } = await loadObjectLock();
     await this.forEachVersion(

@@ -37,7 +37,7 @@ export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { recursive, versions, rewind } = this.flags;
     const location = asBucket(this.location(target));
     if (this.flags.default || (location.key === '' && !recursive)) return this.#showDefault(location);

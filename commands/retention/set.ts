@@ -44,7 +44,7 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
   ];
 
   async run(): Promise<void> {
-    const [mode = '', validity = '', target = ''] = await this.given(3, 3);
+    const [mode = '', validity = '', target = ''] = await this.given();
     const { parseDefaultRetention, putRetention, retentionEnd } = await loadObjectLock();
     const wanted = parseDefaultRetention(mode, validity);
     if (this.flags.default) return this.#setDefault(target, wanted);

@@ -14,7 +14,7 @@ import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArgument
 export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
   static override summary = 'Generate presigned URLs for downloading objects.';
   static override description = `A presigned URL is valid for at most 7 days and appears in \`share list\` until it expires. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'share all objects under a prefix' }),
     expire: Flags.string({ char: 'E', description: 'validity period, at most 7d', default: '168h' }),
@@ -28,7 +28,7 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
   ];
 
   async run(): Promise<void> {
-    const targets = await this.given(1);
+    const targets = await this.given();
     const { parseExpiry, shareDownload } = await loadShare();
     const expiryMs = parseExpiry(this.flags.expire);
     const links = new ShareLinks(this.session.aliases.dir, 'download');

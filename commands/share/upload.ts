@@ -6,7 +6,7 @@ import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArgument
 export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
   static override summary = 'Generate presigned curl commands for uploading without credentials.';
   static override description = `A presigned command is valid for at most 7 days and appears in \`share list\` until it expires. ${EXIT_HELP}`;
-  static override args = targetArguments;
+  static override args = targetArguments();
   static override flags = {
     recursive: Flags.boolean({ char: 'r', description: 'allow uploads to any key under the prefix' }),
     expire: Flags.string({ char: 'E', description: 'validity period, at most 7d', default: '168h' }),
@@ -20,7 +20,7 @@ export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
   ];
 
   async run(): Promise<void> {
-    const targets = await this.given(1);
+    const targets = await this.given();
     const { parseExpiry, shareUpload } = await loadShare();
     const { recursive: isPrefix, expire, 'content-type': contentType } = this.flags;
     const expiryMs = parseExpiry(expire);

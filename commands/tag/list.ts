@@ -17,7 +17,7 @@ export default class TagList extends TagCommand<typeof TagList> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { tagsOf } = await loadTags();
     await this.each(target, { isChange: false, failure: 'Unable to fetch tags for' }, async (item, url) => {
       const tagset = await tagsOf(item);

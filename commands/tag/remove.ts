@@ -13,7 +13,7 @@ export default class TagRemove extends TagCommand<typeof TagRemove> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { setTags } = await loadTags();
     await this.each(target, { isChange: true, failure: 'Unable to remove tags for' }, async (item, name) => {
       await setTags(item, []);

@@ -25,7 +25,7 @@ export default class TagSet extends TagCommand<typeof TagSet> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', text = ''] = await this.given(2, 2);
+    const [target = '', text = ''] = await this.given();
     const { readTags, setTags } = await loadTags();
     const tags = readTags(text);
     await this.each(target, { isChange: true, failure: 'Failed to set tags for' }, async (item, name) => {

@@ -20,7 +20,7 @@ export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const excludedPrefixes = (this.flags['excluded-prefixes'] ?? '').split(',').filter((prefix) => prefix !== '');
     const excludesFolders = this.flags['exclude-folders'];

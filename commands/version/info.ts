@@ -17,7 +17,7 @@ export default class VersionInfo extends MtsCommand<typeof VersionInfo> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asBucket(this.location(target));
     const state = await s3.versioningState(bucket).catch(failWith('Unable to get versioning info.'));
     this.say(versioningObject('info', target, state), versioningText(target, state));

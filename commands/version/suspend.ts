@@ -9,7 +9,7 @@ export default class VersionSuspend extends MtsCommand<typeof VersionSuspend> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     await s3.setVersioning(bucket, 'Suspended').catch(failWith('Unable to suspend versioning.'));
     this.say(versioningObject('suspend', target), `${target} versioning is suspended`);

@@ -29,7 +29,8 @@ export { ACCESS_RULES, asBucket, asWholeBucket, bucketArgument } from './buckets
 export { refuseEmptyFlags } from './cli/empty-flags.js';
 export * from './buckets/event-flags.js';
 export { encryptionFlags, encryptionFrom, readKeyFlags } from './objects/encryption-flags.js';
-export { argument, MtsCommand, targetArguments } from './cli/command.js';
+export { argument, targetArguments } from './cli/positionals.js';
+export { MtsCommand } from './cli/command.js';
 export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './cli/exit-codes.js';
 export { convertSummary } from './drives/convert.js';
 export const loadProgress = () => import('./output/progress.js');

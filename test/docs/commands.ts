@@ -15,6 +15,13 @@ interface Flag {
   readonly multiple?: boolean;
 }
 
+interface Argument {
+  readonly name: string;
+  readonly description?: string;
+  readonly required?: boolean;
+  readonly multiple?: boolean;
+}
+
 interface Command {
   readonly id: string;
   readonly aliases: readonly string[];
@@ -23,7 +30,7 @@ interface Command {
   readonly description?: string;
   readonly usage?: string;
   readonly strict?: boolean;
-  readonly args: Readonly<Record<string, { readonly name: string; readonly description?: string }>>;
+  readonly args: Readonly<Record<string, Argument>>;
   readonly flags: Readonly<Record<string, Flag>>;
   readonly examples?: readonly (string | { readonly description: string; readonly command: string })[];
 }
@@ -82,9 +89,11 @@ function section(command: Command): string[] {
 
 function usageOf({ id, usage, args, strict }: Command): string {
   if (usage !== undefined) return `mts ${usage}`;
-  const names = Object.values(args).map(({ name }) => name.toUpperCase());
-  const more = strict === false && names.length === 1 ? '...' : '';
-  return [spaced(id), '[FLAGS]', ...names.map((name) => `[${name}${more}]`)].join(' ');
+  const names = Object.values(args).map(({ name, required, multiple }) => {
+    const shown = `${name.toUpperCase()}${multiple === true || strict === false ? '...' : ''}`;
+    return required === true ? shown : `[${shown}]`;
+  });
+  return [spaced(id), '[FLAGS]', ...names].join(' ');
 }
 
 /** Lines indented by two spaces become code blocks. */

@@ -16,7 +16,7 @@ export default class AdminAccesskeyCreate extends AdminCommand<typeof AdminAcces
     `key is shown only once. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('parent user of the access key; defaults to the current user'),
+    user: argument('parent user of the access key; defaults to the current user', 'optional'),
   };
   static override flags = newAccessKeyFlags;
   static override examples = [
@@ -31,7 +31,7 @@ export default class AdminAccesskeyCreate extends AdminCommand<typeof AdminAcces
   ];
 
   async run(): Promise<void> {
-    const [target = '', targetUser] = await this.givenNonEmpty(1, 2);
+    const [target = '', targetUser] = await this.givenNonEmpty();
     const { accessKeys } = await this.identities(target);
     const key = await newAccessKey(this.flags);
     const made = await accessKeys.create({ ...key, targetUser }).catch(failWith('Unable to add the access key.'));

@@ -16,7 +16,7 @@ export default class AdminAccesskeyEnable extends AdminCommand<typeof AdminAcces
   ];
 
   async run(): Promise<void> {
-    const [target = '', key = ''] = await this.given(2, 2);
+    const [target = '', key = ''] = await this.given();
     const { accessKeys } = await this.identities(target);
     await accessKeys.edit(key, { newStatus: 'on' }).catch(failWith('Unable to enable the access key.'));
     this.say({ status: 'success', accessKey: key }, `Successfully enabled access key \`${key}\`.`);

@@ -13,7 +13,7 @@ export default class AdminAccesskeyInfo extends AdminCommand<typeof AdminAccessk
   static override aliases = ['idp:ldap:accesskey:info', 'idp:openid:accesskey:info'];
   static override args = {
     target: argument('ALIAS'),
-    key: argument('one or more access keys'),
+    key: argument('one or more access keys', 'list'),
   };
   static override examples = [
     {
@@ -23,7 +23,7 @@ export default class AdminAccesskeyInfo extends AdminCommand<typeof AdminAccessk
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...keys] = await this.given(2);
+    const [target = '', ...keys] = await this.given();
     const { accessKeys } = await this.identities(target);
     for (const key of keys) {
       const info = await accessKeys.info(key).catch(failWith(`Unable to get info for access key \`${key}\`.`));

@@ -16,7 +16,7 @@ export default class AdminAccesskeyList extends AdminCommand<typeof AdminAccessk
   static override hiddenAliases = ['admin:accesskey:ls'];
   static override args = {
     target: argument('ALIAS'),
-    user: argument('list access keys of these users only'),
+    user: argument('list access keys of these users only', 'optional list'),
   };
   static override flags = keyListFlags;
   static override examples = [
@@ -25,7 +25,7 @@ export default class AdminAccesskeyList extends AdminCommand<typeof AdminAccessk
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...names] = await this.given(1);
+    const [target = '', ...names] = await this.given();
     const { accessKeys } = await this.identities(target);
     const keys = await accessKeys.list(...keyChoice(names, this.flags)).catch(failWith('Unable to list access keys.'));
     for (const [user, ofUser] of Object.entries(keys).sort(byName))

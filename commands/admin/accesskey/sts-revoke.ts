@@ -16,7 +16,7 @@ export default class AdminAccesskeyStsRevoke extends AdminCommand<typeof AdminAc
     `affected. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('user whose credentials to revoke; omit with --self'),
+    user: argument('user whose credentials to revoke; omit with --self', 'optional'),
   };
   static override flags = revokeFlags;
   static override examples = [
@@ -27,7 +27,7 @@ export default class AdminAccesskeyStsRevoke extends AdminCommand<typeof AdminAc
   ];
 
   async run(): Promise<void> {
-    const [target = '', user] = await this.givenNonEmpty(1, 2);
+    const [target = '', user] = await this.givenNonEmpty();
     const tokenType = revokedType(user, this.flags);
     const { accessKeys } = await this.identities(target);
     await accessKeys.revokeTemporary(user, tokenType).catch(failWith('Unable to revoke temporary credentials.'));

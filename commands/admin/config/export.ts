@@ -14,7 +14,7 @@ export default class AdminConfigExport extends SettingsCommand<typeof AdminConfi
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const configuration = await this.configuration(alias);
     const text = await configuration.export().catch(failWith('Unable to get the settings.'));
     this.say({ status: 'success', value: Buffer.from(text).toString('base64') }, text.trimEnd());

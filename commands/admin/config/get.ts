@@ -8,7 +8,7 @@ export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGe
     `the stored setting. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    subsystem: argument('SUBSYSTEM or SUBSYSTEM:NAME; omit to list the available subsystems'),
+    subsystem: argument('SUBSYSTEM or SUBSYSTEM:NAME; omit to list the available subsystems', 'optional'),
   };
   static override examples = [
     { description: 'List the configuration subsystems.', command: '<%= config.bin %> admin config get local' },
@@ -20,7 +20,7 @@ export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGe
   ];
 
   async run(): Promise<void> {
-    const [alias = '', subsystem] = await this.given(1, 2);
+    const [alias = '', subsystem] = await this.given();
     if (subsystem === undefined) return this.describe(alias, [], false);
     const configuration = await this.configuration(alias);
     const text = await configuration.get(subsystem).catch(failWith(`Unable to get the settings of ${subsystem}.`));

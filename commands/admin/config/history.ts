@@ -15,7 +15,7 @@ export default class AdminConfigHistory extends SettingsCommand<typeof AdminConf
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const configuration = await this.configuration(alias);
     if (this.flags.clear) {
       await configuration.clearHistory().catch(failWith('Unable to clear the configuration history.'));

@@ -15,7 +15,7 @@ export default class AdminConfigImport extends SettingsCommand<typeof AdminConfi
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const configuration = await this.configuration(alias);
     const { readDocumentFile } = await loadDocumentFile();
     const applied = await configuration

@@ -7,8 +7,8 @@ export default class AdminConfigReset extends SettingsCommand<typeof AdminConfig
   static override description = `Resetting a named target removes it. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target'),
-    keys: argument('one or more keys to reset; omit to reset all keys'),
+    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target', 'optional'),
+    keys: argument('one or more keys to reset; omit to reset all keys', 'optional list'),
   };
   static override flags = {
     env: Flags.boolean({ description: 'list the available settings by their environment variable names' }),
@@ -20,7 +20,7 @@ export default class AdminConfigReset extends SettingsCommand<typeof AdminConfig
   ];
 
   async run(): Promise<void> {
-    const [alias = '', ...words] = await this.givenNonEmpty(1);
+    const [alias = '', ...words] = await this.givenNonEmpty();
     if (words.length === 0) return this.describe(alias, [], this.flags.env);
     const value = words.find((word) => word.includes('='));
     if (value !== undefined)

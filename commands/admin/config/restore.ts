@@ -15,7 +15,7 @@ export default class AdminConfigRestore extends SettingsCommand<typeof AdminConf
   ];
 
   async run(): Promise<void> {
-    const [alias = '', restoreID = ''] = await this.given(2, 2);
+    const [alias = '', restoreID = ''] = await this.given();
     const configuration = await this.configuration(alias);
     const applied = await configuration.restore(restoreID).catch(failWith('Unable to restore the settings.'));
     this.sayApplied(

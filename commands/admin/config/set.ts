@@ -6,8 +6,8 @@ export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSe
   static override description = `Without KEY=VALUE, lists the available settings. Settings that you do not specify are unchanged. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target'),
-    settings: argument('one or more KEY=VALUE pairs'),
+    subsystem: argument('SUBSYSTEM, or SUBSYSTEM:NAME for a named target', 'optional'),
+    settings: argument('one or more KEY=VALUE pairs', 'optional list'),
   };
   static override flags = {
     ...settingsFileFlags,
@@ -27,7 +27,7 @@ export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSe
   ];
 
   async run(): Promise<void> {
-    const [alias = '', ...words] = await this.given(1);
+    const [alias = '', ...words] = await this.given();
     const { file, env } = this.flags;
     const text = [...words, ...(file === undefined ? [] : linesOf(file))].join(' ');
     if (!text.includes('=')) return this.describe(alias, words, env);

@@ -7,7 +7,7 @@ export default class AdminDecommissionCancel extends PoolsCommand<typeof AdminDe
   static override description =
     'Objects that were moved stay where they are. On mts, the pool takes new objects again. Without a pool, the ' +
     `command lists the decommissions that can be canceled. ${EXIT_HELP}`;
-  static override args = poolArguments;
+  static override args = poolArguments('optional');
   static override examples = [
     {
       description: 'Cancel a decommission.',
@@ -16,7 +16,7 @@ export default class AdminDecommissionCancel extends PoolsCommand<typeof AdminDe
   ];
 
   async run(): Promise<void> {
-    const [alias = '', pool] = await this.given(1, 2);
+    const [alias = '', pool] = await this.given();
     if (pool !== undefined) {
       await this.pools(alias, 'Unable to cancel the decommission.', (client) => client.cancelDecommission(pool));
       return this.say({ status: 'success', pool }, `Decommission canceled for \`${pool}\`.`);

@@ -6,7 +6,7 @@ export default class AdminDecommissionStart extends PoolsCommand<typeof AdminDec
   static override description =
     'The pool takes no new objects from then on, and clients can keep reading and writing. Separate several pools with ' +
     `commas. With --dry-run, the command fails if the data would not fit. ${EXIT_HELP}`;
-  static override args = poolArguments;
+  static override args = poolArguments('one');
   static override flags = dryRunFlag;
   static override examples = [
     {
@@ -20,7 +20,7 @@ export default class AdminDecommissionStart extends PoolsCommand<typeof AdminDec
   ];
 
   async run(): Promise<void> {
-    const [alias = '', pool = ''] = await this.given(2, 2);
+    const [alias = '', pool = ''] = await this.given();
     if (this.flags['dry-run'])
       return this.sayPlan(
         await this.pools(alias, 'Unable to plan the decommission.', (it) => it.planDecommission(pool)),

@@ -4,7 +4,7 @@ export default class AdminDecommissionStatus extends PoolsCommand<typeof AdminDe
   static override hiddenAliases = ['admin:decom:status'];
   static override summary = 'Show the pools, or the progress of the decommission of one.';
   static override description = `For one pool, an mts server also lists the objects that could not be moved. ${EXIT_HELP}`;
-  static override args = poolArguments;
+  static override args = poolArguments('optional');
   static override examples = [
     { description: 'List the pools.', command: '<%= config.bin %> admin decommission status local' },
     {
@@ -14,7 +14,7 @@ export default class AdminDecommissionStatus extends PoolsCommand<typeof AdminDe
   ];
 
   async run(): Promise<void> {
-    const [alias = '', name] = await this.given(1, 2);
+    const [alias = '', name] = await this.given();
     const view = await this.loadView();
     if (name === undefined) {
       const pools = await this.pools(alias, 'Unable to get the status of the pools.', (client) => client.list());

@@ -6,7 +6,7 @@ export default class AdminGroupAdd extends AdminCommand<typeof AdminGroupAdd> {
   static override args = {
     target: argument('ALIAS'),
     group: argument('group name'),
-    user: argument('one or more users'),
+    user: argument('one or more users', 'list'),
   };
   static override examples = [
     {
@@ -20,7 +20,7 @@ export default class AdminGroupAdd extends AdminCommand<typeof AdminGroupAdd> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', group = '', ...members] = await this.given(3);
+    const [target = '', group = '', ...members] = await this.given();
     const { groups } = await this.identities(target);
     await groups.add(group, members).catch(failWith('Unable to add members to the group.'));
     this.say(

@@ -12,7 +12,7 @@ export default class AdminGroupDisable extends AdminCommand<typeof AdminGroupDis
   ];
 
   async run(): Promise<void> {
-    const [target = '', group = ''] = await this.given(2, 2);
+    const [target = '', group = ''] = await this.given();
     const { groups } = await this.identities(target);
     await groups.setStatus(group, 'disabled').catch(failWith('Unable to disable the group.'));
     this.say(

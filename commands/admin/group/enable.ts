@@ -12,7 +12,7 @@ export default class AdminGroupEnable extends AdminCommand<typeof AdminGroupEnab
   ];
 
   async run(): Promise<void> {
-    const [target = '', group = ''] = await this.given(2, 2);
+    const [target = '', group = ''] = await this.given();
     const { groups } = await this.identities(target);
     await groups.setStatus(group, 'enabled').catch(failWith('Unable to enable the group.'));
     this.say(

@@ -12,7 +12,7 @@ export default class AdminGroupInfo extends AdminCommand<typeof AdminGroupInfo> 
   ];
 
   async run(): Promise<void> {
-    const [target = '', group = ''] = await this.given(2, 2);
+    const [target = '', group = ''] = await this.given();
     const { groups } = await this.identities(target);
     const info = await groups.info(group).catch(failWith('Unable to fetch group info.'));
     this.say(groupObject(info), groupBlock(info));

@@ -10,7 +10,7 @@ export default class AdminGroupList extends AdminCommand<typeof AdminGroupList> 
   static override examples = [{ description: 'List all groups.', command: '<%= config.bin %> admin group list local' }];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { groups } = await this.identities(target);
     const names = await groups.list().catch(failWith('Unable to list groups.'));
     this.say({ status: 'success', ...(names.length > 0 && { groups: names }) }, names.join('\n'));

@@ -9,7 +9,7 @@ export default class AdminGroupRemove extends AdminCommand<typeof AdminGroupRemo
   static override args = {
     target: argument('ALIAS'),
     group: argument('group name'),
-    user: argument('users to remove; omit to remove the group itself'),
+    user: argument('users to remove; omit to remove the group itself', 'optional list'),
   };
   static override examples = [
     { description: 'Remove one member.', command: '<%= config.bin %> admin group remove local staff bob' },
@@ -17,7 +17,7 @@ export default class AdminGroupRemove extends AdminCommand<typeof AdminGroupRemo
   ];
 
   async run(): Promise<void> {
-    const [target = '', group = '', ...members] = await this.given(2);
+    const [target = '', group = '', ...members] = await this.given();
     const { groups } = await this.identities(target);
     await groups.remove(group, members).catch(async (error: unknown) => {
       throw new Failure('Unable to remove from the group.', await this.#explained(error, groups, group));

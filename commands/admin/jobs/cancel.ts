@@ -11,7 +11,7 @@ export default class AdminJobsCancel extends JobsCommand<typeof AdminJobsCancel>
   ];
 
   async run(): Promise<void> {
-    const [alias = '', id = ''] = await this.given(2, 2);
+    const [alias = '', id = ''] = await this.given();
     const job = await (await this.jobs(alias)).cancel(id).catch((error: unknown) => {
       throw new Failure('Unable to cancel the job.', error);
     });

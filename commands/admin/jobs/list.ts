@@ -1,5 +1,4 @@
-import { Args } from '@oclif/core';
-import { EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
 
 export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
   static override summary = 'List background jobs with their progress.';
@@ -7,11 +6,11 @@ export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
     'Lists the scanner, drive rebuilds, and running and recent jobs such as decommission, rebalance and batch jobs. ' +
     `On a MinIO server it lists drive healing, decommission, rebalance and batch jobs. ${EXIT_HELP}`;
   static override aliases = ['admin:jobs:ls'];
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override examples = [{ description: 'List all jobs.', command: '<%= config.bin %> admin jobs list local' }];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const jobs = await (await this.jobs(alias)).list(this.signal).catch((error: unknown) => {
       throw new Failure('Unable to list the jobs.', error);
     });

@@ -11,7 +11,7 @@ export default class AdminJobsResume extends JobsCommand<typeof AdminJobsResume>
   ];
 
   async run(): Promise<void> {
-    const [alias = '', id = ''] = await this.given(2, 2);
+    const [alias = '', id = ''] = await this.given();
     const job = await (await this.jobs(alias)).resume(id).catch((error: unknown) => {
       throw new Failure('Unable to resume the job.', error);
     });

@@ -21,7 +21,7 @@ export default class AdminJobsStatus extends JobsCommand<typeof AdminJobsStatus>
   ];
 
   async run(): Promise<void> {
-    const [alias = '', id = ''] = await this.given(2, 2);
+    const [alias = '', id = ''] = await this.given();
     const client = await this.jobs(alias);
     const read = (): Promise<JobDetails> =>
       client.status(id, this.signal).catch((error: unknown) => {

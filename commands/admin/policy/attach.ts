@@ -14,7 +14,7 @@ export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAt
   static override description = `Policies that are already attached remain attached. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    policy: argument('one or more policies'),
+    policy: argument('one or more policies', 'list'),
   };
   static override flags = holderFlags;
   static override examples = [
@@ -29,7 +29,7 @@ export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAt
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...names] = await this.given(2);
+    const [target = '', ...names] = await this.given();
     const holder = policyHolder(this.flags);
     const { policies } = await this.identities(target);
     const change = await policies.attach(names, holder).catch(failWith('Unable to attach the policy.'));

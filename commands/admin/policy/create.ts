@@ -18,7 +18,7 @@ export default class AdminPolicyCreate extends AdminCommand<typeof AdminPolicyCr
   ];
 
   async run(): Promise<void> {
-    const [target = '', policy = '', file = ''] = await this.given(3, 3);
+    const [target = '', policy = '', file = ''] = await this.given();
     const { policies } = await this.identities(target);
     const { readPolicyFile } = await loadPolicyFile();
     await policies.create(policy, await readPolicyFile(file)).catch(failWith('Unable to create the policy.'));

@@ -14,7 +14,7 @@ export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDe
   static override description = EXIT_HELP;
   static override args = {
     target: argument('ALIAS'),
-    policy: argument('one or more policies'),
+    policy: argument('one or more policies', 'list'),
   };
   static override flags = holderFlags;
   static override examples = [
@@ -25,7 +25,7 @@ export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDe
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...names] = await this.given(2);
+    const [target = '', ...names] = await this.given();
     const holder = policyHolder(this.flags);
     const { policies } = await this.identities(target);
     const change = await policies.detach(names, holder).catch(failWith('Unable to detach the policy.'));

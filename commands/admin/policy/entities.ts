@@ -19,7 +19,7 @@ export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicy
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { policies } = await this.identities(target);
     const result = await policies.entities(this.flags).catch(failWith('Unable to fetch policy attachments.'));
     this.say({ status: 'success', result }, entitiesText(result));

@@ -17,7 +17,7 @@ export default class AdminPolicyInfo extends AdminCommand<typeof AdminPolicyInfo
   ];
 
   async run(): Promise<void> {
-    const [target = '', policy = ''] = await this.given(2, 2);
+    const [target = '', policy = ''] = await this.given();
     const { policies } = await this.identities(target);
     const policyInfo = await policies.info(policy).catch(failWith('Unable to fetch the policy.'));
     const { 'policy-file': file } = this.flags;

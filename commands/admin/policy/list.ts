@@ -12,7 +12,7 @@ export default class AdminPolicyList extends AdminCommand<typeof AdminPolicyList
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { policies } = await this.identities(target);
     for (const policy of await policies.list().catch(failWith('Unable to list policies.')))
       this.say({ status: 'success', policy, policyInfo: { PolicyName: '', Policy: null }, isGroup: false }, policy);

@@ -15,7 +15,7 @@ export default class AdminPolicyRemove extends AdminCommand<typeof AdminPolicyRe
   ];
 
   async run(): Promise<void> {
-    const [target = '', policy = ''] = await this.given(2, 2);
+    const [target = '', policy = ''] = await this.given();
     const { policies } = await this.identities(target);
     await policies.remove(policy).catch(async (error: unknown) => {
       throw new Failure('Unable to remove the policy.', await this.#explained(error, policies, policy));

@@ -31,7 +31,7 @@ export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPr
   ];
 
   async run(): Promise<void> {
-    const [text = '', type] = await this.given(1, 2);
+    const [text = '', type] = await this.given();
     const choice = chooseMetrics(type, this.flags);
     const { admin } = await this.target(text);
     if (!this.flags.public) await admin.s3.refreshCredentials();

@@ -22,7 +22,7 @@ export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPro
   ];
 
   async run(): Promise<void> {
-    const [text = '', type] = await this.given(1, 2);
+    const [text = '', type] = await this.given();
     const { endpoint } = chooseMetrics(type, this.flags);
     const { admin } = await this.target(text);
     const metrics = await admin.metrics(endpoint, this.signal).catch((error: unknown) => {

@@ -1,11 +1,11 @@
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import { parseDurationMs, plural, UsageError } from '../../../src/base/index.js';
-import { AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {
   static override summary = 'Permanently delete the object versions in the quarantine.';
   static override description = `Prompts for confirmation unless you specify --yes. ${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override flags = {
     'older-than': Flags.string({
       default: '0s',
@@ -21,7 +21,7 @@ export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuara
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { admin, alias, path } = await this.target(text);
     if (path !== '')
       throw new UsageError(

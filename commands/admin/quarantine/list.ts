@@ -1,5 +1,4 @@
-import { Args } from '@oclif/core';
-import { AdminCommand, EXIT_HELP, Failure, quarantineTable } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, quarantineTable } from '../../../src/view/index.js';
 
 export default class AdminQuarantineList extends AdminCommand<typeof AdminQuarantineList> {
   static override summary = 'List the object versions in the quarantine.';
@@ -7,13 +6,13 @@ export default class AdminQuarantineList extends AdminCommand<typeof AdminQuaran
     'When too few drives hold the data of an object version, healing moves the version to the quarantine instead ' +
     `of deleting it. ${EXIT_HELP}`;
   static override aliases = ['admin:quarantine:ls'];
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override examples = [
     { description: 'List quarantined versions.', command: '<%= config.bin %> admin quarantine list local' },
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { admin } = await this.target(text);
     const items = await admin.listQuarantine().catch((error: unknown) => {
       throw new Failure('Unable to list the quarantine.', error);

@@ -1,15 +1,15 @@
-import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/view/index.js';
+import { EXIT_HELP, PoolsCommand, argument } from '../../../src/view/index.js';
 
 export default class AdminRebalanceStop extends PoolsCommand<typeof AdminRebalanceStop> {
   static override summary = 'Stop a running rebalance.';
   static override description = `Objects that were moved stay where they are. ${EXIT_HELP}`;
-  static override args = { target: poolArguments.target };
+  static override args = { target: argument('ALIAS') };
   static override examples = [
     { description: 'Stop a rebalance.', command: '<%= config.bin %> admin rebalance stop local' },
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     await this.pools(alias, 'Unable to stop the rebalance.', (client) => client.stopRebalance());
     this.say({ status: 'success', url: alias }, `Rebalance stopped for ${alias}`);
   }

@@ -7,7 +7,7 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   static override description =
     'List all sites, including the existing ones. Only the first may have buckets. The sites reach each other ' +
     `at the URLs of these aliases, and take their names. ${EXIT_HELP}`;
-  static override args = { aliases: argument('ALIAS1 ALIAS2 [ALIAS3...]') };
+  static override args = { aliases: argument('ALIAS1 ALIAS2 [ALIAS3...]', 'list') };
   static override flags = {
     'replicate-ilm-expiry': Flags.boolean({ description: 'also replicate lifecycle expiration rules' }),
     force: Flags.boolean({ description: 'merge sites that already have buckets; the first site must run mts' }),

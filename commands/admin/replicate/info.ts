@@ -9,7 +9,7 @@ export default class AdminReplicateInfo extends ReplicationCommand<typeof AdminR
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const admin = await this.site(alias);
     const { NOT_ENABLED, sitesTable } = await loadReplicationView();
     const info = await admin.sites().catch(failWith('Unable to get site replication info.'));

@@ -8,7 +8,7 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
     'A removed site keeps its buckets, objects and users. It does not have to be online. Changes that it has ' +
     `not received are no longer sent. ${EXIT_HELP}`;
   static override hiddenAliases = ['admin:replicate:rm'];
-  static override args = { alias: argument('ALIAS'), sites: argument('names of the sites to remove') };
+  static override args = { alias: argument('ALIAS'), sites: argument('names of the sites to remove', 'optional list') };
   static override flags = {
     all: Flags.boolean({ description: 'end site replication on all sites' }),
     force: Flags.boolean({ description: 'confirm the removal' }),
@@ -19,7 +19,7 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
   ];
 
   async run(): Promise<void> {
-    const [alias = '', ...names] = await this.given(1);
+    const [alias = '', ...names] = await this.given();
     const { all, force } = this.flags;
     if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
     if (!force) throw new UsageError('Removing sites requires --force.');

@@ -34,7 +34,7 @@ export default class AdminReplicateStatus extends ReplicationCommand<typeof Admi
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const admin = await this.site(alias);
     const { SITE_SECTIONS, sitesStatusText, uncomparedSites } = await loadReplicationView();
     const [one, ...others] = SITE_SECTIONS.filter(({ entity }) => this.flags[entity] !== undefined);

@@ -31,7 +31,7 @@ export default class AdminReplicateUpdate extends ReplicationCommand<typeof Admi
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const admin = await this.site(alias);
     const { 'deployment-id': deploymentID = '', endpoint = '', mode, 'bucket-bandwidth': bandwidth } = this.flags;
     const { 'enable-ilm-expiry-replication': enables, 'disable-ilm-expiry-replication': disables } = this.flags;

@@ -19,8 +19,8 @@ export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> 
     `current root user. The command is idempotent. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS with the current root credentials'),
-    user: argument('previous root access key'),
-    secret: argument('secret key; if omitted, it is prompted for or read from standard input'),
+    user: argument('previous root access key', 'optional'),
+    secret: argument('secret key; if omitted, it is prompted for or read from standard input', 'optional'),
   };
   static override flags = { 'secret-key-file': secretFlags['secret-key-file'] };
   static override examples = [
@@ -31,7 +31,7 @@ export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> 
   ];
 
   async run(): Promise<void> {
-    const [target = '', user, typed] = await this.given(1, 3);
+    const [target = '', user, typed] = await this.given();
     const { users } = await this.identities(target);
     const secret = await givenSecret({ ...this.flags, 'secret-key': typed });
     const questions = [

@@ -1,5 +1,5 @@
-import { Args, Flags } from '@oclif/core';
-import { EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
+import { Flags } from '@oclif/core';
+import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
 
 export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerStatus> {
   static override summary = "Show the scanner's activity.";
@@ -7,7 +7,7 @@ export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerS
     'Shows the current scan cycle and the objects scanned by all nodes. On an mts server, `admin jobs status ALIAS ' +
     `scanner\` adds the progress of each erasure set. ${EXIT_HELP}`;
   static override aliases = ['admin:scanner:info'];
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override flags = {
     n: Flags.integer({ char: 'n', default: 1, min: 0, description: 'number of samples; 0 to continue until Ctrl-C' }),
     interval: Flags.integer({ default: 3, min: 1, description: 'seconds between samples' }),
@@ -20,7 +20,7 @@ export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerS
   ];
 
   async run(): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const { n: count, interval: intervalSeconds, nodes = '' } = this.flags;
     const client = await this.jobs(alias);
     const { scannerText } = await this.loadView();

@@ -1,12 +1,11 @@
-import { Args } from '@oclif/core';
-import { AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
 
 export default class AdminServiceFreeze extends AdminCommand<typeof AdminServiceFreeze> {
   static override summary = 'Freeze S3 requests on a cluster.';
   static override description =
     'S3 requests block until you run `admin service unfreeze` or the client times out. Admin API requests are ' +
     `not affected. ${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override examples = [
     {
       description: 'Pause S3 requests during maintenance.',
@@ -15,7 +14,7 @@ export default class AdminServiceFreeze extends AdminCommand<typeof AdminService
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { admin, alias } = await this.target(text);
     await admin.service('freeze', false).catch((error: unknown) => {
       throw new Failure('Unable to freeze the server.', error);

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Args, Flags } from '@oclif/core';
+import { Flags } from '@oclif/core';
 import type { Admin, ServiceResult } from '../../../src/client/index.js';
-import { AdminCommand, EXIT_HELP, Failure, restartObject, restartText } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, restartObject, restartText } from '../../../src/view/index.js';
 
 const POLL_MS = 200;
 /** A server that is not back by then needs an operator's attention. */
@@ -10,7 +10,7 @@ const RETURN_LIMIT_MS = 120_000;
 export default class AdminServiceRestart extends AdminCommand<typeof AdminServiceRestart> {
   static override summary = 'Restart all servers in a cluster.';
   static override description = `In-flight requests complete first. The command waits until the server responds again. ${EXIT_HELP}`;
-  static override args = { target: Args.string({ description: 'ALIAS', ignoreStdin: true }) };
+  static override args = { target: argument('ALIAS') };
   static override flags = {
     'dry-run': Flags.boolean({ description: 'check that the servers are reachable without restarting them' }),
     wait: Flags.boolean({ char: 'w', hidden: true }),
@@ -20,7 +20,7 @@ export default class AdminServiceRestart extends AdminCommand<typeof AdminServic
   ];
 
   async run(): Promise<void> {
-    const [text = ''] = await this.given(1, 1);
+    const [text = ''] = await this.given();
     const { admin, alias } = await this.target(text);
     const startedMs = performance.now();
     const uptimeBefore = (await admin.info(this.signal).catch(() => undefined))?.servers?.[0]?.uptime ?? 0;

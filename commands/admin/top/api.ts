@@ -12,7 +12,7 @@ export default class AdminTopApi extends RowsCommand<typeof AdminTopApi> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const durationMs = this.durationMs(this.flags.duration);
     const [{ admin }, { topApis }] = await Promise.all([this.target(target), loadTop()]);
     await this.rows(

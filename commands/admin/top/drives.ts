@@ -10,7 +10,7 @@ export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const [{ admin }, { topDrives }] = await Promise.all([this.target(target), loadTop()]);
     await this.rows(
       topDrives(await admin.storageInfo(this.signal).catch(failWith('Unable to get the drive statistics.'))),

@@ -13,7 +13,7 @@ export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const diagnostics = await this.diagnostics(target);
     await this.rows(
       await diagnostics.locks(this.flags.count).catch(failWith('Unable to list the locks.')),

@@ -17,8 +17,8 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
     `\`admin policy attach\`. An existing user keeps their policies and groups. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('user name (access key)'),
-    secret: argument('secret key; if omitted, it is prompted for or read from standard input'),
+    user: argument('user name (access key)', 'optional'),
+    secret: argument('secret key; if omitted, it is prompted for or read from standard input', 'optional'),
   };
   static override flags = { 'secret-key-file': secretFlags['secret-key-file'] };
   static override examples = [
@@ -33,7 +33,7 @@ export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...given] = await this.given(1, 3);
+    const [target = '', ...given] = await this.given();
     const { users } = await this.identities(target);
     const [accessKey = '', secretKey = ''] = await this.#keys(given);
     await users.add(accessKey, secretKey).catch(failWith('Unable to add the user.'));

@@ -12,7 +12,7 @@ export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', user = ''] = await this.given(2, 2);
+    const [target = '', user = ''] = await this.given();
     const { users, groups } = await this.identities(target);
     const info = await users.info(user).catch(failWith('Unable to get user info.'));
     const policies = this.flags.json ? await groups.policies(info.memberOf ?? []) : new Map();

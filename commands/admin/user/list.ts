@@ -12,7 +12,7 @@ export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
   static override examples = [{ description: 'List all users.', command: '<%= config.bin %> admin user list local' }];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { users, groups } = await this.identities(target);
     const all = Object.entries(await users.list().catch(failWith('Unable to list users.'))).sort(byName);
     const policies = this.flags.json

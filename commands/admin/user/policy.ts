@@ -12,7 +12,7 @@ export default class AdminUserPolicy extends AdminCommand<typeof AdminUserPolicy
   ];
 
   async run(): Promise<void> {
-    const [target = '', user = ''] = await this.given(2, 2);
+    const [target = '', user = ''] = await this.given();
     const { users, policies } = await this.identities(target);
     const { policyName = '' } = await users.info(user).catch(failWith('Unable to get user info.'));
     const names = policyName.split(',').filter((name) => name !== '');

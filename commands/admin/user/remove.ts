@@ -19,7 +19,7 @@ export default class AdminUserRemove extends AdminCommand<typeof AdminUserRemove
   ];
 
   async run(): Promise<void> {
-    const [target = '', user = ''] = await this.given(2, 2);
+    const [target = '', user = ''] = await this.given();
     const { users, accessKeys } = await this.identities(target);
     const keys = await accessKeys.ofUser(user).catch(() => []);
     await users.remove(user).catch(failWith(`Unable to remove \`${user}\`.`));

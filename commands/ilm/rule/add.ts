@@ -31,7 +31,7 @@ export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     refuseEmptyFlags(this.flags, ['prefix', 'tags']);
     const { s3, bucket, key } = asBucket(this.location(target, 'target'));
     const { getLifecycle, putLifecycle, newRule } = await loadLifecycle();

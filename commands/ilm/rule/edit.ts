@@ -30,7 +30,7 @@ export default class IlmRuleEdit extends MtsCommand<typeof IlmRuleEdit> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket, key } = asBucket(this.location(target, 'target'));
     const { id, enable, disable } = this.flags;
     if (enable && disable) throw new UsageError('--enable and --disable are mutually exclusive.');

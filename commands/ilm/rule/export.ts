@@ -15,7 +15,7 @@ export default class IlmRuleExport extends MtsCommand<typeof IlmRuleExport> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asBucket(this.location(target));
     const { getLifecycle, lifecycleJson } = await loadLifecycle();
     const { updatedAt, ...lifecycle } = await getLifecycle(s3, bucket).catch(

@@ -15,7 +15,7 @@ export default class IlmRuleImport extends MtsCommand<typeof IlmRuleImport> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { readLifecycleFile, putLifecycle } = await loadLifecycle();
     const lifecycle = await readLifecycleFile('-');

@@ -31,7 +31,7 @@ export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const location = asBucket(this.location(target));
     const { due, expiry, transition } = this.flags;
     if (expiry && transition) throw new UsageError('--expiry and --transition are mutually exclusive.');

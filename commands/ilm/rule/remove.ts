@@ -22,7 +22,7 @@ export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { id = '', all, force } = this.flags;
     const { s3, bucket } = (all ? asWholeBucket : asBucket)(this.location(target, 'target'));
     if (all !== force) throw new UsageError('--all and --force must be used together.');

@@ -27,7 +27,7 @@ export default class IlmTierAdd extends TierCommand<typeof IlmTierAdd> {
   ];
 
   async run(): Promise<void> {
-    const [type = '', target = '', typed = ''] = await this.given(3, 3);
+    const [type = '', target = '', typed = ''] = await this.given();
     const name = this.tierName(typed).toUpperCase();
     const { bucket, prefix, region, 'storage-class': storageClass, force } = this.flags;
     const { endpoint = type === 's3' ? 'https://s3.amazonaws.com' : '' } = this.flags;

@@ -10,7 +10,7 @@ export default class IlmTierCheck extends TierCommand<typeof IlmTierCheck> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', name = ''] = await this.given(2, 2);
+    const [target = '', name = ''] = await this.given();
     const tiers = await this.tiers(target);
     await tiers.check(this.tierName(name)).catch(failWith('Unable to verify the remote tier.'));
     this.done(name, `Remote tier connectivity check for ${name} was successful`);

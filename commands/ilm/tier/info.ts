@@ -1,5 +1,6 @@
 import { sanitize } from '../../../src/base/index.js';
 import {
+  argument,
   EXIT_HELP,
   Failure,
   failWith,
@@ -12,14 +13,14 @@ import {
 export default class IlmTierInfo extends TierCommand<typeof IlmTierInfo> {
   static override summary = 'Show how much data each tier holds.';
   static override description = `The usage is that of the last scan cycle. STANDARD is the data on the drives. ${EXIT_HELP}`;
-  static override args = tierArguments;
+  static override args = { ...tierArguments, name: argument('tier name; omit for all tiers', 'optional') };
   static override examples = [
     { description: 'Show the usage of all tiers.', command: '<%= config.bin %> ilm tier info local' },
     { description: 'Show the usage of one tier.', command: '<%= config.bin %> ilm tier info local WARM' },
   ];
 
   async run(): Promise<void> {
-    const [target = '', name] = await this.given(1, 2);
+    const [target = '', name] = await this.given();
     const calls = await this.tiers(target);
     const failure = 'Unable to get the tier statistics.';
     const stats = await calls.stats().catch(failWith(failure));

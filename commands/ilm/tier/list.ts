@@ -11,7 +11,7 @@ export default class IlmTierList extends TierCommand<typeof IlmTierList> {
   static override examples = [{ description: 'List all tiers.', command: '<%= config.bin %> ilm tier ls local' }];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const tiers = await (await this.tiers(target)).list().catch(failWith('Unable to list the remote tiers.'));
     const rows = tiers.map((tier) => {
       const { Endpoint, Bucket, Prefix, Region, StorageClass } =

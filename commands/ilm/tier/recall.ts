@@ -11,7 +11,7 @@ export default class IlmTierRecall extends TierCommand<typeof IlmTierRecall> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', name = ''] = await this.given(2, 2);
+    const [target = '', name = ''] = await this.given();
     const tiers = await this.tiers(target);
     const id = await tiers.recall(this.tierName(name)).catch(failWith('Unable to recall the remote tier.'));
     this.say(

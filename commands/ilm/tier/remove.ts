@@ -16,7 +16,7 @@ export default class IlmTierRemove extends TierCommand<typeof IlmTierRemove> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', name = ''] = await this.given(2, 2);
+    const [target = '', name = ''] = await this.given();
     const { force, dangerous } = this.flags;
     if (force && !dangerous)
       throw new UsageError('--force makes the objects on the tier unreadable.', 'To confirm, add --dangerous.');

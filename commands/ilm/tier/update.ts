@@ -14,7 +14,7 @@ export default class IlmTierUpdate extends TierCommand<typeof IlmTierUpdate> {
   ];
 
   async run(): Promise<void> {
-    const [target = '', name = ''] = await this.given(2, 2);
+    const [target = '', name = ''] = await this.given();
     const keys = await this.tierKeys(this.flags);
     const tiers = await this.tiers(target);
     await tiers.setKeys(this.tierName(name), ...keys).catch(failWith('Unable to update the remote tier.'));

@@ -22,7 +22,7 @@ export default class ReplicateResyncStart extends ReplicationCommand<typeof Repl
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
     const { 'older-than': olderThan, 'remote-bucket': given } = this.flags;
     const olderThanMs = olderThan === undefined ? undefined : parseDurationMs(olderThan);

@@ -24,7 +24,7 @@ export default class ReplicateResyncStatus extends ReplicationCommand<typeof Rep
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const { admin, bucket } = await this.replicatedBucket(url);
     const arn = this.flags['remote-bucket'];
     if (arn !== undefined) await (await loadReplicationRules()).chosenArn(admin.s3, bucket, arn);

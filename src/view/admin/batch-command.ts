@@ -1,7 +1,7 @@
 /** What the `batch` commands share. */
 import type { Command } from '@oclif/core';
 import { isS3Error, loadBatchCalls, type BatchCalls, type BatchStatus } from '../../client/index.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 import { AdminCommand } from './admin-command.js';
 
 export const batchArguments = { target: argument('ALIAS'), id: argument('job ID from `batch start` or `batch list`') };

@@ -3,14 +3,15 @@ import { Flags, type Command } from '@oclif/core';
 
 import { plural, sanitize, UsageError } from '../../base/index.js';
 import type { DeadLetterEntry, DeadLetterPage, NodeFailure } from '../../client/index.js';
-import { argument, type FlagValues } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
+import { type FlagValues } from '../cli/command.js';
 import { Failure, failWith } from '../cli/failure.js';
 import { formatTime } from '../output/time.js';
 import { AdminCommand, type AdminTarget } from './admin-command.js';
 
 export const deadLetterArguments = {
   target: argument('ALIAS'),
-  arn: argument('limit the command to this target: an ARN, or NAME:TYPE such as main:audit_webhook'),
+  arn: argument('limit the command to this target: an ARN, or NAME:TYPE such as main:audit_webhook', 'optional'),
 };
 
 export const deadLetterFlags = {
@@ -60,7 +61,7 @@ export abstract class DeadLetterCommand<T extends typeof Command> extends AdminC
   }
 
   async #server(): Promise<{ readonly admin: AdminTarget['admin']; readonly arn: string }> {
-    const given = await this.given(1, 2);
+    const given = await this.given();
     const [text = '', arn = ''] = given;
     if (given[1] === '') throw new UsageError('The target is empty.', 'Omit it to select all targets.');
     const { admin, alias, path } = await this.target(text);

@@ -1,7 +1,7 @@
 /** The base of the commands about background jobs. */
 import type { Command } from '@oclif/core';
 import { loadAdmin, type JobsClient } from '../../client/index.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 import { AdminCommand } from './admin-command.js';
 import type * as view from './jobs.js';
 

@@ -1,16 +1,16 @@
 /** The base of the decommission and rebalance commands. */
-import { Flags, type Command } from '@oclif/core';
+import { Flags, type Command, type Interfaces } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { isS3Error, loadAdmin, type JobDetails, type MovePlan, type PoolsClient } from '../../client/index.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 import { Failure, failWith } from '../cli/failure.js';
 import { AdminCommand } from './admin-command.js';
 import type * as PoolsView from './pools.js';
 
-export const poolArguments = {
+export const poolArguments = (count: 'one' | 'optional'): Interfaces.ArgInput => ({
   target: argument('ALIAS'),
-  pool: argument("the pool's drive argument, exactly as the server was given it"),
-};
+  pool: argument("the pool's drive argument, exactly as the server was given it", count),
+});
 
 export const dryRunFlag = {
   'dry-run': Flags.boolean({ description: 'report what would move and whether it fits; change nothing' }),

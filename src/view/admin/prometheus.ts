@@ -3,7 +3,7 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { metricsPath, type MetricKind, type MetricsEndpoint } from '../../client/index.js';
 import type { MetricFamily } from '../../operations/index.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 
 const V2_TYPES: readonly MetricKind[] = ['cluster', 'node', 'bucket', 'resource'];
 const V3_TYPES = 'api audit cluster debug ilm logger notification replication scanner system'.split(' ');
@@ -12,7 +12,10 @@ const V3_BUCKET_TYPES = ['api', 'replication'];
 /** The alias and the metrics type. */
 export const metricArguments = {
   target: argument('ALIAS'),
-  kind: argument(`v2: cluster (default), node, bucket or resource; v3: ${V3_TYPES.join(', ')} (default: all)`),
+  kind: argument(
+    `v2: cluster (default), node, bucket or resource; v3: ${V3_TYPES.join(', ')} (default: all)`,
+    'optional',
+  ),
 };
 
 export const metricFlags = {

@@ -1,7 +1,7 @@
 /** Helpers for the anonymous access commands. */
 import { UsageError } from '../../base/index.js';
 import type { Access, Location, RemoteLocation } from '../../operations/index.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 
 export const bucketArgument = argument('ALIAS/BUCKET[/PREFIX]');
 

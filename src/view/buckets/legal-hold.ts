@@ -29,7 +29,7 @@ export function holdRow(location: RemoteLocation, version: NamedVersion, hold: L
 /** The base of the commands that set and clear legal holds. They differ only in the status and the verb. */
 export abstract class HoldCommand<T extends typeof Command> extends LockCommand<T> {
   protected async putHolds(flags: VersionFlags, status: 'ON' | 'OFF'): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { putLegalHold } = await loadObjectLock();
     const [verb, done] = status === 'ON' ? ['set', 'set'] : ['clear', 'cleared'];
     const named = this.location(target, 'target');

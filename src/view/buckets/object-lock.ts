@@ -9,7 +9,8 @@ import {
   type RemoteLocation,
 } from '../../operations/index.js';
 import { asBucket } from './anonymous.js';
-import { argument, MtsCommand, type FlagValues } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
+import { MtsCommand, type FlagValues } from '../cli/command.js';
 
 export const versionFlags = {
   recursive: Flags.boolean({ char: 'r', description: 'apply to all objects under a prefix' }),

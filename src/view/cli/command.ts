@@ -3,10 +3,11 @@
  * line with --json), failures, exit codes and Ctrl-C.
  */
 import { setMaxListeners } from 'node:events';
-import { Args, Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
+import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
 import { lastValues, lenient, spellBooleans, UsageError, withLimit } from '../../base/index.js';
 import type { Encryption } from '../../client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
+import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
@@ -71,18 +72,8 @@ type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalF
 /** The parsed values of a set of flags. */
 export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.InferredFlags<T>, 'json'>;
 
-/** An argument as the help shows it. */
-export const argument = (description: string) => Args.string({ description, ignoreStdin: true });
-
-/** The one argument of commands that take any number of locations. */
-export const targetArguments = {
-  target: argument('ALIAS/BUCKET/PREFIX, or a local path'),
-};
-
 export abstract class MtsCommand<T extends typeof Command> extends Command {
   static override baseFlags = globalFlags;
-  /** Arguments are counted by `given`, which prints the help as mc does. */
-  static override strict = false;
 
   protected flags!: FlagsOf<T>;
   /** Describes standard output. */
@@ -107,8 +98,9 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     setMaxListeners(0, this.signal);
     const flags = this.ctor.flags ?? {};
     const all = { ...globalFlags, ...flags };
+    // Arguments are counted by `given`, which prints the help as mc does.
     const parsed = await this.parse(
-      { flags: lenient(flags), baseFlags: lenient(globalFlags), args: this.ctor.args, strict: false },
+      { flags: lenient(flags), baseFlags: lenient(globalFlags), strict: false },
       spellBooleans(this.argv, all),
     ).catch((error: unknown) => {
       refuseUnsupportedFlags(this.words, this.argv);
@@ -137,8 +129,9 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 
-  /** Returns the arguments. Shows the help and fails if there are fewer than `least` or more than `most`. */
-  protected async given(least: number, most = Infinity): Promise<string[]> {
+  /** Returns the arguments. Shows the help and fails if their number is outside the limits, by default those of `args`. */
+  protected async given(...limits: [least?: number, most?: number]): Promise<string[]> {
+    const [least = 0, most = Infinity] = limits.length > 0 ? limits : countsOf(this.ctor.args);
     if (this.#arguments.length >= least && this.#arguments.length <= most) return this.#arguments;
     const config = await Config.load(this.config.root);
     const Help = await loadHelpClass(config);
@@ -147,8 +140,8 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
-  protected async givenNonEmpty(least: number, most = Infinity): Promise<string[]> {
-    const given = await this.given(least, most);
+  protected async givenNonEmpty(...limits: [least?: number, most?: number]): Promise<string[]> {
+    const given = await this.given(...limits);
     if (given.includes('')) throw new UsageError('An argument is empty.', 'Check for an unset shell variable.');
     return given;
   }

@@ -3,7 +3,7 @@ import type { Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import type { ProviderInfo, ProviderType } from '../../client/index.js';
 import { AdminCommand } from '../admin/admin-command.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 import { failWith } from '../cli/failure.js';
 import { linesOf, settingsFileFlags } from '../admin/settings-lines.js';
 import { renderTable } from '../output/table.js';
@@ -11,8 +11,8 @@ import { renderTable } from '../output/table.js';
 const WORDS: Readonly<Record<ProviderType, string>> = { openid: 'OpenID', ldap: 'LDAP' };
 
 const target = argument('ALIAS');
-const settings = argument('one or more KEY=VALUE pairs');
-const name = argument('configuration name; omit for the default configuration');
+const settings = argument('one or more KEY=VALUE pairs', 'optional list');
+const name = argument('configuration name; omit for the default configuration', 'optional');
 
 export const providerArguments = { ldap: { target }, openid: { target, name } };
 export const providerSettings = { ldap: { target, settings }, openid: { target, name, settings } };
@@ -34,7 +34,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
   }
 
   protected async enable(type: ProviderType, isOn: boolean): Promise<void> {
-    const [alias, configuration] = await this.#named(type);
+    const [alias, configuration] = await this.#named();
     const { providers } = await this.identities(alias);
     const isApplied = await providers
       .update(type, configuration, isOn ? 'enable=on' : 'enable=off')
@@ -43,7 +43,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
   }
 
   protected async removeProvider(type: ProviderType): Promise<void> {
-    const [alias, configuration] = await this.#named(type);
+    const [alias, configuration] = await this.#named();
     const { providers } = await this.identities(alias);
     const isApplied = await providers
       .remove(type, configuration)
@@ -52,7 +52,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
   }
 
   protected async listProviders(type: ProviderType): Promise<void> {
-    const [alias = ''] = await this.given(1, 1);
+    const [alias = ''] = await this.given();
     const { providers } = await this.identities(alias);
     const all = await providers.list(type).catch(failWith(`Unable to list the ${WORDS[type]} configurations.`));
     if (this.flags.json) this.document(all);
@@ -70,7 +70,7 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
   }
 
   protected async showProvider(type: ProviderType): Promise<void> {
-    const [alias, configuration] = await this.#named(type);
+    const [alias, configuration] = await this.#named();
     const { providers } = await this.identities(alias);
     const info = await providers
       .info(type, configuration)
@@ -79,8 +79,8 @@ export abstract class ProviderCommand<T extends typeof Command> extends AdminCom
     else this.print(providerText(info));
   }
 
-  async #named(type: ProviderType): Promise<[alias: string, configuration: string]> {
-    const [alias = '', configuration = ''] = await this.givenNonEmpty(1, type === 'ldap' ? 1 : 2);
+  async #named(): Promise<[alias: string, configuration: string]> {
+    const [alias = '', configuration = ''] = await this.givenNonEmpty();
     return [alias, configuration];
   }
 

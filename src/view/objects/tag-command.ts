@@ -4,7 +4,8 @@ import type { Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { loadTags, parseRewind, type Taggable } from '../../operations/index.js';
 import { asBucket } from '../buckets/anonymous.js';
-import { argument, MtsCommand } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
+import { MtsCommand } from '../cli/command.js';
 import { failWith } from '../cli/failure.js';
 
 export const taggableArgument = argument('ALIAS/BUCKET or ALIAS/BUCKET/KEY');

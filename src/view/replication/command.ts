@@ -4,7 +4,7 @@ import { UsageError } from '../../base/index.js';
 import { loadReplicationAdmin, type ReplicationAdmin, type Site, type SitesResult } from '../../client/index.js';
 import { parseSize, type LocationUse } from '../../operations/index.js';
 import { AdminCommand } from '../admin/admin-command.js';
-import { argument } from '../cli/command.js';
+import { argument } from '../cli/positionals.js';
 import { EXIT } from '../cli/exit-codes.js';
 import { failWith } from '../cli/failure.js';
 

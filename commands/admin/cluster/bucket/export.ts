@@ -30,7 +30,7 @@ export default class AdminClusterBucketExport extends AdminCommand<typeof AdminC
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { admin, alias, path: bucket } = await this.target(target);
     const file = this.flags.output ?? `${alias}-${bucket === '' ? 'bucket' : bucket.replaceAll('/', '-')}-metadata.zip`;
     const archive = await admin.exportBuckets(bucket).catch(failWith('Unable to export bucket metadata.'));

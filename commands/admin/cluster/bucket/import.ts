@@ -27,7 +27,7 @@ export default class AdminClusterBucketImport extends AdminCommand<typeof AdminC
   ];
 
   async run(): Promise<void> {
-    const [target = '', file = ''] = await this.given(2, 2);
+    const [target = '', file = ''] = await this.given();
     const { admin, path: bucket } = await this.target(target, 'target');
     const archive = await readFile(file).catch(failWith('Unable to get bucket metadata.'));
     const buckets = await admin.importBuckets(archive, bucket).catch(failWith('Unable to import bucket metadata.'));

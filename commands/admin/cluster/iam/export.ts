@@ -23,7 +23,7 @@ export default class AdminClusterIamExport extends AdminCommand<typeof AdminClus
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const identities = await this.identities(target);
     const file = this.flags.output ?? `${target.replace(/\/.*$/, '')}-iam-info.zip`;
     const archive = await identities.export().catch(failWith('Unable to export IAM info.'));

@@ -25,7 +25,7 @@ export default class AdminClusterIamImport extends AdminCommand<typeof AdminClus
   ];
 
   async run(): Promise<void> {
-    const [target = '', file = ''] = await this.given(2, 2);
+    const [target = '', file = ''] = await this.given();
     const identities = await this.identities(target);
     const archive = await readFile(file).catch(failWith('Unable to read IAM info.'));
     const report = await identities.import(archive).catch(failWith('Unable to import IAM info.'));

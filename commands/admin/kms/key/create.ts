@@ -15,7 +15,7 @@ export default class AdminKmsKeyCreate extends AdminCommand<typeof AdminKmsKeyCr
   ];
 
   async run(): Promise<void> {
-    const [target = '', keyId = ''] = await this.given(2, 2);
+    const [target = '', keyId = ''] = await this.given();
     const { admin } = await this.target(target);
     await admin.createKmsKey(keyId).catch(failWith('Failed to create master key'));
     this.say({ status: 'success', keyId }, `Created master key \`${keyId}\` successfully`);

@@ -9,7 +9,7 @@ export default class AdminKmsKeyList extends AdminCommand<typeof AdminKmsKeyList
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { admin } = await this.target(target);
     const keys = await admin.kmsKeys().catch(failWith('Unable to list KMS keys'));
     const rows = keys.map((name, index) => [String(index + 1), name]);

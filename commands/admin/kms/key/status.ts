@@ -5,14 +5,14 @@ export default class AdminKmsKeyStatus extends AdminCommand<typeof AdminKmsKeySt
   static override description = `Without a key name, checks the server's default key. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    key: argument('key name'),
+    key: argument('key name', 'optional'),
   };
   static override examples = [
     { description: 'Check the default key.', command: '<%= config.bin %> admin kms key status local' },
   ];
 
   async run(): Promise<void> {
-    const [target = '', keyId] = await this.given(1, 2);
+    const [target = '', keyId] = await this.given();
     const { admin } = await this.target(target);
     const status = await admin.kmsKeyStatus(keyId).catch(failWith('Failed to get status information'));
     const { 'key-id': name, 'encryption-error': encryptionError, 'decryption-error': decryptionError } = status;

@@ -19,7 +19,7 @@ export default class AdminReplicateResyncStart extends ReplicationCommand<typeof
   ];
 
   async run(): Promise<void> {
-    const [source = '', target = ''] = await this.given(2, 2);
+    const [source = '', target = ''] = await this.given();
     const admin = await this.site(source);
     const peer = await this.peer(admin, target);
     const { siteResyncText } = await loadReplicationView();

@@ -18,7 +18,7 @@ export default class AdminReplicateResyncStatus extends ReplicationCommand<typeo
   ];
 
   async run(): Promise<void> {
-    const [source = '', target = ''] = await this.given(2, 2);
+    const [source = '', target = ''] = await this.given();
     const admin = await this.site(source);
     const peer = await this.peer(admin, target);
     const { siteResyncProgressText } = await loadReplicationView();

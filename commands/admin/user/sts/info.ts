@@ -25,7 +25,7 @@ export default class AdminUserStsInfo extends AdminCommand<typeof AdminUserStsIn
   ];
 
   async run(): Promise<void> {
-    const [target = '', key = ''] = await this.given(2, 2);
+    const [target = '', key = ''] = await this.given();
     const { accessKeys } = await this.identities(target);
     const info = await accessKeys
       .temporary(key)

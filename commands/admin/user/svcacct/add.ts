@@ -27,7 +27,7 @@ export default class AdminUserSvcacctAdd extends AdminCommand<typeof AdminUserSv
   ];
 
   async run(): Promise<void> {
-    const [target = '', targetUser = ''] = await this.givenNonEmpty(2, 2);
+    const [target = '', targetUser = ''] = await this.givenNonEmpty();
     const { accessKeys } = await this.identities(target);
     const key = await newAccessKey(this.flags);
     const made = await accessKeys

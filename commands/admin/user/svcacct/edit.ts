@@ -24,7 +24,7 @@ export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserS
   ];
 
   async run(): Promise<void> {
-    const [target = '', key = ''] = await this.given(2, 2);
+    const [target = '', key = ''] = await this.given();
     const { accessKeys } = await this.identities(target);
     await accessKeys
       .edit(key, await accessKeyChange(this.flags))

@@ -15,7 +15,7 @@ export default class AdminUserSvcacctEnable extends AdminCommand<typeof AdminUse
   ];
 
   async run(): Promise<void> {
-    const [target = '', key = ''] = await this.given(2, 2);
+    const [target = '', key = ''] = await this.given();
     const { accessKeys } = await this.identities(target);
     await accessKeys.edit(key, { newStatus: 'on' }).catch(failWith('Unable to enable the service account.'));
     this.say({ status: 'success', accessKey: key }, `Enabled service account \`${key}\` successfully.`);

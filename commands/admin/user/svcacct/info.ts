@@ -27,7 +27,7 @@ export default class AdminUserSvcacctInfo extends AdminCommand<typeof AdminUserS
   ];
 
   async run(): Promise<void> {
-    const [target = '', key = ''] = await this.given(2, 2);
+    const [target = '', key = ''] = await this.given();
     const { accessKeys } = await this.identities(target);
     const info = await accessKeys
       .serviceAccount(key)

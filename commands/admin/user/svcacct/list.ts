@@ -23,7 +23,7 @@ export default class AdminUserSvcacctList extends AdminCommand<typeof AdminUserS
   ];
 
   async run(): Promise<void> {
-    const [target = '', user = ''] = await this.given(2, 2);
+    const [target = '', user = ''] = await this.given();
     const { accessKeys } = await this.identities(target);
     const accounts = await accessKeys.ofUser(user).catch(failWith('Unable to list service accounts.'));
     if (!this.flags.json) this.print(serviceAccountTable(accounts));

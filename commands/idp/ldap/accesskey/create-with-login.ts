@@ -33,7 +33,7 @@ export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof I
   ];
 
   async run(): Promise<void> {
-    const [url = ''] = await this.given(1, 1);
+    const [url = ''] = await this.given();
     const key = await newAccessKey(this.flags);
     const { Identities, ldapLogin } = await loadIdentities();
     const [username = '', password = ''] = await this.#login();

@@ -16,7 +16,7 @@ export default class IdpLdapAccesskeyCreate extends AdminCommand<typeof IdpLdapA
     `key is shown only once. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    user: argument('distinguished name (DN) or login name; defaults to the current user'),
+    user: argument('distinguished name (DN) or login name; defaults to the current user', 'optional'),
   };
   static override flags = newAccessKeyFlags;
   static override examples = [
@@ -27,7 +27,7 @@ export default class IdpLdapAccesskeyCreate extends AdminCommand<typeof IdpLdapA
   ];
 
   async run(): Promise<void> {
-    const [target = '', targetUser] = await this.givenNonEmpty(1, 2);
+    const [target = '', targetUser] = await this.givenNonEmpty();
     const { accessKeys } = await this.identities(target);
     const key = await newAccessKey(this.flags);
     const made = await accessKeys

@@ -16,7 +16,7 @@ export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAcc
   static override hiddenAliases = ['idp:ldap:accesskey:ls'];
   static override args = {
     target: argument('ALIAS'),
-    user: argument('list access keys of these distinguished names only'),
+    user: argument('list access keys of these distinguished names only', 'optional list'),
   };
   static override flags = keyListFlags;
   static override examples = [
@@ -24,7 +24,7 @@ export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAcc
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...names] = await this.given(1);
+    const [target = '', ...names] = await this.given();
     const { accessKeys } = await this.identities(target);
     const keys = await accessKeys
       .list(...keyChoice(names, this.flags), 'ldap')

@@ -14,7 +14,7 @@ export default class IdpLdapPolicyAttach extends AdminCommand<typeof IdpLdapPoli
   static override description = `Specify users and groups by distinguished name (DN). Users can also be specified by login name. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
-    policy: argument('one or more policies'),
+    policy: argument('one or more policies', 'list'),
   };
   static override flags = holderFlags;
   static override examples = [
@@ -25,7 +25,7 @@ export default class IdpLdapPolicyAttach extends AdminCommand<typeof IdpLdapPoli
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...names] = await this.given(2);
+    const [target = '', ...names] = await this.given();
     const holder = policyHolder(this.flags);
     const { policies } = await this.identities(target);
     const change = await policies.attach(names, holder, 'ldap').catch(failWith('Unable to attach the policy.'));

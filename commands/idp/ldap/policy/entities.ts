@@ -15,7 +15,7 @@ export default class IdpLdapPolicyEntities extends AdminCommand<typeof IdpLdapPo
   ];
 
   async run(): Promise<void> {
-    const [target = ''] = await this.given(1, 1);
+    const [target = ''] = await this.given();
     const { policies } = await this.identities(target);
     const result = await policies.entities(this.flags, 'ldap').catch(failWith('Unable to fetch policy attachments.'));
     this.say({ status: 'success', result }, entitiesText(result));

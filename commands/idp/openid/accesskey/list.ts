@@ -15,7 +15,7 @@ export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpeni
   static override hiddenAliases = ['idp:openid:accesskey:ls'];
   static override args = {
     target: argument('ALIAS, or ALIAS:NAME for one configuration'),
-    user: argument('list access keys of these users only'),
+    user: argument('list access keys of these users only', 'optional list'),
   };
   static override flags = {
     ...keyListFlags,
@@ -26,7 +26,7 @@ export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpeni
   ];
 
   async run(): Promise<void> {
-    const [target = '', ...names] = await this.given(1);
+    const [target = '', ...names] = await this.given();
     const [alias = '', configName] = target.split(':');
     const { accessKeys } = await this.identities(alias);
     const allConfigs = this.flags['all-configs'] ? 'true' : undefined;
