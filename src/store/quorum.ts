@@ -74,7 +74,7 @@ export function requireWriteQuorum(
     throw new StorageError(
       'storage-full',
       `${what} failed: only ${outcomes.length - count('drive-full')} of ${outcomes.length} drives have free ` +
-        `space, ${quorum} are required`,
+        `space, ${quorum} are required; delete objects or add space`,
       details,
     );
   }

@@ -54,6 +54,12 @@ describe('the state of a cluster on a terminal', () => {
     );
   });
 
+  it('advises to free space if full drives prevent writes', () => {
+    const full = { mts: { full: true } };
+    expect(textOf(120, { 0: full, 1: full, 2: full })[1]).toMatch(/^Drives are full: writes fail until you delete/);
+    expect(textOf(120, { 0: full })[1]).toMatch(/^Writes tolerate 1 more/);
+  });
+
   it('shows nodes, sets and drives in 80 columns, remarks below their drive', () => {
     const remark =
       'the drive belongs to deployment 0b5e and not to this one; nothing is written to it: give the right drive or empty this one';

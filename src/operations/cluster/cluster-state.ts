@@ -57,7 +57,10 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
 
 /** Computes the cluster-wide totals and health. */
 export function summarize(
-  parts: Omit<ClusterState, 'drivesOnline' | 'drivesOffline' | 'health' | 'rawTotalBytes' | 'rawUsedBytes'>,
+  parts: Omit<
+    ClusterState,
+    'drivesOnline' | 'drivesOffline' | 'health' | 'isOutOfSpace' | 'rawTotalBytes' | 'rawUsedBytes'
+  >,
 ): ClusterState {
   const slots = parts.sets.flatMap(({ drives }) => drives);
   const drivesOnline = slots.filter(isOnline).length;
@@ -72,6 +75,9 @@ export function summarize(
     drivesOnline,
     drivesOffline: slots.length - drivesOnline,
     health: parts.waitingFor === undefined ? (order[worst] ?? 'healthy') : 'no-reads',
+    isOutOfSpace: parts.sets.some(
+      ({ health, drives }) => health === 'no-writes' && drives.some(({ state }) => state === 'full'),
+    ),
     rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
     rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),
   };

@@ -108,6 +108,8 @@ export interface ClusterState {
   readonly buckets: number | undefined;
   readonly objects: number | undefined;
   readonly usedByObjectsBytes: number | undefined;
+  /** True if an erasure set is below its write quorum and has drives without free space. */
+  readonly isOutOfSpace: boolean;
   readonly rawTotalBytes: number;
   readonly rawUsedBytes: number;
   /** The nodes that the queried node needs to start; empty if it needs only drives. Absent once it has started. */

@@ -10,7 +10,7 @@ export function drivesSentence({ drivesOnline, drivesOffline }: ClusterState): s
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function toleranceSentence({ sets, health, waitingFor }: ClusterState): string {
+export function toleranceSentence({ sets, health, waitingFor, isOutOfSpace }: ClusterState): string {
   if (waitingFor !== undefined) {
     const more = waitingFor.length > 2 ? ` and ${waitingFor.length - 2} more` : '';
     return `Not started: waiting for ${waitingFor.slice(0, 2).join(', ') || 'usable drives'}${more}.`;
@@ -23,6 +23,8 @@ export function toleranceSentence({ sets, health, waitingFor }: ClusterState): s
       `Below read quorum: some objects cannot be read until ${plural(-reads, 'more drive')} ` +
       `${-reads === 1 ? 'is' : 'are'} ${sets.some(({ healing }) => healing > 0) ? 'restored' : 'back online'}.`
     );
+  if (isOutOfSpace)
+    return 'Drives are full: writes fail until you delete objects or add space. Reads and deletions work.';
   if (health === 'no-writes')
     return (
       `Below write quorum: writes fail until ${plural(-writes, 'more drive')} ${-writes === 1 ? 'is' : 'are'} ` +

@@ -144,12 +144,13 @@ export function healthLabel(health: SetHealth): { readonly name: string; readonl
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function toleranceSentence({ sets, health }: ClusterState): string {
+export function toleranceSentence({ sets, health, isOutOfSpace }: ClusterState): string {
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
   if (sets.length === 0) return '';
   if (health === 'no-reads')
     return t('Some objects are unreadable until {count|more drive is|more drives are} online.', { count: -reads });
+  if (isOutOfSpace) return t('Drives are full. Writes fail until you delete objects or add space.');
   if (health === 'no-writes')
     return t('Writes fail until {count|more drive is|more drives are} online. Reads still work.', {
       count: -writes,

@@ -72,6 +72,7 @@ export const MESSAGES = {
   'Disable default encryption?': '禁用默认加密？',
   'Disable user {name}?': '禁用用户 {name}？',
   'Drag files or folders here to upload them.': '将文件或文件夹拖到此处即可上传。',
+  'Drives are full. Writes fail until you delete objects or add space.': '磁盘已满。删除对象或增加空间后才能写入。',
   'Empty the quarantine?': '清空隔离区？',
   'Every line must start with {name}.': '每一行都必须以 {name} 开头。',
   'Except the newest {count|noncurrent version|noncurrent versions}': '最新的 {count} 个非当前版本除外',
