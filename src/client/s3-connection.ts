@@ -40,10 +40,9 @@ import { Transport, type ConnectionOptions, type HttpResponse, type HttpTarget }
 import { readText } from './body.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
-/** A request fails at once if the server cannot be reached. A transfer waits for it. */
 /** For a body that does not match its signature. */
 const RESENDS_MAX = 2;
-
+/** A request fails at once if the server cannot be reached. A transfer waits for it. */
 const REQUEST_RETRY: RetryPolicy = {
   ...RETRY_DEFAULT,
   isRetried: (error) => !(error instanceof ConnectionError && isUnreachableCode(error.code)),

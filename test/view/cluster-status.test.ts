@@ -57,6 +57,8 @@ describe('the state of a cluster on a terminal', () => {
   it('advises to free space if full drives prevent writes', () => {
     const full = { mts: { full: true } };
     expect(textOf(120, { 0: full, 1: full, 2: full })[1]).toMatch(/^Drives are full: writes fail until you delete/);
+    const readOnly = { mts: { readOnly: true } };
+    expect(textOf(120, { 0: full, 1: readOnly, 2: readOnly, 3: readOnly })[1]).toMatch(/^Below write quorum/);
     expect(textOf(120, { 0: full })[1]).toMatch(/^Writes tolerate 1 more/);
   });
 

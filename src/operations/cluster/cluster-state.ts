@@ -76,7 +76,8 @@ export function summarize(
     drivesOffline: slots.length - drivesOnline,
     health: parts.waitingFor === undefined ? (order[worst] ?? 'healthy') : 'no-reads',
     isOutOfSpace: parts.sets.some(
-      ({ health, drives }) => health === 'no-writes' && drives.some(({ state }) => state === 'full'),
+      ({ health, drives, writeFailuresLeft }) =>
+        health === 'no-writes' && drives.filter(({ state }) => state === 'full').length >= -writeFailuresLeft,
     ),
     rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
     rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),

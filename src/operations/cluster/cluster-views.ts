@@ -108,7 +108,7 @@ export interface ClusterState {
   readonly buckets: number | undefined;
   readonly objects: number | undefined;
   readonly usedByObjectsBytes: number | undefined;
-  /** True if an erasure set is below its write quorum and has drives without free space. */
+  /** True if an erasure set is below its write quorum, and free space on its full drives would restore it. */
   readonly isOutOfSpace: boolean;
   readonly rawTotalBytes: number;
   readonly rawUsedBytes: number;

@@ -4,7 +4,7 @@ import { Flags, type Command } from '@oclif/core';
 import { plural, sanitize, UsageError } from '../../base/index.js';
 import type { DeadLetterEntry, DeadLetterPage, NodeFailure } from '../../client/index.js';
 import { argument } from '../cli/positionals.js';
-import { type FlagValues } from '../cli/command.js';
+import type { FlagValues } from '../cli/command.js';
 import { Failure, failWith } from '../cli/failure.js';
 import { formatTime } from '../output/time.js';
 import { AdminCommand, type AdminTarget } from './admin-command.js';

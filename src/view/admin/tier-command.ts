@@ -3,7 +3,7 @@ import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { loadTiers, type TierCalls } from '../../client/index.js';
 import { argument } from '../cli/positionals.js';
-import { type FlagValues } from '../cli/command.js';
+import type { FlagValues } from '../cli/command.js';
 import { givenSecret, secretFlags } from '../cli/secrets.js';
 import { AdminCommand } from './admin-command.js';
 
