@@ -56,7 +56,7 @@ export class Dispatcher {
       ...settings,
       handler: (request, response) => {
         this.#requestsMax = Math.max(this.#requestsMax, this.#own.requestCount);
-        setBurst(this.#requestsMax > STEADY_REQUESTS_MAX);
+        this.#markBurst(this.#requestsMax);
         handler(request, response);
       },
       upgrades: peers && { isForPeers: isPeerUpgrade, upgrade: (...upgrade) => this.#upgrade(peers, ...upgrade) },
@@ -95,7 +95,7 @@ export class Dispatcher {
   sampleIsDivisible(): boolean {
     const requests = this.#requestsMax;
     this.#requestsMax = this.#own.requestCount;
-    setBurst(requests > STEADY_REQUESTS_MAX);
+    this.#markBurst(requests);
     return requests > 1 || this.#workerConnections > 0;
   }
 
@@ -109,6 +109,11 @@ export class Dispatcher {
     this.use([]);
     this.#isClosed = true;
     return this.#own.close(limitMs);
+  }
+
+  /** Workers pass the shards of small objects to the main process, so its burst lasts as long as they run. */
+  #markBurst(requests: number): void {
+    setBurst(this.hasWorkers || requests > STEADY_REQUESTS_MAX);
   }
 
   #take(socket: Socket): void {
