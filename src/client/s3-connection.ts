@@ -438,7 +438,7 @@ const isLarge = (body: S3Body | undefined): boolean =>
   body !== undefined && (body instanceof Uint8Array ? body.length : body.sizeBytes) >= LARGE_BODY_BYTES;
 
 async function refusal(answer: HttpResponse, request: S3Request): Promise<S3Error> {
-  const body = request.method === 'HEAD' ? '' : await readText(answer.body);
+  const body = await readText(answer.body);
   const { status, statusText, headers } = answer;
   return errorFromResponse({ status, statusText, headers, body, bucket: request.bucket ?? '', key: request.key ?? '' });
 }
