@@ -1,6 +1,6 @@
 /** An object on the source of a pull, in the form in which the transfer sends it to this server. */
 import { PUT_SIZE_MAX } from '../base/index.js';
-import { isS3Error, loadVerify, type ObjectHead, type VersionEntry } from '../client/index.js';
+import { isS3Error, knownSize, knownTime, loadVerify, type ObjectHead, type VersionEntry } from '../client/index.js';
 import { msToNs, type ChecksumAlgorithm, type ChecksumRecord, type ObjectVersion } from '../format/index.js';
 import { InlineDigest, type DigestName } from '../hash/index.js';
 import { loadTransfer, type OutgoingObject } from '../replication/index.js';
@@ -36,7 +36,8 @@ export async function openRemote(
     if (isS3Error(error) && error.status === 400) error.message += ' (an SSE-C object cannot be read without its key)';
     throw error;
   });
-  const { headers, etag, sizeBytes: size } = head;
+  const { headers, etag } = head;
+  const size = head.sizeBytes ?? (etag === entry.etag ? entry.sizeBytes : knownSize(head));
   const metaUser = new Map(Object.entries(headers).map(([name, value]) => [name, String(value)]));
   // Only listings name the default class.
   metaUser.set('x-amz-storage-class', head.storageClass || entry.storageClass);
@@ -46,7 +47,7 @@ export async function openRemote(
     kind: 'object',
     versionId: entry.versionId,
     // An unversioned object may have been overwritten since it was listed.
-    modTimeNs: etag === entry.etag ? modTimeNs : msToNs(head.modifiedAt.getTime()),
+    modTimeNs: etag === entry.etag ? modTimeNs : msToNs(knownTime(head).getTime()),
     size,
     dataDir: '',
     erasure: { dataShards: 0, parityShards: 0, blockSizeBytes: 0, distribution: [] },
@@ -74,7 +75,7 @@ export async function openRemote(
   };
   const layout = async (): Promise<Layout> => {
     const { evenParts } = await loadTransfer();
-    const parts = (await ownParts(head, headOf)) ?? (size > PUT_SIZE_MAX ? evenParts(size) : undefined);
+    const parts = (await ownParts(etag, size, headOf)) ?? (size > PUT_SIZE_MAX ? evenParts(size) : undefined);
     return { parts, checksum: await checksumOf(object, head, parts) };
   };
   return { object, layout };
@@ -100,7 +101,8 @@ async function tagsOf(
 
 /** The source's parts if it reports them, so that the ETag stays the same. */
 async function ownParts(
-  { etag, sizeBytes }: ObjectHead,
+  etag: string,
+  sizeBytes: number,
   headPart: (partNumber: number) => Promise<ObjectHead>,
 ): Promise<Part[] | undefined> {
   const parts: Part[] = [];

@@ -1,7 +1,7 @@
 /** The target bucket of a replicate job, on another server or on this one, and the versions that it has. */
 import { isRejectionStatus, isStorageError, matchesWildcard } from '../base/index.js';
 import { keyVersioning, lockOf, tagsOf, type VersionLock } from '../bucket/index.js';
-import { isS3Error, loadVerify, type CompareFields, type S3 } from '../client/index.js';
+import { isS3Error, knownSize, knownTime, loadVerify, type CompareFields, type S3 } from '../client/index.js';
 import { clientEtag, clientSize, encryptionKind } from '../content/index.js';
 import { nsToMs } from '../format/index.js';
 import type { RemoteBucket } from './remote.js';
@@ -53,10 +53,10 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
           return '';
         });
         return {
-          size: head.sizeBytes,
+          size: knownSize(head),
           fields: compareFieldsOfHead(head, tags),
           lock: lockOf(new Map(Object.entries(head.headers).map(([name, value]) => [name, String(value)]))),
-          hasTime: (ns) => Math.floor(nsToMs(ns) / 1000) === Math.floor(head.modifiedAt.getTime() / 1000),
+          hasTime: (ns) => Math.floor(nsToMs(ns) / 1000) === Math.floor(knownTime(head).getTime() / 1000),
         };
       } catch (error) {
         if (!isS3Error(error) || ![400, 403, 404, 405].includes(error.status)) throw error;

@@ -8,6 +8,7 @@ export { readBytes, readText } from './body.js';
 export { Encryption, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';
+export { knownSize, knownTime } from './object-response.js';
 export { md5Header, S3 } from './s3.js';
 export { RateLimit } from './rate-limit.js';
 export { isTransient, RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';

@@ -1,12 +1,22 @@
 /** Converts the rows of S3 listing documents to entries. */
 import { compareKeys, UsageError } from '../base/index.js';
-import type { ObjectEntry, PartEntry, UploadEntry, VersionEntry } from './s3-types.js';
+import type { ObjectEntry, PartEntry, Stated, UploadEntry, VersionEntry } from './s3-types.js';
 import { childrenOf, textOf, type XmlElement } from './xml.js';
 
 type Decoder = (text: string) => string;
 
 /** Some servers omit the quotes around ETags, and hex digits may be in either case. */
 export const unquote = (etag: string): string => etag.trim().replace(/^(?:W\/)?"|"$/g, '');
+
+/** Undefined unless the text is a non-negative integer. */
+export const parseCount = (text: string | undefined): number | undefined =>
+  text !== undefined && /^\s*\d{1,15}\s*$/.test(text) ? Number(text) : undefined;
+
+/** Undefined unless the text is a time. */
+export function parseTime(text: string | undefined): Date | undefined {
+  const time = new Date(text ?? '');
+  return Number.isNaN(time.getTime()) ? undefined : time;
+}
 
 /**
  * Returns the decoder for a document's keys. XML cannot carry every character, so the client requests URL encoding.
@@ -30,22 +40,20 @@ export function keyDecoder(root: XmlElement): Decoder {
   };
 }
 
-export function objectEntry(row: XmlElement, decode: Decoder): ObjectEntry {
+export function objectEntry(row: XmlElement, decode: Decoder): Stated<ObjectEntry> {
   return {
     key: decode(textOf(row, 'Key')),
-    // NaN or an invalid date if the response omits the field.
-    sizeBytes: Number.parseInt(textOf(row, 'Size')),
+    sizeBytes: parseCount(textOf(row, 'Size')),
     etag: unquote(textOf(row, 'ETag')),
-    modifiedAt: new Date(textOf(row, 'LastModified')),
+    modifiedAt: parseTime(textOf(row, 'LastModified')),
     storageClass: textOf(row, 'StorageClass'),
   };
 }
 
-export function versionEntry(row: XmlElement, decode: Decoder): VersionEntry {
+export function versionEntry(row: XmlElement, decode: Decoder): Stated<VersionEntry> {
   return {
     ...objectEntry(row, decode),
-    // Delete markers have none.
-    sizeBytes: Number(textOf(row, 'Size')),
+    ...(row.name === 'DeleteMarker' && { sizeBytes: 0 }),
     versionId: textOf(row, 'VersionId'),
     isLatest: textOf(row, 'IsLatest') === 'true',
     isDeleteMarker: row.name === 'DeleteMarker',

@@ -4,6 +4,7 @@
  */
 import { compareKeys, LIST_KEYS_MAX, UsageError } from '../base/index.js';
 import { isS3Error } from './errors.js';
+import { knownSize, knownTime, objectHead } from './object-response.js';
 import { S3Connection, type S3Request } from './s3-connection.js';
 import { inVersionOrder, keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
 import type {
@@ -11,6 +12,8 @@ import type {
   ListOptions,
   Marker,
   ObjectEntry,
+  ObjectHead,
+  Stated,
   Page,
   PartEntry,
   UploadEntry,
@@ -19,6 +22,9 @@ import type {
 import { child, childrenOf, textOf, type XmlElement } from './xml.js';
 
 type Query = Readonly<Record<string, string>>;
+type KeyListOptions = ListOptions & { readonly startAfter?: string };
+
+const EMPTY_PAGES_MAX = 100_000;
 
 /** Where the next page starts: at the response's marker, or after the last row if the rows are sorted. */
 interface Continuation {
@@ -46,13 +52,38 @@ export class S3Listings extends S3Connection {
   }
 
   /** ListObjectsV2, one page. Falls back to V1 markers for servers that support only ListObjects. */
-  async listObjects(bucket: string, options: ListOptions & { startAfter?: string } = {}): Promise<Page<ObjectEntry>> {
+  listObjects(bucket: string, options: KeyListOptions = {}): Promise<Page<ObjectEntry>> {
+    return this.#firstFilled(options, (each) => this.#objects(bucket, each));
+  }
+
+  /** ListObjectVersions, one page; versions of a key come newest first. */
+  listVersions(bucket: string, options: KeyListOptions = {}): Promise<Page<VersionEntry>> {
+    return this.#firstFilled(options, (each) => this.#versions(bucket, each));
+  }
+
+  /** ListMultipartUploads, one page. */
+  listUploads(bucket: string, options: ListOptions = {}): Promise<Page<UploadEntry>> {
+    return this.#firstFilled(options, (each) => this.#uploads(bucket, each));
+  }
+
+  /** S3 allows a truncated page to be empty. Skipping those lets every caller take an empty page for the end. */
+  async #firstFilled<T>(options: KeyListOptions, list: (each: KeyListOptions) => Promise<Page<T>>): Promise<Page<T>> {
+    let page = await list(options);
+    for (let count = 1; page.next !== undefined && page.entries.length + page.prefixes.length === 0; count++) {
+      if (count === EMPTY_PAGES_MAX)
+        throw new UsageError(`${this.alias.url} returned ${count} empty pages in a row, so the listing was stopped.`);
+      page = await list({ ...options, marker: page.next });
+    }
+    return page;
+  }
+
+  async #objects(bucket: string, options: KeyListOptions): Promise<Page<ObjectEntry>> {
     const { marker } = options;
     const own = { 'list-type': '2', 'start-after': options.startAfter };
     const root = await this.#list({ method: 'GET', bucket, query: own }, options, 'ListBucketResult');
     const decode = keyDecoder(root);
     const rows = childrenOf(root, 'Contents').map((row) => objectEntry(row, decode));
-    const entries = rows.every(isComplete) ? rows : await this.#complete(bucket, rows, options.signal);
+    const entries = await this.#complete<ObjectEntry>(bucket, rows, options.signal);
     const page = this.#page(root, options, entries);
     const token = textOf(root, 'NextContinuationToken');
     const nextKey = decode(textOf(root, 'NextMarker'));
@@ -60,10 +91,10 @@ export class S3Listings extends S3Connection {
     return {
       ...page,
       next: this.#next(root, marker, {
-        rows: entries.length + page.prefixes.length,
+        rows: rows.length + page.prefixes.length,
         serverMarker: token !== '' ? { 'continuation-token': token } : nextKey !== '' ? after(nextKey) : undefined,
         afterLast: () => {
-          const keys = entries.map(({ key }) => key);
+          const keys = rows.map(({ key }) => key);
           const last = [keys.at(-1) ?? '', page.prefixes.at(-1) ?? ''].sort(compareKeys)[1] ?? '';
           return last !== '' && isAscending(keys) && isAscending(page.prefixes) ? after(last) : undefined;
         },
@@ -71,8 +102,7 @@ export class S3Listings extends S3Connection {
     };
   }
 
-  /** ListObjectVersions, one page; versions of a key come newest first. */
-  async listVersions(bucket: string, options: ListOptions & { startAfter?: string } = {}): Promise<Page<VersionEntry>> {
+  async #versions(bucket: string, options: KeyListOptions): Promise<Page<VersionEntry>> {
     // Google's response has the root element of ListObjects.
     const root = await this.#list(
       { method: 'GET', bucket, query: { versions: '', 'key-marker': options.startAfter } },
@@ -87,11 +117,10 @@ export class S3Listings extends S3Connection {
         'Omit the flags that require versions.',
       );
     const decode = keyDecoder(root);
-    const entries = inVersionOrder(
-      root.children
-        .filter(({ name }) => name === 'Version' || name === 'DeleteMarker')
-        .map((row) => versionEntry(row, decode)),
-    );
+    const rows = root.children
+      .filter(({ name }) => name === 'Version' || name === 'DeleteMarker')
+      .map((row) => versionEntry(row, decode));
+    const entries = inVersionOrder(await this.#complete<VersionEntry>(bucket, rows, options.signal));
     const page = this.#page(root, options, entries);
     const after = (key: string, versionId: string): Query => ({
       'key-marker': key,
@@ -101,7 +130,7 @@ export class S3Listings extends S3Connection {
     return {
       ...page,
       next: this.#next(root, options.marker, {
-        rows: entries.length + page.prefixes.length,
+        rows: rows.length + page.prefixes.length,
         serverMarker: nextKey === '' ? undefined : after(nextKey, textOf(root, 'NextVersionIdMarker')),
         afterLast: () => {
           const last = entries.at(-1);
@@ -111,8 +140,7 @@ export class S3Listings extends S3Connection {
     };
   }
 
-  /** ListMultipartUploads, one page. */
-  async listUploads(bucket: string, options: ListOptions = {}): Promise<Page<UploadEntry>> {
+  async #uploads(bucket: string, options: ListOptions): Promise<Page<UploadEntry>> {
     const root = await this.#list(
       { method: 'GET', bucket, query: { uploads: '', 'max-uploads': options.maxKeys?.toString() } },
       { ...options, maxKeys: undefined },
@@ -159,23 +187,28 @@ export class S3Listings extends S3Connection {
     return parts;
   }
 
-  /**
-   * Fetches sizes and times missing from a listing with one HEAD per object, because 0 would be taken as a real value.
-   */
-  async #complete(bucket: string, rows: readonly ObjectEntry[], signal?: AbortSignal): Promise<ObjectEntry[]> {
+  /** Fetches sizes and times missing from a listing with one HEAD per object. */
+  async #complete<T extends ObjectEntry>(
+    bucket: string,
+    rows: readonly (Stated<T> & { readonly key: string; readonly versionId?: string })[],
+    signal: AbortSignal | undefined,
+  ): Promise<T[]> {
+    if (rows.every(isComplete)) return rows as unknown as T[];
     const completed = rows.map(async (row) => {
       if (isComplete(row)) return [row];
+      const { key, versionId } = row;
+      let head: ObjectHead;
       try {
-        const { headers, body } = await this.request({ method: 'HEAD', bucket, key: row.key, signal });
-        body.resume();
-        const modifiedAt = new Date(headers['last-modified'] ?? 0);
-        return [{ ...row, sizeBytes: Number(headers['content-length'] ?? 0), modifiedAt }];
+        const response = await this.request({ method: 'HEAD', bucket, key, query: { versionId }, signal });
+        response.body.resume();
+        head = objectHead(key, response);
       } catch (error) {
         if (isS3Error(error) && error.status === 404) return [];
         throw error;
       }
+      return [{ ...row, sizeBytes: row.sizeBytes ?? knownSize(head), modifiedAt: row.modifiedAt ?? knownTime(head) }];
     });
-    return (await Promise.all(completed)).flat();
+    return (await Promise.all(completed)).flat() as unknown as T[];
   }
 
   #list(request: S3Request, options: ListOptions, ...names: string[]): Promise<XmlElement> {
@@ -243,8 +276,8 @@ export class S3Listings extends S3Connection {
   }
 }
 
-const isComplete = ({ sizeBytes, modifiedAt }: ObjectEntry): boolean =>
-  !Number.isNaN(sizeBytes) && !Number.isNaN(modifiedAt.getTime());
+const isComplete = ({ sizeBytes, modifiedAt }: Pick<ObjectHead, 'sizeBytes' | 'modifiedAt'>): boolean =>
+  sizeBytes !== undefined && modifiedAt !== undefined;
 
 /** True if the names are unique and in byte order, as in S3. */
 export function isAscending(names: readonly string[]): boolean {

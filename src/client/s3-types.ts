@@ -1,16 +1,17 @@
 /** Parameters and results of S3 operations. Wire field names are confined to s3.ts. */
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Readable } from 'node:stream';
 
 export interface BucketEntry {
   readonly name: string;
   readonly createdAt: Date;
 }
 
-/** One row of a listing. */
+/** One row of a listing. A size or time that it omits or garbles is fetched with HEAD, or the listing is rejected. */
 export interface ObjectEntry {
   readonly key: string;
   readonly sizeBytes: number;
-  /** Without quotes. */
+  /** Without quotes; empty if unknown. */
   readonly etag: string;
   readonly modifiedAt: Date;
   readonly storageClass: string;
@@ -61,7 +62,7 @@ export interface Marker {
   readonly landmark: string;
 }
 
-/** One page. `next` continues it, undefined at the end. */
+/** One page. `next` continues it, undefined at the end. Only the last page can be empty. */
 export interface Page<T> {
   readonly entries: readonly T[];
   /** Common prefixes, each ending in the delimiter. */
@@ -69,8 +70,14 @@ export interface Page<T> {
   readonly next: Marker | undefined;
 }
 
+/** An entry as a response states it: a size or time that is missing or malformed is undefined. */
+export type Stated<T extends ObjectEntry> = Omit<T, 'sizeBytes' | 'modifiedAt'> & {
+  readonly sizeBytes: number | undefined;
+  readonly modifiedAt: Date | undefined;
+};
+
 /** One version's metadata, from its response headers. */
-export interface ObjectHead extends ObjectEntry {
+export interface ObjectHead extends Stated<ObjectEntry> {
   readonly versionId: string | undefined;
   readonly isDeleteMarker: boolean;
   readonly contentType: string;
@@ -79,8 +86,12 @@ export interface ObjectHead extends ObjectEntry {
 }
 
 export interface ObjectBody extends ObjectHead {
-  /** The requested bytes; read to the end or destroy. `content-length` in `headers` is the length. */
-  readonly body: IncomingMessage;
+  /** To be read to its end or destroyed. */
+  readonly body: Readable;
+  /** The offset in the object at which `body` starts. */
+  readonly firstByte: number;
+  /** The length of `body`, if the response states it. */
+  readonly bodyBytes: number | undefined;
 }
 
 export interface VersionChoice {
@@ -94,6 +105,8 @@ export interface GetOptions extends VersionChoice {
   /** First and last byte, inclusive; `last` is optional. A negative `first` requests that many trailing bytes. */
   readonly range?: { readonly first: number; readonly last?: number } | undefined;
   readonly partNumber?: number | undefined;
+  /** If the server ignores the range, the whole object is returned instead of an error. */
+  readonly acceptsWholeObject?: boolean | undefined;
 }
 
 export interface WriteOptions {

@@ -4,9 +4,9 @@
  */
 import { createHash } from 'node:crypto';
 import { isXmlText } from '../xml/index.js';
-import { isS3Error, S3Error } from './errors.js';
+import { connectionError, isS3Error, S3Error } from './errors.js';
 import { compositeEtag } from './etag.js';
-import { readableHeaders } from './header-text.js';
+import { extentOf, mayBeRecoded, objectHead, rangeHeader, refuseRecoded, single } from './object-response.js';
 import { regionOfLocation, type S3ClientResponse, type S3Body, type S3Request } from './s3-connection.js';
 import { keyDecoder, unquote } from './s3-entries.js';
 import { S3Listings } from './s3-listings.js';
@@ -31,8 +31,6 @@ import { child, childrenOf, escapeXml, textOf, type XmlElement } from './xml.js'
 const NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"';
 /** How long aborting an upload may delay a failed or interrupted operation. */
 const CLEANUP_MS = 4000;
-const single = (value: string | string[] | undefined): string | undefined =>
-  typeof value === 'string' ? value : undefined;
 
 export class S3 extends S3Listings {
   /** CreateBucket. */
@@ -133,13 +131,24 @@ export class S3 extends S3Listings {
   async head(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectHead> {
     const answer = await this.request(objectRequest('HEAD', bucket, key, options));
     answer.body.resume();
-    return headFrom(key, answer);
+    return objectHead(key, answer);
   }
 
-  /** GetObject. */
+  /** GetObject. Throws UsageError if the response is not the requested bytes as they are stored. */
   async get(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectBody> {
     const answer = await this.request(objectRequest('GET', bucket, key, options));
-    return { ...headFrom(key, answer), body: answer.body };
+    const { headers, body } = answer;
+    try {
+      const name = `\`${bucket}/${key}\``;
+      if (mayBeRecoded(headers))
+        refuseRecoded(name, headers, (await this.head(bucket, key, { ...options, range: undefined })).headers);
+      const extent = extentOf(name, answer, options);
+      if (body.errored !== null) throw connectionError(body.errored, `The download of ${name} was interrupted`);
+      return { ...objectHead(key, answer), ...extent, body };
+    } catch (error) {
+      body.destroy();
+      throw error;
+    }
   }
 
   /** PutObject. */
@@ -317,8 +326,9 @@ export class S3 extends S3Listings {
       });
       if (there.etag === compositeEtag(parts.map(({ etag }) => etag))) return there;
       // For other ETag formats, require the same length and, by the server's clock, an object no older than this call.
-      const ageMs = Date.parse(there.headers.date ?? '') - there.modifiedAt.getTime();
-      if (there.sizeBytes === sizeBytes && ageMs <= Date.now() - startedMs + CLOCK_GRAIN_MS) return there;
+      const ageMs = Date.parse(there.headers.date ?? '') - (there.modifiedAt?.getTime() ?? Number.NaN);
+      if (sizeBytes !== undefined && there.sizeBytes === sizeBytes && ageMs <= Date.now() - startedMs + CLOCK_GRAIN_MS)
+        return there;
       throw error;
     }
   }
@@ -368,26 +378,7 @@ function objectRequest(method: 'GET' | 'HEAD', bucket: string, key: string, opti
     key,
     signal,
     query: { versionId, partNumber: partNumber?.toString() },
-    headers: { ...headers, range: range === undefined ? undefined : rangeHeader(range.first, range.last) },
-  };
-}
-
-const rangeHeader = (first: number, last: number | undefined): string =>
-  first < 0 ? `bytes=${first}` : `bytes=${first}-${last ?? ''}`;
-
-function headFrom(key: string, answer: S3ClientResponse): ObjectHead {
-  const headers = readableHeaders(answer.headers);
-  const total = /\/(\d+)$/.exec(headers['content-range'] ?? '')?.[1] ?? headers['content-length'] ?? '0';
-  return {
-    key,
-    sizeBytes: Number(total),
-    etag: unquote(headers.etag ?? ''),
-    modifiedAt: new Date(headers['last-modified'] ?? 0),
-    versionId: single(headers['x-amz-version-id']),
-    isDeleteMarker: headers['x-amz-delete-marker'] === 'true',
-    storageClass: single(headers['x-amz-storage-class']) ?? '',
-    contentType: headers['content-type'] ?? '',
-    headers,
+    headers: { ...headers, range: range === undefined ? undefined : rangeHeader(range) },
   };
 }
 

@@ -1,7 +1,7 @@
 /** The remote bucket of one S3-compatible tier. Loaded on first use. Methods throw what the S3 client throws. */
 import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { isS3Error, readText, S3, type CompletedPart, type S3Body } from '../client/index.js';
+import { isS3Error, knownSize, readText, S3, type CompletedPart, type S3Body } from '../client/index.js';
 import type { Tier } from '../format/index.js';
 import type { ByteRange, TierObject, TierUpload } from '../store/index.js';
 import { prefixOf } from './location.js';
@@ -71,7 +71,7 @@ export class TierBucket {
         const options = { headers: { ...headers, ...part.headers }, signal };
         ({ versionId } = await this.#s3.put(this.#bucket, key, part.body, options));
       }
-    const { sizeBytes } = await this.#s3.head(this.#bucket, key, { versionId, signal });
+    const sizeBytes = knownSize(await this.#s3.head(this.#bucket, key, { versionId, signal }));
     if (sizeBytes !== size) throw new Error(`the tier stored ${sizeBytes} of ${size} bytes`);
     return versionId ?? '';
   }

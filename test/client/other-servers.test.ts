@@ -11,8 +11,8 @@ import { walkObjectsInOrder } from '../../src/operations/transfer/walk.js';
 import { one } from '../net/test-certificates.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
-const row = (key: string, more = '<Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified>'): string =>
-  `<Contents><Key>${key}</Key>${more}</Contents>`;
+const STATE = '<Size>1</Size><LastModified>2026-01-01T00:00:00Z</LastModified>';
+const row = (key: string, more = STATE): string => `<Contents><Key>${key}</Key>${more}</Contents>`;
 const listing = (...parts: string[]): Reply => answer(200, `<ListBucketResult>${parts.join('')}</ListBucketResult>`);
 const MORE = '<IsTruncated>true</IsTruncated>';
 const token = (text: string): string => `${MORE}<NextContinuationToken>${text}</NextContinuationToken>`;
@@ -38,7 +38,7 @@ test('a response whose root is named after its operation is understood', async (
 
 describe('a listing is complete or fails', () => {
   const version = (key: string, id: string): string =>
-    `<Version><Key>${key}</Key><VersionId>${id}</VersionId></Version>`;
+    `<Version><Key>${key}</Key><VersionId>${id}</VersionId>${STATE}</Version>`;
   const upload = (key: string): string => `<Upload><Key>${key}</Key><UploadId>${key}1</UploadId></Upload>`;
   const bucket = (name: string): string => `<Buckets><Bucket><Name>${name}</Name></Bucket></Buckets>`;
   const part = (number: number): string => `<Part><PartNumber>${number}</PartNumber></Part>`;

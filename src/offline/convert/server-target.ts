@@ -7,7 +7,7 @@
 import type { BucketSettings } from '../../bucket/index.js';
 import { setMaxListeners } from 'node:events';
 import { digestOf, StorageError } from '../../base/index.js';
-import { isS3Error, type Marker, type S3, type VersionEntry } from '../../client/index.js';
+import { isS3Error, knownTime, type Marker, type S3, type VersionEntry } from '../../client/index.js';
 import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { loadTransfer } from '../../replication/index.js';
@@ -201,7 +201,7 @@ async function differencesOf(
   const { etag } = await clientObject(source, bucket, version, keysFor);
   return [
     ...(there.etag === etag ? [] : (['etag'] as const)),
-    ...(isExact && Math.floor(there.modifiedAt.getTime() / 1000) === Number(version.modTimeNs / 1_000_000_000n)
+    ...(isExact && Math.floor(knownTime(there).getTime() / 1000) === Number(version.modTimeNs / 1_000_000_000n)
       ? []
       : (['time'] as const)),
     ...(ownId === theirId ? [] : (['version-id'] as const)),

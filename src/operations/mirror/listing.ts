@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { compareKeys, mapInOrder } from '../../base/index.js';
-import { isS3Error, type ObjectEntry } from '../../client/index.js';
+import { isS3Error, knownSize, knownTime, type ObjectEntry } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
 import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
@@ -106,7 +106,12 @@ async function* listAt(
   }
   try {
     const head = await location.s3.head(location.bucket, location.key, { signal });
-    yield objectEntry(name, { ...head, storageClass: head.storageClass || 'STANDARD' });
+    yield objectEntry(name, {
+      ...head,
+      sizeBytes: knownSize(head),
+      modifiedAt: knownTime(head),
+      storageClass: head.storageClass || 'STANDARD',
+    });
   } catch (error) {
     if (!isS3Error(error)) throw error;
     // HEAD returns 405 for a delete marker.

@@ -1,4 +1,5 @@
 /** Reading one object or file for `cat` and `head`: which version, which bytes. */
+import { knownSize } from '../../client/index.js';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -34,7 +35,7 @@ export async function openObject(location: Location, choice: ReadChoice): Promis
   const whole = choice.offset === undefined && choice.tail === undefined;
   const range = whole
     ? undefined
-    : rangeOf((await location.s3.head(location.bucket, location.key, { versionId, signal })).sizeBytes, choice);
+    : rangeOf(knownSize(await location.s3.head(location.bucket, location.key, { versionId, signal })), choice);
   if (range?.count === 0) return { body: emptyBody(), sizeBytes: 0 };
   const { body, headers } = await location.s3.get(location.bucket, location.key, {
     versionId,

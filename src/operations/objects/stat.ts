@@ -3,7 +3,7 @@ import { stat as statFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { contentTypeOf } from '../../base/index.js';
 import { shownMetadata } from './find.js';
-import type { ObjectHead } from '../../client/index.js';
+import { knownSize, type ObjectHead } from '../../client/index.js';
 import { ATTRIBUTES_HEADER, fileAttributes } from '../transfer/metadata.js';
 import type { RemoteLocation } from '../transfer/location.js';
 import type { Listed } from './list.js';
@@ -35,7 +35,7 @@ export async function statObject(
 }
 
 function fromHead(head: ObjectHead): Omit<ObjectStat, 'name'> {
-  const { sizeBytes, etag, versionId, modifiedAt, headers } = head;
+  const { etag, versionId, modifiedAt, headers } = head;
   const text = (name: string): string | undefined => (typeof headers[name] === 'string' ? headers[name] : undefined);
   const checksum = Object.fromEntries(
     Object.entries(headers).flatMap(([name, value]) => {
@@ -47,7 +47,7 @@ function fromHead(head: ObjectHead): Omit<ObjectStat, 'name'> {
   const [expiration, restore] = [text('x-amz-expiration'), text('x-amz-restore')];
   return {
     type: 'file',
-    sizeBytes,
+    sizeBytes: knownSize(head),
     etag,
     versionId,
     modifiedAt,

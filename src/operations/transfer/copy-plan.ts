@@ -4,7 +4,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { isErrno, UsageError } from '../../base/index.js';
-import { isS3Error } from '../../client/index.js';
+import { isS3Error, knownSize, knownTime } from '../../client/index.js';
 import type { NameFilter } from './name-filter.js';
 import {
   baseName,
@@ -178,7 +178,12 @@ async function* planObject(
   try {
     await refuseOtherKey(source, signal);
     const head = await source.s3.head(source.bucket, source.key, { versionId, signal });
-    yield { source, ...infoOf(head), versionId, target };
+    yield {
+      source,
+      ...infoOf({ ...head, sizeBytes: knownSize(head), modifiedAt: knownTime(head) }),
+      versionId,
+      target,
+    };
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(source, `${source.key}/`, signal)))
       throw needsRecursive(source);

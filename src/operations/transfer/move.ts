@@ -2,7 +2,7 @@
 import { open, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { UsageError } from '../../base/index.js';
-import { isS3Error } from '../../client/index.js';
+import { isS3Error, knownTime } from '../../client/index.js';
 import type { CopyItem } from './copy-plan.js';
 import { locationName, type LocalLocation, type RemoteLocation } from './location.js';
 
@@ -31,7 +31,7 @@ async function removeCopied({ s3, bucket, key }: RemoteLocation, item: CopyItem,
   try {
     const head = await s3.head(bucket, key, { versionId, headers, signal });
     // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
-    if (head.sizeBytes !== sizeBytes || head.modifiedAt.getTime() >= modifiedMs + 1000) throw changed();
+    if (head.sizeBytes !== sizeBytes || knownTime(head).getTime() >= modifiedMs + 1000) throw changed();
     await s3.delete(bucket, key, { versionId, headers, signal }).catch((error: unknown) => {
       if (!isS3Error(error) || error.status !== 501) throw error;
       return s3.delete(bucket, key, { versionId, signal });

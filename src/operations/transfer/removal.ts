@@ -5,7 +5,7 @@
 import { lstat, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
-import { isS3Error, type S3, type VersionEntry } from '../../client/index.js';
+import { isS3Error, knownTime, type S3, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
 import type { NameFilter } from './name-filter.js';
@@ -65,6 +65,8 @@ interface Victim extends SeenItem {
   readonly modifiedAt?: Date | undefined;
 }
 
+const hasAge = ({ beforeMs, afterMs }: RemovalOptions): boolean => beforeMs !== undefined || afterMs !== undefined;
+
 /** True if the removal selects among objects. A version ID other than `null` already identifies one state. */
 const isVerified = (options: RemovalOptions, versionId: string | undefined): boolean =>
   (versionId === undefined || versionId === 'null') &&
@@ -121,7 +123,7 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
   try {
     await refuseOtherKey(location, signal);
     const head = await s3.head(bucket, key, { versionId, signal });
-    if (!passesAge(head.modifiedAt.getTime(), options)) return;
+    if (hasAge(options) && !passesAge(knownTime(head).getTime(), options)) return;
     if (isVerified(options, versionId)) seen = head;
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(location, `${key.replace(/\/$/, '')}/`, signal))) {
@@ -133,7 +135,7 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
     // HEAD returns 405 for a delete marker and 400 for an SSE-C object. Both exist and can be removed.
     const isThere = isS3Error(error) && (error.status === 405 || (error.status === 400 && versionId === undefined));
     if (!isThere) throw error;
-    if (options.beforeMs !== undefined || options.afterMs !== undefined)
+    if (hasAge(options))
       throw new UsageError(
         `The age of \`${locationName(location)}\` is unknown, because it is a delete marker or encrypted with SSE-C.`,
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
@@ -244,8 +246,7 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
   const remove = async (file: string, name: string, modifiedMs: number): Promise<RemovalResult | undefined> => {
     if (!passesAge(modifiedMs, options)) return undefined;
     // The walk may have seen the file long ago.
-    const hasAge = options.beforeMs !== undefined || options.afterMs !== undefined;
-    if (hasAge && file !== path && !passesAge((await stat(file)).mtimeMs, options)) return undefined;
+    if (hasAge(options) && file !== path && !passesAge((await stat(file)).mtimeMs, options)) return undefined;
     if (!options.isDryRun) await rm(file);
     return { name, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
   };

@@ -4,7 +4,7 @@
 import { mkdir, utimes } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { contentTypeOf, UsageError } from '../../base/index.js';
-import { isS3Error, type ObjectHead } from '../../client/index.js';
+import { isS3Error, knownSize, type ObjectHead } from '../../client/index.js';
 import { FileChanged, fileSource, objectSource, stateOf, type ObjectLocation } from './byte-source.js';
 import type { CopyItem } from './copy-plan.js';
 import {
@@ -165,7 +165,10 @@ async function relay(
   const tags = options.tags ?? (tagCountOf(head) > 0 ? encodeTags(await s3.tagsOf(bucket, key, versionId)) : undefined);
   const headers = writeHeaders({ ...options, tags }, metadataOf(head));
   const partSizeBytes = (await uploadPartSize(from, item, { ...context, partSizeBytes: 0 })) ?? context.partSizeBytes;
-  return sendObject(objectSource(from, head), target, headers, { ...context, partSizeBytes });
+  return sendObject(objectSource(from, { ...head, sizeBytes: knownSize(head) }), target, headers, {
+    ...context,
+    partSizeBytes,
+  });
 }
 
 async function copyFile(from: string, to: string, options: TransferOptions, context: TransferContext): Promise<void> {

@@ -4,13 +4,13 @@
  * request for a batch and no permission to read objects.
  */
 import { LIST_KEYS_MAX } from '../../base/index.js';
-import type { DeleteItem, DeleteOutcome, ObjectEntry, VersionEntry, WriteOptions } from '../../client/index.js';
+import type { DeleteItem, DeleteOutcome, ObjectEntry, Stated, VersionEntry, WriteOptions } from '../../client/index.js';
 import { pages } from '../objects/list.js';
 import type { RemoteLocation } from './location.js';
 
 export interface SeenItem extends DeleteItem {
   /** If set, the item is deleted only in this state. */
-  readonly seen?: Pick<ObjectEntry, 'etag' | 'sizeBytes' | 'modifiedAt'> | undefined;
+  readonly seen?: Pick<Stated<ObjectEntry>, 'etag' | 'sizeBytes' | 'modifiedAt'> | undefined;
 }
 
 /** The part of a listing that a batch came from. It has at most `LIST_KEYS_MAX` entries. */
@@ -78,7 +78,7 @@ async function changedItems(
       if (item?.seen === undefined) continue;
       open.delete(idOf(entry));
       const { etag, sizeBytes, modifiedAt } = item.seen;
-      if (entry.etag !== etag || entry.sizeBytes !== sizeBytes || entry.modifiedAt.getTime() !== modifiedAt.getTime())
+      if (entry.etag !== etag || entry.sizeBytes !== sizeBytes || entry.modifiedAt.getTime() !== modifiedAt?.getTime())
         changed.add(item);
     }
     count += entries.length;

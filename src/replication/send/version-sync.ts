@@ -7,7 +7,7 @@ import {
   unsentChanges,
   wasChanged,
 } from '../../bucket/index.js';
-import { isS3Error, type Marker, type ObjectHead } from '../../client/index.js';
+import { isS3Error, knownTime, type Marker, type ObjectHead } from '../../client/index.js';
 import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../format/index.js';
 import type { Destination, Outcome } from '../transfer/destination.js';
 import { inspectVersion, isOnMts, type Found } from '../transfer/inspect.js';
@@ -118,7 +118,7 @@ async function inspectIfAllowed({ destination, key, version }: VersionTask): Pro
 const seconds = (ms: number): number => Math.floor(ms / 1000);
 
 function isSame(head: ObjectHead, { etag, size, version }: OutgoingObject): boolean {
-  const isSameTime = seconds(head.modifiedAt.getTime()) === seconds(nsToMs(version.modTimeNs));
+  const isSameTime = seconds(knownTime(head).getTime()) === seconds(nsToMs(version.modTimeNs));
   return head.etag === etag && head.sizeBytes === size && isSameTime;
 }
 
@@ -131,7 +131,7 @@ async function isLaterThere({ destination, key, isSite }: VersionTask, found: Fo
   const thanMs = nsToMs(thanNs);
   if (typeof found === 'object') {
     if (!isSite && found.headers['x-amz-replication-status'] === 'REPLICA') return false;
-    const thereMs = found.modifiedAt.getTime();
+    const thereMs = knownTime(found).getTime();
     if (seconds(thereMs) !== seconds(thanMs)) return thereMs > thanMs;
   } else if (!isSite) return false;
   // Only a listing has milliseconds, and the times of markers and SSE-C objects.
