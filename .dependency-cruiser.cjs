@@ -1,6 +1,19 @@
 // The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
 const base = ['base'];
-const belowStore = [...base, 'hash', 'erasure', 'net', 'xml', 'schema', 'format', 'bucket', 'drive', 'cluster', 'jobs'];
+const belowStore = [
+  ...base,
+  'health',
+  'hash',
+  'erasure',
+  'net',
+  'xml',
+  'schema',
+  'format',
+  'bucket',
+  'drive',
+  'cluster',
+  'jobs',
+];
 const belowApis = [
   ...belowStore,
   'config',
@@ -15,6 +28,7 @@ const belowApis = [
 ];
 const layers = {
   base: [],
+  health: [],
   hash: base,
   erasure: base,
   wire: base,
@@ -31,11 +45,11 @@ const layers = {
   events: [...base, 'hash', 'config', 'net', 'bucket'],
   select: base,
   drive: [...base, 'hash', 'erasure', 'net', 'format'],
-  cluster: [...base, 'hash', 'erasure', 'net', 'format', 'drive'],
+  cluster: [...base, 'health', 'hash', 'erasure', 'net', 'format', 'drive'],
   jobs: [...base, 'schema', 'format', 'cluster'],
   store: belowStore,
   client: [...base, 'outbound', 'wire', 'zip', 'xml'],
-  operations: [...base, 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
+  operations: [...base, 'health', 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
   tiers: [...belowStore, 'content', 'store', 'client', 'jobs'],
   replication: [...belowStore, 'content', 'store', 'client', 'jobs'],
   s3: belowApis,

@@ -17,6 +17,7 @@ import type { ClusterDeadLetters } from './cluster-dead-letters.js';
 import type { Diagnostics } from './diagnostics/diagnostics.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
+import type { NodeHealth } from './node-health.js';
 import type { Nodes } from './node-report.js';
 
 /** Service actions on this server. */
@@ -45,6 +46,7 @@ interface StoredDocument {
 
 export interface AdminContext {
   readonly nodes: Nodes;
+  readonly health: NodeHealth;
   readonly deployment: Deployment;
   readonly locker: Locker;
   readonly store: Pick<ObjectStore, 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;

@@ -9,6 +9,7 @@ export { HealSequences } from './heal-sequences.js';
 export { logEntry } from './calls/streams.js';
 export { RecentLog } from './recent-log.js';
 export { localReport } from './local-report.js';
+export { NodeHealth } from './node-health.js';
 export { clusterDeadLetters } from './cluster-dead-letters.js';
 export { peerNodes, serveAdmin } from './peer-nodes.js';
 export { ResourceMeter } from './resource-meter.js';

@@ -11,6 +11,7 @@ import {
   DRIVE_STATES,
   type DriveReport,
   type DriveSpace,
+  type HealthReport,
   type NodeReport,
   type WireDriveState,
   type WorkerReport,
@@ -19,14 +20,11 @@ import { processReport, sumProcesses } from './process-report.js';
 import type { ResourceMeter } from './resource-meter.js';
 
 export interface LocalNodeInfo {
-  /** `host:port`. */
-  readonly endpoint: string;
+  readonly health: () => Promise<HealthReport>;
   readonly version: string;
   readonly startedMs: number;
   readonly clock: Clock;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Drives of all nodes, as this one sees them. */
-  readonly statuses: () => readonly DriveStatus[];
   readonly traffic: Traffic;
   readonly kms: Kms | undefined;
   readonly eventTargets: Pick<EventTargets, 'states'>;
@@ -38,41 +36,33 @@ export interface LocalNodeInfo {
   /** Requests that wait in this process while the service is frozen. */
   readonly waiting: () => number;
   /** The rest of the report. */
-  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'connections' | 'tiering' | 'tierReads'>;
+  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'tiering' | 'tierReads'>;
 }
 
 /** A drive that does not respond within this time is reported without its capacity. */
-const DRIVE_ANSWER_MS = 1000;
+export const DRIVE_ANSWER_MS = 1000;
 
 /** Never rejects. */
 export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeReport> {
-  const { endpoint, version, startedMs, clock, healing } = conditionValues;
-  const own = conditionValues.statuses().filter(({ drive }) => drive?.isLocal !== false);
-  const [drives, process, workers, journal] = await Promise.all([
-    Promise.all(own.map(driveReport)),
+  const { version, startedMs, clock, healing } = conditionValues;
+  const [health, process, workers] = await Promise.all([
+    conditionValues.health(),
     processReport(),
     conditionValues.workers(),
-    withDriveTimeout(healing.journal()),
     withDriveTimeout(healing.unreadable.refresh()),
   ]);
-  const hasJournal = journal !== undefined && journal !== 'late';
-  const ids = new Set(drives.map(({ id }) => id));
-  const problems = new Map(healing.problems().map((trouble) => [trouble.driveId, trouble]));
   const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
-  const deviceIds = drives.flatMap(({ space }) => space?.deviceId ?? []);
+  const deviceIds = health.drives.flatMap(({ space }) => space?.deviceId ?? []);
   const resources = await conditionValues.resources.report(process, deviceIds);
   const more = conditionValues.more();
   return {
     ...more,
-    endpoint,
-    state: 'online',
-    reason: hasJournal ? '' : "did not report the drives' missed writes in time; retry the request",
+    ...health,
     version,
     startedMs,
     nowMs: clock.now(),
     clockOffsetMs: 0,
     roundTripMs: 0,
-    drives: drives.map((drive) => withTrouble(drive, problems.get(drive.id))),
     environment: shownEnvironment(conditionValues.environment),
     ...(conditionValues.kms && { kms: sumKms([conditionValues.kms.counts, ...workers.map(({ kms }) => kms)]) }),
     tierReads: new TierReadCounter().add([more, ...workers].flatMap(({ tierReads }) => tierReads ?? [])).counts,
@@ -84,10 +74,8 @@ export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeR
     ]),
     process: processes,
     resources,
-    heals: healing.driveHeals().filter(({ driveId }) => ids.has(driveId)),
     background: healing.background(),
     scanner: healing.scanner(),
-    journal: hasJournal ? journal : [],
     unreadable: healing.unreadable.list(),
     peerTraffic: processes.internode,
   };
@@ -100,7 +88,7 @@ const sumKms = (all: readonly KmsCounts[]): KmsCounts =>
     failed: sum.failed + one.failed,
   }));
 
-function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): DriveReport {
+export function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): DriveReport {
   return trouble === undefined || drive.state !== 'ok'
     ? drive
     : { ...drive, trouble: trouble.kind, remark: trouble.reason };
@@ -134,6 +122,7 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     id: drive?.id ?? '',
     isHealing: status.isHealing,
     isMisplaced: status.isMisplaced,
+    ...(info?.refusesWrites !== undefined && { refusesWrites: info.refusesWrites }),
     ...(answer === 'late' && { unansweredMs: DRIVE_ANSWER_MS }),
     space: info === undefined ? undefined : spaceOf(info),
     calls: drive?.calls,
@@ -141,7 +130,7 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
 }
 
 /** Returns the drive's response, `late` on a timeout, or undefined on an error. */
-async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
+export async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
   let answer: T | 'late' | undefined = 'late';
   const asked = work.then(
     (value) => (answer = value),
@@ -151,7 +140,7 @@ async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' | undef
   return answer;
 }
 
-function spaceOf(info: DriveInfo): DriveSpace {
+export function spaceOf(info: DriveInfo): DriveSpace {
   const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, isRootDevice } = info;
   // As in MinIO, blocks reserved for root are neither used nor free, so the total excludes them.
   return {

@@ -62,11 +62,17 @@ export interface DriveReport {
   readonly isMisplaced: boolean;
   /** Why the drive cannot be healed; `remark` says what to do. */
   readonly trouble?: DriveProblem['kind'];
+  /** Nodes of older releases report it only in `calls`: use `refusalOf`. */
+  readonly refusesWrites?: DriveInfo['refusesWrites'];
   /** How long the query waited; set only if the drive did not respond. */
   readonly unansweredMs?: number;
   /** undefined if the drive did not respond. */
   readonly space: DriveSpace | undefined;
   readonly calls: DriveCalls | undefined;
+}
+
+export function refusalOf({ refusesWrites, calls }: DriveReport): DriveInfo['refusesWrites'] {
+  return refusesWrites ?? (calls?.isReadOnly === true ? 'read-only' : calls?.isFull === true ? 'full' : undefined);
 }
 
 /** The node's process and machine, as far as the operating system reports them. */
@@ -105,12 +111,26 @@ export interface IdentitySync {
   readonly last: { readonly endedMs: number; readonly durationMs: number } | undefined;
 }
 
-export interface NodeReport {
+/** The part of a node's report that the health model needs. */
+export interface HealthReport {
   /** `host:port`. */
   readonly endpoint: string;
   readonly state: 'online' | 'offline' | 'initializing';
   /** Why the node is offline or its report is incomplete; otherwise empty. */
   readonly reason: string;
+  /** It is about to stop or restart. */
+  readonly isStopping?: true;
+  /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
+  readonly drives: readonly DriveReport[];
+  readonly heals: readonly DriveHealStatus[];
+  readonly journal: readonly JournalStatus[];
+  /** Whether it is connected to each of the other nodes. Absent on a single node. */
+  readonly connections?: Readonly<Record<string, boolean>>;
+  /** Endpoints of the other nodes' drives that it takes for offline or rebuilding. */
+  readonly unusedDrives?: readonly string[];
+}
+
+export interface NodeReport extends HealthReport {
   readonly version: string;
   /** By its own clock, milliseconds since 1970. */
   readonly startedMs: number;
@@ -119,8 +139,6 @@ export interface NodeReport {
   readonly clockOffsetMs: number | undefined;
   /** The lowest recent round-trip time; undefined if not measured. */
   readonly roundTripMs: number | undefined;
-  /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
-  readonly drives: readonly DriveReport[];
   /** MINIO_* variables, secrets hidden. */
   readonly environment: Readonly<Record<string, string>>;
   /** Absent without a KMS. */
@@ -129,20 +147,16 @@ export interface NodeReport {
   readonly tiering?: TierActivity | undefined;
   readonly tierReads?: readonly TierReadCounts[];
   readonly identitySync?: IdentitySync;
-  /** Distributed locks that it has granted. Absent on a single node, like `connections`. */
+  /** Distributed locks that it has granted. Absent on a single node. */
   readonly locks?: { readonly read: number; readonly write: number };
-  /** Whether it is connected to each of the other nodes. */
-  readonly connections?: Readonly<Record<string, boolean>>;
   /** Notification targets, by name: `primary:webhook`. */
   readonly eventTargets?: Readonly<Record<string, DeliveryState>>;
   /** Audit and log targets, by name: `main:audit_webhook`. */
   readonly recordTargets?: Readonly<Record<string, DeliveryState>>;
   readonly traffic: TrafficReport | undefined;
   readonly process: ProcessReport | undefined;
-  readonly heals: readonly DriveHealStatus[];
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
-  readonly journal: readonly JournalStatus[];
   /** Absent if the node did not respond. */
   readonly unreadable?: readonly UnreadableObject[];
   readonly peerTraffic: InternodeTraffic;

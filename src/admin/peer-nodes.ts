@@ -21,7 +21,7 @@ import {
 } from './node-report.js';
 
 /** A report waits for drives for at most a second, so a slower node is unhealthy. */
-const REPORT_MS = 3000;
+export const REPORT_MS = 3000;
 const ANNOUNCE_MS = 3000;
 /** Delays a service action until the response is sent, because a stopping node disconnects at once. */
 const ANSWERED_MS = 100;
@@ -169,7 +169,8 @@ async function followPeer(
   }
 }
 
-function hostOf(endpoint: string): string | undefined {
+/** `host:port` of a drive's node; undefined for a plain path. */
+export function hostOf(endpoint: string): string | undefined {
   if (!endpoint.includes('://')) return undefined;
   const url = new URL(endpoint);
   return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;

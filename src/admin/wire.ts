@@ -1,7 +1,7 @@
 /** Drives and heals as admin clients read them. Durations are nanoseconds, times RFC 3339, sizes bytes. */
 import type { DriveCalls } from '../drive/index.js';
 import type { DriveHealStatus } from '../store/index.js';
-import type { DriveReport } from './node-report.js';
+import { refusalOf, type DriveReport } from './node-report.js';
 import { deviceNumbers } from './resource-meter.js';
 
 /** Go's zero time; clients subtract it from now without harm. */
@@ -20,6 +20,7 @@ interface DriveOptions {
 
 export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOptions): object {
   const { space } = drive;
+  const refusal = refusalOf(drive);
   return {
     endpoint: drive.endpoint,
     path: drive.path,
@@ -48,8 +49,9 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
       condition: drive.condition,
       ...(drive.remark !== '' && { remark: drive.remark }),
       ...(drive.isMisplaced && { misplaced: true }),
-      ...(drive.calls?.isReadOnly === true && { readOnly: true }),
-      ...(drive.calls?.isFull === true && { full: true }),
+      ...(refusal === 'read-only' && { readOnly: true }),
+      ...(refusal === 'denied' && { denied: true }),
+      ...(refusal === 'full' && { full: true }),
       ...(drive.trouble !== undefined && { trouble: drive.trouble }),
       ...latencyOf(drive),
     },

@@ -7,6 +7,7 @@ import { crc32 } from 'node:zlib';
 import type { DriveInfo } from '../drive/index.js';
 import type { FormatAlgorithm } from '../format/index.js';
 import { sipHash24 } from '../hash/index.js';
+import { setTolerance } from '../health/index.js';
 import { halfOf } from './quorum.js';
 
 /** Key (object name on the drive, without the bucket) -> set index. */
@@ -36,6 +37,8 @@ export interface PoolSpace {
   readonly setCount: number;
   /** Drives of the set that the object's key hashes to; undefined for a drive that did not respond. */
   readonly drives: readonly (DriveInfo | undefined)[];
+  /** Parity shards of the STANDARD storage class. */
+  readonly parity: number;
   /** Being drained: accepts no new objects. */
   readonly isSuspended: boolean;
 }
@@ -47,7 +50,8 @@ const USED_FRACTION_MAX = 0.99;
 const USED_FRACTION_PREFERRED = 0.85;
 
 /**
- * Index of the pool for a new object: random, weighted by free space. undefined if none has space (storage-full).
+ * Index of the pool for a new object: random among those with write quorum, weighted by free space. undefined if none
+ * has space (storage-full).
  * `size` is undefined if the client did not send it; `fraction` is a random number in [0, 1).
  */
 export function choosePool(
@@ -56,16 +60,30 @@ export function choosePool(
   fraction: number,
 ): number | undefined {
   const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? UNKNOWN_SIZE_BYTES));
-  const preferred = roomy.filter((pool) =>
-    known(pool).every((drive) => usedFraction(drive, 0) <= USED_FRACTION_PREFERRED),
-  );
-  const candidates = preferred.length > 0 ? preferred : roomy;
+  // These are preferences, because a drive that did not respond may only be late.
+  const candidates = [
+    // Offline drives raise the parity of a new object, up to half of the set.
+    (pool: PoolSpace) => takesWrites(pool, Math.floor(pool.drives.length / 2)),
+    (pool: PoolSpace) => takesWrites(pool, pool.parity),
+    (pool: PoolSpace) => known(pool).every((drive) => usedFraction(drive, 0) <= USED_FRACTION_PREFERRED),
+  ].reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), roomy);
   const weights = candidates.map(
     (pool) => known(pool).reduce((sum, drive) => sum + drive.freeBytes, 0) * pool.setCount,
   );
   let ticket = weights.reduce((sum, weight) => sum + weight, 0) * fraction;
   const winner = candidates.find((_, index) => (ticket -= weights[index] ?? 0) < 0);
   return (winner ?? candidates.at(-1))?.index;
+}
+
+/** True if the set has write quorum for an object with this parity. */
+function takesWrites(pool: PoolSpace, parity: number): boolean {
+  const drives = pool.drives.map((info) => ({
+    endpoint: '',
+    node: '',
+    isOnline: info !== undefined,
+    refusesWrites: info?.refusesWrites,
+  }));
+  return setTolerance({ parity, drives }).writeFailuresLeft >= 0;
 }
 
 /** Parity is at most half of the set, so a drive takes at most the size divided by half of the drives. */

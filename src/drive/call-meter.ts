@@ -46,6 +46,11 @@ export class CallMeter {
   #isReadOnly = false;
   #isFull = false;
 
+  /** Why the last write failed, if the drive refused it. */
+  get refusal(): 'read-only' | 'full' | undefined {
+    return this.#isReadOnly ? 'read-only' : this.#isFull ? 'full' : undefined;
+  }
+
   /** @param nowMs by the monotonic clock */
   answered(name: string, elapsedMs: number, nowMs: number): void {
     this.#turn(nowMs);

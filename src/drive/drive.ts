@@ -24,6 +24,8 @@ export interface DriveInfo {
   readonly folderInode: number;
   /** True if the path is on the same device as `/`, as an empty mount point would be. */
   readonly isRootDevice: boolean;
+  /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
+  readonly refusesWrites?: 'read-only' | 'denied' | 'full';
   /** Set while the drive has the file at `KNOCK_PATH`. */
   readonly isKnocked?: true;
 }

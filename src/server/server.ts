@@ -345,7 +345,6 @@ async function openEndpoints(
     : undefined;
   if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
   front.open({
-    deployment: store.pools.inUse ?? (() => deployment),
     hasDefaultClasses: () => hasDefaultClasses(served.latest),
     s3,
     admin,

@@ -332,7 +332,7 @@ export async function setWithSpace(
         set.drives[slot] !== undefined && !context.driveQueues.isOverdue(set.drives[slot]);
       const outcomes = await gather(infos, halfOf(set.size), { ...SHORT_GRACE, isWaitedFor });
       const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
-      return { index: pool.index, setCount: pool.sets.length, drives, isSuspended: false };
+      return { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, drives, isSuspended: false };
     }),
   );
   const preferred = (move?.preferred ?? []).map((index) => spaces.filter((space) => space.index === index));

@@ -1,10 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
-import { driveReport, localReport, type LocalNodeInfo } from '../../src/admin/local-report.js';
-import { ResourceMeter } from '../../src/admin/resource-meter.js';
-import { SystemClock } from '../../src/base/index.js';
+import { driveReport } from '../../src/admin/local-report.js';
+import { NodeHealth, type NodeHealthOptions } from '../../src/admin/node-health.js';
 import type { DriveStatus } from '../../src/cluster/index.js';
-import { Traffic } from '../../src/s3/index.js';
 
 const replaced = {
   path: '/d/1',
@@ -23,30 +21,12 @@ describe('the report of a drive that was replaced', () => {
 });
 
 describe('the report of a node', () => {
-  const reportWith = (journal: () => Promise<unknown>): ReturnType<typeof localReport> =>
-    localReport({
-      endpoint: 'node:9000',
-      version: '1.0.0',
-      startedMs: 0,
-      clock: new SystemClock(),
-      environment: {},
+  const reportWith = (journal: () => Promise<unknown>): ReturnType<NodeHealth['report']> =>
+    new NodeHealth({
+      self: 'node:9000',
       statuses: () => [],
-      traffic: new Traffic(),
-      resources: new ResourceMeter(),
-      waiting: () => 0,
-      more: () => ({}),
-      eventTargets: { states: () => new Map() },
-      recordTargets: { states: () => new Map() },
-      workers: () => Promise.resolve([]),
-      healing: {
-        journal,
-        unreadable: { list: () => [], refresh: () => Promise.resolve() },
-        problems: () => [],
-        driveHeals: () => [],
-        background: () => undefined,
-        scanner: () => undefined,
-      },
-    } as unknown as LocalNodeInfo);
+      store: { healing: { journal, problems: () => [], driveHeals: () => [] } },
+    } as unknown as NodeHealthOptions).report();
 
   it('is not healthy while the missed writes of its drives are unknown', async () => {
     expect((await reportWith(() => Promise.resolve([]))).reason).toBe('');

@@ -62,6 +62,7 @@ describe('the pool of a new object', () => {
   const pool = (index: number, drives: (DriveInfo | undefined)[], more: Partial<PoolSpace> = {}): PoolSpace => ({
     index,
     setCount: 1,
+    parity: 2,
     drives,
     isSuspended: false,
     ...more,
@@ -80,6 +81,21 @@ describe('the pool of a new object', () => {
       choosePool([pool(0, [drive(10 * GiB), ...four(drive(90 * GiB))]), pool(1, four(drive(20 * GiB)))], 1, 0),
     ).toBe(1);
     expect(choosePool([pool(0, four(drive(10 * GiB)))], 1, 0)).toBe(0);
+  });
+  it('has write quorum, even if only a nearly full pool does', () => {
+    const [roomy, tight] = [drive(90 * GiB), drive(10 * GiB)];
+    for (const lost of [undefined, { ...roomy, refusesWrites: 'read-only' as const }])
+      expect(choosePool([pool(0, [roomy, roomy, lost, lost]), pool(1, four(tight))], 1, 0)).toBe(1);
+  });
+  it('can be one whose offline drives raise the parity, if no pool has all the drives that it should', () => {
+    const lacking = (index: number, count: number) =>
+      pool(
+        index,
+        Array.from({ length: 16 }, (_, slot) => (slot < count ? undefined : drive(50 * GiB))),
+        { parity: 4 },
+      );
+    expect(choosePool([lacking(0, 8), lacking(1, 6)], 1, 0)).toBe(1);
+    expect(choosePool([lacking(0, 6), lacking(1, 4)], 1, 0)).toBe(1);
   });
   it.each([
     ['the object does not fit', pool(0, four(drive(1 * GiB))), 4 * GiB],

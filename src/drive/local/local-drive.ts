@@ -4,6 +4,7 @@
  */
 import type { Tracer } from '../../base/index.js';
 import { arenaMemory } from '../../erasure/index.js';
+import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { DriveCalls } from '../call-meter.js';
 import type {
   ChangedName,
@@ -47,6 +48,10 @@ export const DEADLINE_MS = 30_000;
 /** Bounds `#settled`, where transactions that are never settled stay in memory. */
 const SETTLED_MAX = 10_000;
 
+/** With less free space, a small write that succeeds proves nothing about uploads. */
+const RETRY_FREE_BYTES = 4 * 1024 ** 2;
+const RETRY_PATH = 'tmp/.write-retry';
+
 export class LocalDrive implements Drive {
   readonly isLocal = true;
   readonly endpoint: string;
@@ -55,6 +60,8 @@ export class LocalDrive implements Drive {
   readonly #order: StagedOrder;
   /** Committed transactions that left nothing in the thread: settling them needs no message. */
   readonly #settled = new Set<string>();
+  readonly #isReadOnly: boolean;
+  #retrying: Promise<void> | undefined;
   #lastNumber = 0;
 
   /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
@@ -65,6 +72,7 @@ export class LocalDrive implements Drive {
       arena: arenaMemory(),
       isReadOnly: options.isReadOnly ?? false,
     });
+    this.#isReadOnly = options.isReadOnly === true;
     this.endpoint = options.name ?? folder;
     this.#order = new StagedOrder(this.endpoint);
     this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer);
@@ -87,8 +95,21 @@ export class LocalDrive implements Drive {
     this.#link.notify('attach', [id]);
   }
 
-  info(): Promise<DriveInfo> {
-    return this.#link.call('info', []);
+  async info(): Promise<DriveInfo> {
+    const { refusesWrites: found, ...info } = await this.#link.call('info', []);
+    if (this.#isReadOnly) return info;
+    if (found === undefined && this.#link.refusal !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
+      await (this.#retrying ??= this.#retryWrite().finally(() => (this.#retrying = undefined)));
+    const refusesWrites = found ?? this.#link.refusal;
+    return refusesWrites === undefined ? info : { ...info, refusesWrites };
+  }
+
+  /** Only a write shows that a drive takes writes again, and requests avoid a drive that refuses them. */
+  async #retryWrite(): Promise<void> {
+    if (this.#id === undefined) return;
+    await this.writeFile(SYSTEM_VOLUME, RETRY_PATH, new Uint8Array(1))
+      .then(() => this.remove(SYSTEM_VOLUME, RETRY_PATH))
+      .catch(() => undefined);
   }
 
   close(): Promise<void> {

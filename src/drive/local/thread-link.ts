@@ -85,6 +85,10 @@ export class ThreadLink {
     return this.#meter.report(this.#pending.size, performance.now());
   }
 
+  get refusal(): CallMeter['refusal'] {
+    return this.#meter.refusal;
+  }
+
   /** Copies bytes into the batch that the next calls travel in. */
   pack(bytes: Uint8Array): BytesRef {
     return this.#batchBuffer.add(bytes);

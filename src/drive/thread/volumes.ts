@@ -1,6 +1,17 @@
 /** Volumes, and plain files in them, in the drive's thread. */
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, statfsSync, statSync, unlinkSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmdirSync,
+  statfsSync,
+  statSync,
+  unlinkSync,
+} from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 import { compareKeys, StorageError } from '../../base/index.js';
@@ -19,6 +30,17 @@ import type { DataReaders } from './parts/data-readers.js';
 
 /** An S3 bucket name has at least three characters; shorter names and other characters (`lost+found`) are excluded. */
 const BUCKET_LIKE = /^[a-z0-9][a-z0-9._-]{2,}$/i;
+
+/** Every write begins in the work area. Unlike a failed write, this check also covers a drive that gets no requests. */
+function writeAccess(workArea: string): Pick<DriveInfo, 'refusesWrites'> {
+  try {
+    accessSync(workArea, constants.W_OK);
+  } catch (error) {
+    if (isErrno(error, 'EROFS')) return { refusesWrites: 'read-only' };
+    if (isErrno(error, 'EACCES', 'EPERM')) return { refusesWrites: 'denied' };
+  }
+  return {};
+}
 
 export class Volumes {
   constructor(
@@ -44,6 +66,7 @@ export class Volumes {
         deviceId,
         folderInode,
         isRootDevice: deviceId === statSync('/').dev,
+        ...writeAccess(root.tmp),
         ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${KNOCK_PATH}`) && { isKnocked: true }),
       };
     });

@@ -5,6 +5,7 @@ import {
   createAdminHandler,
   HealSequences,
   localReport,
+  NodeHealth,
   peerNodes,
   ResourceMeter,
   serveAdmin,
@@ -71,6 +72,7 @@ interface AdminOptions extends Pick<
 export interface OpenAdmin {
   readonly handler: AdminHandler;
   readonly nodes: Nodes;
+  readonly health: NodeHealth;
   /** Aborted when streams end. */
   readonly closing: AbortSignal;
   /** Ends streams, so that their connections do not hold up the listener's closing. */
@@ -79,22 +81,18 @@ export interface OpenAdmin {
   close(): Promise<void>;
 }
 
-function clusterState(cluster: AdminOptions['cluster']): Pick<NodeReport, 'locks' | 'connections'> {
-  if (cluster === undefined) return {};
-  const connections = cluster.peers.map(({ node, state }) => [node, state.kind === 'connected'] as const);
-  return { locks: cluster.locks(), connections: Object.fromEntries(connections) };
-}
-
 export function openAdmin(options: AdminOptions): OpenAdmin {
   const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
   const startedMs = clock.now();
+  const { cluster } = options;
+  const { deployment, statuses } = opened;
+  const health = new NodeHealth({ self: endpoint, deployment, statuses, store, cluster });
   const conditionValues = {
-    endpoint,
+    health: () => health.report(),
     version,
     startedMs,
     clock,
     environment,
-    statuses: () => opened.statuses(),
     traffic: options.traffic,
     kms: options.kms,
     eventTargets: options.targets,
@@ -107,7 +105,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       identitySync: options.identitySync(),
       tiering: store.tiering.activity(),
       tierReads: options.tiers.reads.counts,
-      ...clusterState(options.cluster),
+      ...(cluster !== undefined && { locks: cluster.locks() }),
     }),
   };
   const report = (): Promise<NodeReport> => localReport(conditionValues);
@@ -123,7 +121,6 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     freeze: () => gate.shut(),
     unfreeze: () => gate.open(),
   };
-  const { cluster } = options;
   if (cluster !== undefined) serveAdmin({ service: cluster.service, report, control: service, sequences, tracer, log });
   const nodes =
     cluster === undefined
@@ -132,13 +129,14 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
           self: endpoint,
           report,
           peers: cluster.peers,
-          statuses: conditionValues.statuses,
+          statuses,
           now: () => clock.now(),
         });
   const handler = createAdminHandler({
     context: {
       nodes,
-      deployment: opened.deployment,
+      health,
+      deployment,
       locker: options.locker,
       store,
       replication: options.replication,
@@ -148,7 +146,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
         ...options.targets.deadLetterSources,
         ...options.records.deadLetterSources,
       ]),
-      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses: conditionValues.statuses }),
+      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses }),
       healing,
       tiers: clusterTiers(options),
       batch: { ...options, deployment: opened.deployment },
@@ -162,7 +160,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       environment,
       authorities: options.authorities,
       sequences,
-      statuses: () => opened.statuses(),
+      statuses,
       service,
       log,
       tracer,
@@ -178,6 +176,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
   return {
     handler,
     nodes,
+    health,
     closing: closing.signal,
     endStreams: () => closing.abort(new Error('the server is shutting down')),
     close: async () => sequences?.close(),

@@ -4,20 +4,17 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
-import { withLimit } from '../../base/index.js';
-import { allSets, readQuorum, writeQuorum, type Deployment, type ErasureSet } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
+import type { NodeHealth } from '../../admin/index.js';
+import { clusterHealth, stopVerdict } from '../../health/index.js';
 import { corsHeaders, isPreflight } from '../../s3/index.js';
 
 export interface HealthOptions {
-  /** The pools that requests depend on; undefined while the server starts. */
-  readonly deployment: (() => Deployment) | undefined;
+  /** undefined while the server starts. */
+  readonly node: NodeHealth | undefined;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
 }
 
-/** A drive that does not respond within this time keeps its previous state. */
-const DRIVE_ANSWER_MS = 1000;
 const PREFIX = '/minio/health/';
 
 export function isHealthPath(url: string): boolean {
@@ -43,71 +40,33 @@ async function answer(
   response: ServerResponse,
   options: HealthOptions,
 ): Promise<void> {
-  const deployment = options.deployment?.();
-  switch (probe) {
-    case 'live':
-    case 'ready':
-      return end(response, 200, deployment === undefined ? { 'x-minio-server-status': 'offline' } : {});
-    case 'cluster':
-    case 'cluster/read': {
-      if (deployment === undefined) return end(response, 503, { 'x-minio-server-status': 'offline' });
-      await lookAtDrives(deployment);
-      // A maintenance probe checks whether the cluster keeps quorum without this server.
-      const isMaintenance = query.get('maintenance') === 'true';
-      const healthOf = probe === 'cluster' ? writeHealth : readHealth;
-      const health = healthOf(deployment, isOnline);
-      const isReady =
-        !isMaintenance || healthOf(deployment, (drive) => isOnline(drive) && drive?.isLocal === false).isHealthy;
-      const headers = { ...health.headers, 'X-Minio-Storage-Class-Defaults': String(options.hasDefaultClasses()) };
-      return end(response, !health.isHealthy ? 503 : isReady ? 200 : 412, headers);
-    }
-    default:
-      return end(response, 404, {});
-  }
-}
-
-interface Health {
-  readonly isHealthy: boolean;
-  readonly headers: Readonly<Record<string, string>>;
-}
-
-type Counts = (drive: Drive | undefined) => boolean;
-
-function isOnline(drive: Drive | undefined): boolean {
-  return drive?.state === 'online';
-}
-
-/** Healthy if every set has write quorum among the drives that `counts` accepts. */
-function writeHealth(deployment: Deployment, counts: Counts): Health {
-  const sets = allSets(deployment);
-  const quorumOf = (set: ErasureSet): number => writeQuorum(set.size - set.defaultParity, set.defaultParity);
-  const healing = sets.reduce(
-    (sum, set) => sum + set.drives.filter((drive) => drive !== undefined && set.isHealing(drive)).length,
-    0,
-  );
-  return {
-    isHealthy: sets.every((set) => set.drives.filter(counts).length >= quorumOf(set)),
-    headers: {
-      'X-Minio-Write-Quorum': String(Math.max(...sets.map(quorumOf))),
-      ...(healing > 0 && { 'X-Minio-Healing-Drives': String(healing) }),
-    },
+  const { node } = options;
+  const starting = { 'x-minio-server-status': 'offline' };
+  if (probe === 'live' || probe === 'ready') return end(response, 200, node === undefined ? starting : {});
+  if (probe !== 'cluster' && probe !== 'cluster/read') return end(response, 404, {});
+  if (node === undefined) return end(response, 503, starting);
+  const need = probe === 'cluster' ? 'write' : 'read';
+  // A load balancer needs to know whether this node can serve, whatever the others see.
+  const facts = await node.ownView();
+  const { canRead, canWrite, isOutOfSpace, sets: all } = clusterHealth(facts);
+  const sets = all.filter((_, index) => facts.sets[index]?.isRetired !== true);
+  const healing = sets.reduce((sum, set) => sum + set.healing, 0);
+  const headers = {
+    ...(need === 'read'
+      ? { 'X-Minio-Read-Quorum': String(Math.max(...sets.map(({ readQuorum }) => readQuorum))) }
+      : { 'X-Minio-Write-Quorum': String(Math.max(...sets.map(({ writeQuorum }) => writeQuorum))) }),
+    ...(healing > 0 && { 'X-Minio-Healing-Drives': String(healing) }),
+    'X-Minio-Storage-Class-Defaults': String(options.hasDefaultClasses()),
   };
-}
-
-/** Healthy if every set has read quorum among the drives that `counts` accepts. */
-function readHealth(deployment: Deployment, counts: Counts): Health {
-  const sets = allSets(deployment);
-  const quorumOf = (set: ErasureSet): number => readQuorum(set.size - set.defaultParity);
-  return {
-    isHealthy: sets.every((set) => set.drives.filter(counts).length >= quorumOf(set)),
-    headers: { 'X-Minio-Read-Quorum': String(Math.max(...sets.map(quorumOf))) },
-  };
-}
-
-/** Refreshes drive states: a call makes each drive run its self-check, at most once a second. */
-async function lookAtDrives(deployment: Deployment): Promise<void> {
-  const drives = allSets(deployment).flatMap((set) => set.drives.flatMap((drive) => drive ?? []));
-  await withLimit(Promise.allSettled(drives.map((drive) => drive.info())), DRIVE_ANSWER_MS);
+  const isServing = need === 'read' ? canRead : canWrite;
+  if (query.get('maintenance') !== 'true') return end(response, isServing ? 200 : 503, headers);
+  // A full cluster must remain restartable: that is how it gets another pool.
+  if (!isServing && !isOutOfSpace) return end(response, 503, headers);
+  const { canStop, obstacles } = stopVerdict(await node.gather(), node.self, need);
+  if (canStop) return end(response, 200, headers);
+  // The probe is unsigned, so it names no drive or node.
+  const kinds = [...new Set(obstacles.map(({ kind }) => kind))].join(',');
+  return end(response, 412, { ...headers, 'X-Mts-Maintenance-Obstacles': kinds });
 }
 
 function end(response: ServerResponse, status: number, headers: Readonly<Record<string, string>>): void {

@@ -1,6 +1,6 @@
 /** Routes requests in the node's main process: health probes immediately, all others once the server has started. */
 import { isAdminPath, type WaitingApi } from '../../admin/index.js';
-import type { Deployment, WaitingState } from '../../cluster/index.js';
+import type { WaitingState } from '../../cluster/index.js';
 import type { Listener, RequestHandler } from '../../net/index.js';
 import { isForConsole } from '../../web/index.js';
 import type { OpenAdmin } from './admin.js';
@@ -12,8 +12,6 @@ import { StartupHandler } from './starting.js';
 const USUAL_WAIT_MS = 2000;
 
 interface Endpoints {
-  /** The deployment that health probes check. */
-  readonly deployment: () => Deployment;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
   readonly s3: RequestHandler;
@@ -26,7 +24,7 @@ export class RequestRouter {
   /** Shut by operators who freeze the service. */
   readonly gate = new FreezeGate();
   readonly #starting = new StartupHandler();
-  #health: HealthOptions = { deployment: undefined, hasDefaultClasses: () => true };
+  #health: HealthOptions = { node: undefined, hasDefaultClasses: () => true };
   #admin: OpenAdmin | undefined;
   #listener: Listener | undefined;
 
@@ -34,9 +32,9 @@ export class RequestRouter {
     if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
   };
 
-  open({ deployment, hasDefaultClasses, s3, admin, web }: Endpoints): void {
+  open({ hasDefaultClasses, s3, admin, web }: Endpoints): void {
     const { gate } = this;
-    this.#health = { deployment, hasDefaultClasses };
+    this.#health = { node: admin.health, hasDefaultClasses };
     this.#admin = admin;
     this.#starting.open((request, response) => {
       if (isAdminPath(request.url ?? '')) admin.handler(request, response);
@@ -60,6 +58,7 @@ export class RequestRouter {
   /** Waits up to `limitMs` for requests in flight. Calling it again with a lower limit shortens the wait. */
   async close(limitMs: number): Promise<void> {
     this.#starting.giveUp();
+    this.#admin?.health.leave();
     this.#admin?.endStreams();
     this.gate.open();
     await this.#listener?.close(limitMs);

@@ -1,0 +1,93 @@
+/** The input of the health model: what the nodes report about their drives and about each other. */
+
+/** Why an online drive takes no writes. */
+export type WriteRefusal = 'read-only' | 'denied' | 'full';
+
+export interface DriveFacts {
+  readonly endpoint: string;
+  /** `host:port` of its node; empty if unknown. */
+  readonly node: string;
+  readonly isOnline: boolean;
+  readonly isRebuilding?: boolean | undefined;
+  readonly refusesWrites?: WriteRefusal | undefined;
+  /** Heal journal entries for this drive. */
+  readonly missedWrites?: number | undefined;
+  /** Healing fails until an operator intervenes. */
+  readonly isHindered?: boolean | undefined;
+  /** The estimated time until it is rebuilt or has caught up. */
+  readonly remainingMs?: number | undefined;
+}
+
+export interface SetFacts {
+  /** Zero-based. */
+  readonly pool: number;
+  readonly set: number;
+  /** Of the STANDARD storage class. */
+  readonly parity: number;
+  /** One for each slot. */
+  readonly drives: readonly DriveFacts[];
+  /** Its pool is decommissioned, so no request needs its drives. */
+  readonly isRetired?: boolean | undefined;
+}
+
+export interface NodeFacts {
+  /** `host:port`. */
+  readonly name: string;
+  /** It serves requests: it has started and is not stopping. */
+  readonly isOnline: boolean;
+  /** The nodes that it has no connection to. */
+  readonly unreachableNodes?: readonly string[] | undefined;
+  /** Endpoints of other nodes' drives that it takes for offline or rebuilding. */
+  readonly unusedDrives?: readonly string[] | undefined;
+  /** What it did not report, such as `its missed writes`. */
+  readonly unreported?: string | undefined;
+}
+
+export interface ClusterFacts {
+  /** Empty if the drives were inspected without a server. */
+  readonly nodes: readonly NodeFacts[];
+  readonly sets: readonly SetFacts[];
+}
+
+export interface SpaceFacts {
+  readonly usedBytes: number;
+  readonly freeBytes: number;
+  /** Both 0 on a file system without a fixed inode count. */
+  readonly usedInodes: number;
+  readonly freeInodes: number;
+}
+
+const FULL_FRACTION = 0.99;
+const LAST_BYTES = 64 * 1024 ** 2;
+const LAST_INODES = 1000;
+
+/**
+ * The resource that a drive has run out of, if any.
+ *
+ * @param keepsReserve the server leaves the last 1% free, as MinIO does, and as mts does when it chooses among pools
+ */
+export function exhausted(space: SpaceFacts, keepsReserve: boolean): 'space' | 'inodes' | undefined {
+  const isUsedUp = (used: number, free: number, last: number): boolean =>
+    used > 0 && used / (used + free) >= FULL_FRACTION && (keepsReserve || free < last);
+  if (isUsedUp(space.usedInodes, space.freeInodes, LAST_INODES)) return 'inodes';
+  return isUsedUp(space.usedBytes, space.freeBytes, LAST_BYTES) ? 'space' : undefined;
+}
+
+/** The drive is online and is not known to lack a large part of its data. */
+export const isReadable = (drive: DriveFacts): boolean => drive.isOnline && drive.isRebuilding !== true;
+
+/** The drive has every acknowledged write. */
+export const isCurrent = (drive: DriveFacts): boolean =>
+  isReadable(drive) && (drive.missedWrites ?? 0) === 0 && drive.isHindered !== true;
+
+export const isWritable = (drive: DriveFacts): boolean => drive.isOnline && drive.refusesWrites === undefined;
+
+/** A full drive still takes deletions and the server's own state. */
+export const isWritableOrFull = (drive: DriveFacts): boolean =>
+  isWritable(drive) || (drive.isOnline && drive.refusesWrites === 'full');
+
+/** False if the node cannot reach a drive, or has not yet learned that it is back or rebuilt. */
+export function isUsedBy(node: NodeFacts, drive: DriveFacts): boolean {
+  if (node.unreachableNodes?.includes(drive.node) === true) return false;
+  return drive.isRebuilding === true || node.unusedDrives?.includes(drive.endpoint) !== true;
+}

@@ -1,0 +1,141 @@
+/** Whether a node can be stopped now, so that no request to the remaining nodes fails for lack of quorum. */
+import {
+  isCurrent,
+  isUsedBy,
+  isWritable,
+  isWritableOrFull,
+  type ClusterFacts,
+  type DriveFacts,
+  type NodeFacts,
+  type SetFacts,
+} from './facts.js';
+import { quorumsOf, setTolerance } from './tolerance.js';
+
+/**
+ * `layout`: even a healthy cluster needs the node. `unknown`: a node has not reported enough to decide. `rebuild` and
+ * `missed-writes` end by themselves. `drive`, `node` and `link` are faults.
+ */
+export type ObstacleKind = 'layout' | 'unknown' | 'rebuild' | 'missed-writes' | 'drive' | 'node' | 'link';
+
+export interface Obstacle {
+  readonly kind: ObstacleKind;
+  /** A clause, such as `drive X is being rebuilt`. */
+  readonly reason: string;
+  /** The estimated time until it ends by itself. */
+  readonly remainingMs?: number | undefined;
+}
+
+export interface StopVerdict {
+  readonly node: string;
+  readonly canStop: boolean;
+  readonly obstacles: readonly Obstacle[];
+  /** The estimated time until the node can be stopped; undefined unless every obstacle has one. */
+  readonly waitMs?: number | undefined;
+}
+
+/** @param need `read` accepts that writes fail while the node is stopped */
+export function stopVerdict(facts: ClusterFacts, node: string, need: 'read' | 'write' = 'write'): StopVerdict {
+  const others = facts.nodes.filter(({ name }) => name !== node);
+  const sets = facts.sets.filter(({ isRetired }) => isRetired !== true);
+  const found = [
+    ...sets.flatMap((set) => quorumObstacles(set, node, others, need)),
+    // As in MinIO, any rebuild counts: it may need this node's shards of the objects that have less parity.
+    ...sets.flatMap(({ drives }) => drives.filter((drive) => drive.node !== node && isRebuilding(drive)).map(rebuild)),
+    ...facts.sets.flatMap((set) => (set.pool === 0 ? lockObstacles(set, node, others, need) : [])),
+    ...facts.nodes.flatMap(({ name, isOnline, unreported }): Obstacle[] =>
+      isOnline && unreported !== undefined ? [{ kind: 'unknown', reason: `${name} did not report ${unreported}` }] : [],
+    ),
+  ];
+  const permanent = found.find(({ kind }) => kind === 'layout');
+  const obstacles = permanent ? [permanent] : [...new Map(found.map((one) => [one.reason, one])).values()];
+  const waits = obstacles.flatMap(({ remainingMs }) => remainingMs ?? []);
+  const isTimed = waits.length > 0 && waits.length === obstacles.length;
+  return { node, canStop: obstacles.length === 0, obstacles, ...(isTimed && { waitMs: Math.max(...waits) }) };
+}
+
+/**
+ * A change to an existing version needs a write quorum of drives that have it. The objects that a drive lacks are
+ * unknown, so only current drives count, and they must be enough in the view of every remaining node.
+ */
+function quorumObstacles(
+  set: SetFacts,
+  node: string,
+  others: readonly NodeFacts[],
+  need: 'read' | 'write',
+): Obstacle[] {
+  const remaining = set.drives.filter((drive) => drive.node !== node);
+  if (remaining.length === set.drives.length) return [];
+  const quorum = quorumsOf(set)[need === 'read' ? 'readQuorum' : 'writeQuorum'];
+  if (remaining.length < quorum) {
+    const reason =
+      `pool ${set.pool + 1}, set ${set.set + 1} needs ${quorum} of its ${set.drives.length} drives for ${need}s, ` +
+      `and only ${remaining.length} are on other nodes`;
+    return [{ kind: 'layout', reason }];
+  }
+  // A set that is already full has no uploads to lose.
+  const takesWrites = setTolerance(set).writeFailuresLeft < 0 ? isWritableOrFull : isWritable;
+  // The drives of a starting or stopping node respond, but cannot be relied on.
+  const down = new Set(others.flatMap(({ name, isOnline }) => (isOnline ? [] : name)));
+  const isFit = (drive: DriveFacts): boolean =>
+    isCurrent(drive) && !down.has(drive.node) && (need === 'read' || takesWrites(drive));
+  const fit = remaining.filter(isFit);
+  if (fit.length < quorum)
+    return remaining.flatMap((drive) =>
+      isFit(drive) ? [] : down.has(drive.node) ? offline(drive.node) : unfit(drive),
+    );
+  return others.flatMap((viewer) => {
+    const unused = viewer.isOnline ? fit.filter((drive) => !isUsedBy(viewer, drive)) : [];
+    if (fit.length - unused.length >= quorum) return [];
+    return unused.map((drive) =>
+      link(viewer, cannotReach(viewer, drive.node) ? drive.node : `drive ${drive.endpoint}`),
+    );
+  });
+}
+
+/** The nodes of a set in the first pool vote on the locks of its keys, whichever pool stores them. */
+function lockObstacles(set: SetFacts, node: string, others: readonly NodeFacts[], need: 'read' | 'write'): Obstacle[] {
+  const names = new Set(set.drives.flatMap((drive) => (drive.node === '' ? [] : drive.node)));
+  if (!names.has(node)) return [];
+  const quorum = need === 'read' ? Math.ceil(names.size / 2) : Math.floor(names.size / 2) + 1;
+  if (names.size - 1 < quorum)
+    return [
+      { kind: 'layout', reason: `locks need ${quorum} of the ${names.size} nodes of pool 1, set ${set.set + 1}` },
+    ];
+  const voters = others.filter(({ name }) => names.has(name));
+  const online = voters.filter(({ isOnline }) => isOnline);
+  if (online.length < quorum) return voters.flatMap(({ name, isOnline }) => (isOnline ? [] : offline(name)));
+  return others.flatMap((viewer) => {
+    const lost = viewer.isOnline ? online.filter(({ name }) => cannotReach(viewer, name)) : [];
+    return online.length - lost.length >= quorum ? [] : lost.map(({ name }) => link(viewer, name));
+  });
+}
+
+const isRebuilding = (drive: DriveFacts): boolean => drive.isOnline && drive.isRebuilding === true;
+
+const cannotReach = (viewer: NodeFacts, node: string): boolean => viewer.unreachableNodes?.includes(node) === true;
+
+const offline = (node: string): Obstacle => ({ kind: 'node', reason: `${node} is not online` });
+
+const link = ({ name }: NodeFacts, what: string): Obstacle => ({
+  kind: 'link',
+  reason: `${name} cannot reach ${what}`,
+});
+
+function rebuild({ endpoint, isHindered, remainingMs }: DriveFacts): Obstacle {
+  return isHindered === true
+    ? { kind: 'drive', reason: `drive ${endpoint} cannot be rebuilt` }
+    : { kind: 'rebuild', reason: `drive ${endpoint} is being rebuilt`, remainingMs };
+}
+
+const REFUSALS = { 'read-only': 'is read-only', denied: 'denies write access', full: 'is full' } as const;
+
+function unfit(drive: DriveFacts): Obstacle {
+  const { endpoint, refusesWrites, missedWrites = 0, remainingMs } = drive;
+  const fault = (what: string): Obstacle => ({ kind: 'drive', reason: `drive ${endpoint || '(none)'} ${what}` });
+  if (!drive.isOnline) return fault('is offline');
+  if (refusesWrites !== undefined) return fault(REFUSALS[refusesWrites]);
+  if (isRebuilding(drive)) return rebuild(drive);
+  if (drive.isHindered === true) return fault('cannot be healed');
+  const reason = `drive ${endpoint} has ${missedWrites} missed write${missedWrites === 1 ? '' : 's'} to heal`;
+  return { kind: 'missed-writes', reason, remainingMs };
+}
