@@ -38,6 +38,9 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 // `mts server` runs with request workers on every machine, as it does in production. A test of one process sets 1.
 process.env['MTS_REQUEST_WORKERS'] ??= '2';
 
+// A command that is expected to fail would first wait for its server. Tests of outages set their own limit.
+process.env['MTS_OUTAGE_SECONDS'] ??= '0';
+
 export default defineConfig({
   resolve: { alias: built },
   test: {

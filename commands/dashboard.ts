@@ -17,6 +17,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     },
   ];
 
+  protected override readonly waitsInOutage = false;
+
   async run(): Promise<void> {
     const [text = ''] = await this.given();
     const { admin, alias } = await this.target(text);

@@ -44,6 +44,7 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
   ];
 
   protected override readonly userAgent = DOCTOR_USER_AGENT;
+  protected override readonly waitsInOutage = false;
 
   async run(): Promise<void> {
     const { migration, ignore, timeout } = this.flags;

@@ -138,8 +138,7 @@ async function ping(tally: Tally): Promise<number | undefined> {
   const startedNs = process.hrtime.bigint();
   tally.count += 1;
   try {
-    const answer = await tally.s3.request({ method: 'GET', plainPath: '/minio/health/live', attempts: 1 });
-    answer.body.resume();
+    await tally.s3.request({ method: 'GET', plainPath: '/minio/health/live', attempts: 1 });
     const ns = Number(process.hrtime.bigint() - startedNs);
     tally.minNs = Math.min(tally.minNs, ns);
     tally.maxNs = Math.max(tally.maxNs, ns);

@@ -55,7 +55,6 @@ export default class Ready extends MtsCommand<typeof Ready> {
         query: { maintenance: maintenance ? 'true' : undefined },
         attempts: 1,
       });
-      answer.body.resume();
       const number = (name: string): number => Number(answer.headers[name] ?? 0);
       return {
         healthy: true,

@@ -18,6 +18,7 @@ export default class AdminSupportBundle extends AdminCommand<typeof AdminSupport
   ];
 
   protected override readonly userAgent = DOCTOR_USER_AGENT;
+  protected override readonly waitsInOutage = false;
 
   async run(): Promise<void> {
     const [target = ''] = await this.given();

@@ -15,7 +15,7 @@ export const withJitter = (delayMs: number, fraction: number): number => delayMs
 /** 499 and 520 come from proxies, when they close a request or get no valid response from the server behind them. */
 const TRANSIENT_STATUSES: ReadonlySet<unknown> = new Set([408, 429, 499, 500, 502, 503, 504, 520]);
 
-/** Error codes of the network and of S3. S3 sends these with status 400, except for errors that follow a 200. */
+/** Error codes of the network and of S3. S3 sends these with status 400 or 409, or after a 200. */
 const TRANSIENT_CODES: ReadonlyMap<unknown, 'unreachable' | 'interrupted' | 'other'> = new Map([
   ['ECONNREFUSED', 'unreachable'],
   ['EHOSTUNREACH', 'unreachable'],
@@ -32,6 +32,14 @@ const TRANSIENT_CODES: ReadonlyMap<unknown, 'unreachable' | 'interrupted' | 'oth
   ['BadDigest', 'other'],
   ['IncompleteBody', 'other'],
   ['RequestTimeout', 'other'],
+  ['RequestTimeoutException', 'other'],
+  ['RequestLimitExceeded', 'other'],
+  ['RequestThrottled', 'other'],
+  ['SlowDown', 'other'],
+  ['Throttling', 'other'],
+  ['ThrottlingException', 'other'],
+  ['OperationAborted', 'other'],
+  ['ConditionalRequestConflict', 'other'],
 ] as const);
 
 export const isTransientStatus = (status: unknown): boolean => TRANSIENT_STATUSES.has(status);
@@ -43,6 +51,6 @@ export const isUnreachableCode = (code: unknown): boolean => TRANSIENT_CODES.get
 /** The connection was closed before a complete response. */
 export const isInterruptedCode = (code: unknown): boolean => TRANSIENT_CODES.get(code) === 'interrupted';
 
-/** True if the server refused this request, as opposed to being unavailable, overloaded or full. */
-export const isRejectionStatus = (status: number): boolean =>
-  status === 501 || (status < 500 && !isTransientStatus(status));
+/** True if the server refused this request with the status and S3 error code, as opposed to being unavailable, overloaded or full. */
+export const isRejectionStatus = (status: number, code?: unknown): boolean =>
+  status === 501 || (status < 500 && !isTransientStatus(status) && !isTransientCode(code));

@@ -96,11 +96,11 @@ export class Run<D extends Definition> {
 }
 
 function isPermanent(error: unknown): boolean {
-  const { name, status = 500 } = error as Error & { status?: number };
+  const { name, status = 500, code } = error as Error & { status?: number; code?: unknown };
   return (
     error instanceof ItemDenied ||
     name === 'TransferRefusal' ||
     isStorageError(error, 'object-locked', 'key-wrong', 'kms-key-missing', 'kms-key-unknown', 'object-on-tier') ||
-    isRejectionStatus(status)
+    isRejectionStatus(status, code)
   );
 }

@@ -49,7 +49,7 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
       try {
         const head = await s3.head(bucket, key, { versionId, headers: INSPECTION_HEADERS, signal });
         const tags = await tagsOfHead(s3, bucket, head, versionId).catch((error: unknown) => {
-          if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
+          if (!isS3Error(error) || !isRejectionStatus(error.status, error.code)) throw error;
           return '';
         });
         return {

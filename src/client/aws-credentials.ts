@@ -4,8 +4,9 @@ import type { Readable } from 'node:stream';
 import { errorMessage, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import { silenceSdk } from './amazon.js';
+import type { ConnectionOptions } from './http-types.js';
 import { canonicalQuery, type Credentials, type Query } from './sign.js';
-import { Transport, type ConnectionOptions } from './transport.js';
+import { Transport } from './transport.js';
 
 interface SdkRequest {
   readonly method: string;

@@ -1,8 +1,11 @@
 /** Reads small S3 responses into memory. */
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 
 /** Larger than any S3 document: a page of 1,000 keys of 1,024 bytes, all escaped, stays below 8 MiB. */
 const DOCUMENT_BYTES_MAX = 32 * 1024 * 1024;
+/** Admin responses include archives and profiles. */
+const ADMIN_BYTES_MAX = 2 * 1024 * 1024 * 1024;
 
 /** Reads a stream to its end. If it is longer than `limitBytes`, destroys it and resolves to undefined. */
 export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | undefined> {
@@ -26,10 +29,20 @@ export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | 
   });
 }
 
+/** Reads a response to its end and decompresses it. Throws when it is longer than any valid one. */
+export async function readDocument(body: Readable, headers: IncomingHttpHeaders, isAdmin = false): Promise<Buffer> {
+  const limitBytes = isAdmin ? ADMIN_BYTES_MAX : DOCUMENT_BYTES_MAX;
+  const bytes = await readBytes(body, limitBytes);
+  if (bytes === undefined) throw new Error(`the response exceeds ${limitBytes} bytes and is not a valid S3 document`);
+  // Some servers describe an object's own coding in the empty response to a write.
+  if (headers['content-encoding'] !== 'gzip' || bytes[0] !== 0x1f) return bytes;
+  const { gunzip } = process.getBuiltinModule('node:zlib');
+  return new Promise((resolve, reject) =>
+    gunzip(bytes, { maxOutputLength: limitBytes }, (error, plain) => (error ? reject(error) : resolve(plain))),
+  );
+}
+
 /** Reads a stream to its end as UTF-8. Throws when it is longer than any S3 document. */
 export async function readText(body: Readable): Promise<string> {
-  const bytes = await readBytes(body, DOCUMENT_BYTES_MAX);
-  if (bytes === undefined)
-    throw new Error(`the response exceeds ${DOCUMENT_BYTES_MAX} bytes and is not a valid S3 document`);
-  return bytes.toString('utf8');
+  return (await readDocument(body, {})).toString('utf8');
 }

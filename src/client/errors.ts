@@ -2,6 +2,7 @@
  * Client errors, which commands turn into messages. S3 errors keep every field of the server's response; the messages
  * for network failures are defined here.
  */
+import { isTransientStatus } from '../base/index.js';
 import { child, parseResponse, textOf } from './xml.js';
 
 /** The fields of an S3 `<Error>` document, named as mc's JSON names them. */
@@ -25,6 +26,8 @@ export class S3Error extends Error {
     readonly fields: S3ErrorFields,
     /** The `<Endpoint>` of a redirect. */
     readonly endpoint?: string,
+    /** How long the server asked the client to wait before it retries. */
+    readonly retryAfterMs?: number,
   ) {
     super(fields.Message);
   }
@@ -42,6 +45,8 @@ export class ConnectionError extends Error {
     /** Node's code, e.g. `ECONNREFUSED`. */
     readonly code: string,
     cause: unknown,
+    /** The source of the request's body failed, not the connection to the server. */
+    readonly isFromSource = false,
   ) {
     super(message, { cause });
   }
@@ -51,6 +56,13 @@ export class ConnectionError extends Error {
 export function isS3Error(error: unknown, ...codes: readonly string[]): error is S3Error {
   return error instanceof S3Error && (codes.length === 0 || codes.includes(error.code));
 }
+
+/** True if the service lacks the operation. Services differ in the status and the code with which they say so. */
+export const isUnsupported = (error: unknown): error is S3Error =>
+  error instanceof S3Error &&
+  (error.status === 501 ||
+    error.status === 405 ||
+    /^X?(?:NotImplemented|NotSupported|Unsupported(?:Operation)?|MethodNotAllowed)$/.test(error.code));
 
 /** For responses without a body (HEAD) or with a non-XML body. */
 const STATUS_WORDS: Readonly<Record<number, readonly [code: string, message: string]>> = {
@@ -105,7 +117,17 @@ export function errorFromResponse(answer: ErrorResponse): S3Error {
     Region: textOf(root, 'Region') || header(answer, 'x-amz-bucket-region'),
     Server: header(answer, 'server'),
   };
-  return new S3Error(answer.status, fields, textOf(root, 'Endpoint') || undefined);
+  return new S3Error(answer.status, fields, textOf(root, 'Endpoint') || undefined, retryAfterMs(answer, code));
+}
+
+/** MinIO, and mts while it starts, always name a minute or more, although they are usually back within seconds. */
+function retryAfterMs(answer: ErrorResponse, code: string): number | undefined {
+  const text = header(answer, 'retry-after').trim();
+  const isFixed = /^minio/i.test(header(answer, 'server')) || code === 'XMinioServerNotInitialized';
+  if (text === '' || isFixed || !isTransientStatus(answer.status)) return undefined;
+  const nowMs = Date.parse(header(answer, 'date')) || Date.now();
+  const delayMs = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;
+  return delayMs >= 0 ? delayMs : undefined;
 }
 
 /** The status that S3 normally sends with each code. Other codes are treated as permanent failures. */
@@ -115,6 +137,7 @@ const LATE_STATUS: Readonly<Record<string, number>> = {
   SlowDown: 503,
   RequestTimeout: 408,
   OperationAborted: 409,
+  ConditionalRequestConflict: 409,
   AccessDenied: 403,
   NoSuchBucket: 404,
   NoSuchKey: 404,
@@ -214,7 +237,7 @@ export const requiresTls = ({ host }: URL): ConnectionError =>
   );
 
 /** Converts a socket error to a ConnectionError. `what` is the request, e.g. `Get "http://host/"`. */
-export function connectionError(error: unknown, what: string): ConnectionError {
+export function connectionError(error: unknown, what: string, isFromSource = false): ConnectionError {
   const code = (error as { code?: unknown }).code;
   const known = typeof code === 'string' ? code : 'EUNKNOWN';
   const text =
@@ -222,5 +245,5 @@ export function connectionError(error: unknown, what: string): ConnectionError {
       ? 'the server does not use TLS on this port; if that is intended, use http:// instead of https:// in the ' +
         'alias URL'
       : NETWORK_WORDS[known]) ?? (error instanceof Error && error.message !== '' ? error.message : known);
-  return new ConnectionError(`${what}: ${text}`, known, error);
+  return new ConnectionError(`${what}: ${text}`, known, error, isFromSource);
 }

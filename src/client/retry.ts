@@ -2,14 +2,19 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isTransientCode, isTransientStatus, withJitter, type Backoff } from '../base/index.js';
 
+/** Overrides the count of attempts, and bounds the delay before the next. */
+export type Verdict = 'give-up' | { readonly isCounted: boolean; readonly minMs: number; readonly maxMs: number };
+
 export interface RetryPolicy extends Backoff {
   /** Including the first. */
   readonly attempts: number;
   /** Limits the transient errors that are retried. */
   readonly isRetried?: (error: unknown) => boolean;
+  /** Judges a failure that may be part of an outage. */
+  readonly judge?: ((error: unknown) => Verdict | undefined) | undefined;
 }
 
-export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 10_000 };
+export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 5_000 };
 
 const CAUSES_MAX = 5;
 
@@ -38,19 +43,26 @@ export async function withRetry<T>(
   signal: AbortSignal | undefined,
   policy: RetryPolicy = RETRY_DEFAULT,
 ): Promise<T> {
-  for (let failures = 0; ;) {
+  for (let [failures, retries] = [0, 0]; ;) {
     try {
       signal?.throwIfAborted();
-      return await attempt(failures > 0);
+      return await attempt(retries > 0);
     } catch (error) {
       signal?.throwIfAborted();
-      if (!(error instanceof Error) || !isTransient(error)) throw error;
-      failures += Math.max(1, ...chainOf(error).map((level) => attemptsBefore.get(level) ?? 0));
-      if (failures >= policy.attempts || policy.isRetried?.(error) === false) {
+      if (!(error instanceof Error)) throw error;
+      const verdict = policy.judge?.(error);
+      if (verdict === undefined && !isTransient(error)) throw error;
+      const before = Math.max(1, ...chainOf(error).map((level) => attemptsBefore.get(level) ?? 0));
+      if (verdict === 'give-up') failures = Infinity;
+      else if (verdict?.isCounted !== false) failures += before;
+      const isRefused = verdict === undefined && policy.isRetried?.(error) === false;
+      if (verdict === 'give-up' || failures >= policy.attempts || isRefused) {
         attemptsBefore.set(error, failures);
         throw error;
       }
-      await sleep(withJitter(backoffMs(failures, policy), Math.random()), undefined, { signal });
+      const delayMs = withJitter(backoffMs((retries += before), policy), Math.random());
+      const { minMs = 0, maxMs = Infinity } = verdict ?? {};
+      await sleep(Math.min(Math.max(delayMs, minMs), maxMs), undefined, { signal });
     }
   }
 }

@@ -2,12 +2,13 @@
  * The connection to an alias's server: routes, signs and retries requests.
  * The operations themselves are in s3.ts.
  */
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isInterruptedCode, isUnreachableCode, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
 import type { Encryption } from './encryption.js';
+import { readDocument } from './body.js';
 import { chunkBytesOf, chunkedSizeBytes, signChunks } from './chunk-signer.js';
 import {
   ConnectionError,
@@ -18,9 +19,12 @@ import {
   S3Error,
   requiresTls,
 } from './errors.js';
+import type { ConnectionOptions, HttpResponse, HttpTarget } from './http-types.js';
+import { OutageClock, type OutageOptions } from './outage.js';
 import { contentMd5, isChecksumRequired } from './required-checksum.js';
 import { RETRY_DEFAULT, withRetry, type RetryPolicy } from './retry.js';
 import { Routes, type Route } from './routes.js';
+import type { S3Body, S3ClientResponse, S3Request } from './s3-request.js';
 import {
   canonicalQuery,
   EMPTY_SHA256,
@@ -31,21 +35,19 @@ import {
   STREAMING_PAYLOAD,
   UNSIGNED_PAYLOAD,
   type Credentials,
-  type Query,
   type SignableRequest,
   type SigningContext,
 } from './sign.js';
 import { presignQueryV2, signHeadersV2 } from './sign-v2.js';
-import { Transport, type ConnectionOptions, type HttpResponse, type HttpTarget } from './transport.js';
-import { readText } from './body.js';
+import { Transport } from './transport.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
 /** For a body that does not match its signature. */
 const RESENDS_MAX = 2;
-/** A request fails at once if the server cannot be reached. A transfer waits for it. */
+/** Except during an outage, a request fails at once if the server cannot be reached. */
 const REQUEST_RETRY: RetryPolicy = {
   ...RETRY_DEFAULT,
-  isRetried: (error) => !(error instanceof ConnectionError && isUnreachableCode(error.code)),
+  isRetried: (error) => !isUnreachable(error),
 };
 /** Redirects and corrected regions followed for one request. */
 const REROUTES_MAX = 3;
@@ -60,48 +62,9 @@ const THROTTLING_STATUS = new Set([429, 503]);
 const TURNS_MAX = 30;
 const TURN_WAIT_MS_MAX = 400;
 
-/**
- * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
- * `isFast` says that the stream delivers data as fast as it is sent, so that it can go in large frames.
- * A chunk's memory may be reused once the next is requested. The connection closes the stream when the request fails.
- * If the server requires a checksum, the data is
- * read once more, with `read` if `open` counts or throttles it.
- */
-export type S3Body =
-  | Uint8Array
-  | {
-      readonly sizeBytes: number;
-      open(): AsyncIterable<Uint8Array>;
-      read?(): AsyncIterable<Uint8Array>;
-      readonly isFast?: boolean;
-    };
-
-export interface S3Request {
-  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
-  readonly bucket?: string | undefined;
-  readonly key?: string | undefined;
-  readonly query?: Query | undefined;
-  /** Lower-case names; an undefined value is left out. */
-  readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
-  readonly body?: S3Body | undefined;
-  readonly signal?: AbortSignal | undefined;
-  /** Path on the server instead of bucket and key; health checks (`/minio/health/...`) and metrics are sent unsigned. */
-  readonly plainPath?: string | undefined;
-  /** 1 sends the request once only. */
-  readonly attempts?: number | undefined;
-  /** The server copies data before it responds, so a long silence is not a failure. */
-  readonly isSlow?: boolean | undefined;
-}
-
-export interface S3ClientResponse {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  /** To be read to its end or destroyed. */
-  readonly body: IncomingMessage;
-}
-
 /** A fully read response. `root` is set if it is XML. */
 interface FinishedAnswer {
+  readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
   readonly root: XmlElement | undefined;
@@ -110,6 +73,8 @@ interface FinishedAnswer {
 export interface S3Options extends ConnectionOptions {
   /** From `--enc-s3`, `--enc-kms` and `--enc-c`. */
   readonly encryption?: Encryption | undefined;
+  /** Makes S3 requests wait for a server that has become unavailable. The server's own work has queues for that. */
+  readonly outage?: OutageOptions | undefined;
 }
 
 export class S3Connection {
@@ -121,6 +86,7 @@ export class S3Connection {
   readonly #encryption: Encryption | undefined;
   readonly #routes: Routes;
   readonly #options: S3Options;
+  readonly #outage: OutageClock | undefined;
   #provider: Promise<() => Promise<Credentials>> | undefined;
   #credentials: Credentials;
   /** The buckets that refused a request without a checksum. */
@@ -138,6 +104,7 @@ export class S3Connection {
     this.alias = alias;
     this.#credentials = alias;
     this.#options = options;
+    this.#outage = options.outage && new OutageClock(alias.url, options.outage);
     this.#endpoint = new URL(alias.url);
     this.#routes = new Routes(this.#endpoint, alias.path);
     this.#encryption = options.encryption;
@@ -187,9 +154,31 @@ export class S3Connection {
     this.#routes.setRegion(bucket, region);
   }
 
-  /** Sends a request, retrying transient failures. Throws S3Error for a status of 300 or more, and ConnectionError. */
-  request(request: S3Request): Promise<S3ClientResponse> {
+  /**
+   * Sends a request and receives its whole response, retrying transient failures. The body is in memory, so the caller
+   * may ignore it. Throws S3Error for a status of 300 or more, and ConnectionError.
+   */
+  async request(request: S3Request): Promise<S3ClientResponse> {
+    const { status, headers, bytes } = await this.#repeat(request, (sent) => this.#receive(sent));
+    return { status, headers, body: Readable.from([bytes], { objectMode: false }) };
+  }
+
+  /** For objects and event streams. The response holds its connection until the caller has read or destroyed the body. */
+  stream(request: S3Request): Promise<S3ClientResponse> {
     return this.#repeat(request, (sent) => this.#sendOnce(sent));
+  }
+
+  async #receive(request: S3Request): Promise<Omit<S3ClientResponse, 'body'> & { readonly bytes: Buffer }> {
+    const response = await this.#sendOnce(request);
+    return { status: response.status, headers: response.headers, bytes: await this.#read(response, request) };
+  }
+
+  #read({ headers, body }: S3ClientResponse, { plainPath }: S3Request): Promise<Buffer> {
+    return readDocument(body, headers, plainPath !== undefined).catch((error: unknown) => {
+      throw typeof (error as { code?: unknown }).code === 'string'
+        ? connectionError(error, `The response from ${this.alias.url} was interrupted`)
+        : error;
+    });
   }
 
   /**
@@ -200,19 +189,15 @@ export class S3Connection {
   protected finish(request: S3Request, settled: readonly string[] = []): Promise<FinishedAnswer> {
     return this.#repeat(request, async (sent, mayBeDone) => {
       try {
-        const { headers, body } = await this.#sendOnce(sent);
-        const text = await readText(body).catch((error: unknown) => {
-          throw typeof (error as { code?: unknown }).code === 'string'
-            ? connectionError(error, `The response from ${this.alias.url} was interrupted`)
-            : error;
-        });
+        const { status, headers, bytes } = await this.#receive(sent);
+        const text = bytes.toString('utf8');
         // Servers send whitespace to keep the connection alive while they work.
         const root = parseResponse(text.trimStart());
         if (root?.name === 'Error') throw lateError(headers, text.trimStart(), request);
-        return { headers, text, root };
+        return { status, headers, text, root };
       } catch (error) {
         if (mayBeDone && isS3Error(error, ...settled) && settled.length > 0)
-          return { headers: {}, text: '', root: undefined };
+          return { status: 204, headers: {}, text: '', root: undefined };
         throw error;
       }
     });
@@ -245,8 +230,9 @@ export class S3Connection {
   }
 
   async #repeat<T>(request: S3Request, once: (sent: S3Request, mayBeDone: boolean) => Promise<T>): Promise<T> {
-    const policy = request.attempts === undefined ? REQUEST_RETRY : { ...REQUEST_RETRY, attempts: request.attempts };
-    const { bucket = '', body } = request;
+    const { method, bucket = '', body, attempts = REQUEST_RETRY.attempts } = request;
+    const outage = request.attempts === undefined && request.plainPath === undefined ? this.#outage : undefined;
+    const policy = { ...REQUEST_RETRY, attempts, judge: outage?.watch(method) };
     let [reroutes, turns, resends, servedCount] = [0, 0, 0, this.#servedCount];
     let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {
@@ -263,7 +249,7 @@ export class S3Connection {
           if (THROTTLING_STATUS.has(error.status)) this.throttledCount += 1;
           const isQueued = this.#servedCount > servedCount && (error.status === 429 || error.code === 'SlowDown');
           servedCount = this.#servedCount;
-          if (isQueued && request.attempts === undefined && turns++ < TURNS_MAX)
+          if (isQueued && request.attempts === undefined && !(outage && error.retryAfterMs) && turns++ < TURNS_MAX)
             await sleep(Math.random() * TURN_WAIT_MS_MAX, undefined, { signal: request.signal });
           else if (reroutes < REROUTES_MAX && (await this.#adapt(sent, route, error))) reroutes += 1;
           else if (resends < RESENDS_MAX && this.#mayBeCorrupted(request, error)) resends += 1;
@@ -272,7 +258,9 @@ export class S3Connection {
       }
     };
     try {
-      return await withRetry(attempt, request.signal, policy);
+      const result = await withRetry(attempt, request.signal, policy);
+      outage?.answered(method);
+      return result;
     } catch (error) {
       throw (await this.#wantsTls(error)) ? requiresTls(this.#endpoint) : error;
     }
@@ -339,7 +327,8 @@ export class S3Connection {
         body: isStream ? signed || chunks : body,
       });
       this.#server = String(answer.headers['server']);
-      if (answer.status < 200 || answer.status >= 300) throw await refusal(answer, request);
+      if (answer.status < 200 || answer.status >= 300)
+        throw refusal(answer, (await this.#read(answer, request)).toString(), request);
       this.#servedCount += 1;
       return { status: answer.status, headers: answer.headers, body: answer.body };
     } catch (error) {
@@ -434,11 +423,14 @@ export class S3Connection {
 export const regionOfLocation = (text: string): string =>
   text === '' ? 'us-east-1' : text === 'EU' ? 'eu-west-1' : text;
 
+function isUnreachable(error: unknown): boolean {
+  if (!(error instanceof ConnectionError)) return false;
+  return isUnreachableCode(error.code) || (error.cause as NodeJS.ErrnoException | undefined)?.syscall === 'connect';
+}
+
 const isLarge = (body: S3Body | undefined): boolean =>
   body !== undefined && (body instanceof Uint8Array ? body.length : body.sizeBytes) >= LARGE_BODY_BYTES;
 
-async function refusal(answer: HttpResponse, request: S3Request): Promise<S3Error> {
-  const body = await readText(answer.body);
-  const { status, statusText, headers } = answer;
+function refusal({ status, statusText, headers }: HttpResponse, body: string, request: S3Request): S3Error {
   return errorFromResponse({ status, statusText, headers, body, bucket: request.bucket ?? '', key: request.key ?? '' });
 }

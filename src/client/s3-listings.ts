@@ -5,8 +5,9 @@
 import { compareKeys, LIST_KEYS_MAX, UsageError } from '../base/index.js';
 import { isS3Error } from './errors.js';
 import { knownSize, knownTime, objectHead } from './object-response.js';
-import { S3Connection, type S3Request } from './s3-connection.js';
+import { S3Connection } from './s3-connection.js';
 import { inVersionOrder, keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
+import type { S3Request } from './s3-request.js';
 import type {
   BucketEntry,
   ListOptions,
@@ -199,9 +200,7 @@ export class S3Listings extends S3Connection {
       const { key, versionId } = row;
       let head: ObjectHead;
       try {
-        const response = await this.request({ method: 'HEAD', bucket, key, query: { versionId }, signal });
-        response.body.resume();
-        head = objectHead(key, response);
+        head = objectHead(key, await this.finish({ method: 'HEAD', bucket, key, query: { versionId }, signal }));
       } catch (error) {
         if (isS3Error(error) && error.status === 404) return [];
         throw error;

@@ -4,12 +4,13 @@
  */
 import { createHash } from 'node:crypto';
 import { isXmlText } from '../xml/index.js';
-import { connectionError, isS3Error, S3Error } from './errors.js';
+import { connectionError, isS3Error, isUnsupported, S3Error } from './errors.js';
 import { compositeEtag } from './etag.js';
 import { extentOf, mayBeRecoded, objectHead, rangeHeader, refuseRecoded, single } from './object-response.js';
-import { regionOfLocation, type S3ClientResponse, type S3Body, type S3Request } from './s3-connection.js';
+import { regionOfLocation } from './s3-connection.js';
 import { keyDecoder, unquote } from './s3-entries.js';
 import { S3Listings } from './s3-listings.js';
+import type { S3Body, S3ClientResponse, S3Request } from './s3-request.js';
 import { encodeStrict } from './sign.js';
 import type {
   BucketEncryption,
@@ -33,6 +34,8 @@ const NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"';
 const CLEANUP_MS = 4000;
 
 export class S3 extends S3Listings {
+  #lacksBulkDelete = false;
+
   /** CreateBucket. */
   async createBucket(bucket: string, options: { region?: string; withLock?: boolean } = {}): Promise<void> {
     // A regional endpoint of Amazon refuses a request that does not name its region.
@@ -129,14 +132,12 @@ export class S3 extends S3Listings {
 
   /** HeadObject. */
   async head(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectHead> {
-    const answer = await this.request(objectRequest('HEAD', bucket, key, options));
-    answer.body.resume();
-    return objectHead(key, answer);
+    return objectHead(key, await this.finish(objectRequest('HEAD', bucket, key, options)));
   }
 
   /** GetObject. Throws UsageError if the response is not the requested bytes as they are stored. */
   async get(bucket: string, key: string, options: GetOptions = {}): Promise<ObjectBody> {
-    const answer = await this.request(objectRequest('GET', bucket, key, options));
+    const answer = await this.stream(objectRequest('GET', bucket, key, options));
     const { headers, body } = answer;
     try {
       const name = `\`${bucket}/${key}\``;
@@ -178,8 +179,9 @@ export class S3 extends S3Listings {
   /** DeleteObjects: at most 1,000 items. Refused items come back with `error`. */
   async deleteMany(bucket: string, items: readonly DeleteItem[], options: WriteOptions = {}): Promise<DeleteOutcome[]> {
     // One key that XML cannot carry would make the server refuse the whole request.
-    const batch = items.filter(({ key }) => isXmlText(key));
-    const others = items.filter(({ key }) => !isXmlText(key));
+    const isBatched = ({ key }: DeleteItem): boolean => !this.#lacksBulkDelete && isXmlText(key);
+    const batch = items.filter(isBatched);
+    const others = items.filter((item) => !isBatched(item));
     const outcomes = batch.length === 0 ? [] : await this.#deleteBatch(bucket, batch, options);
     return [...outcomes, ...(await this.#deleteEach(bucket, others, options))];
   }
@@ -202,7 +204,8 @@ export class S3 extends S3Listings {
       );
     } catch (error) {
       const isUnknownCondition = isS3Error(error, 'MalformedXML') && items.some(({ etag }) => etag !== undefined);
-      if (!isUnknownCondition && !(isS3Error(error) && (error.status === 501 || error.status === 405))) throw error;
+      if (!isUnknownCondition && !isUnsupported(error)) throw error;
+      this.#lacksBulkDelete ||= !isUnknownCondition && items.every(({ etag }) => etag === undefined);
       return this.#deleteEach(bucket, items, options);
     }
     const decode = keyDecoder(root);

@@ -8,16 +8,23 @@ import { once, setMaxListeners } from 'node:events';
 import type { SecureContext } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import {
+  addressOptions,
   bareHost,
   connectThrough,
   isForwarded,
   portOf,
   proxyFor,
+  secureContextOf,
   trustedCaCertificates,
+  type AddressOptions,
   type Proxy,
 } from '../outbound/index.js';
-import { connectionError } from './errors.js';
+import { ConnectionError, connectionError } from './errors.js';
 import { isAscii, toHeader } from './header-text.js';
+import type { ConnectionOptions, HttpRequest, HttpResponse } from './http-types.js';
+import { dropRepeatedValues, HEAD_BYTES_MAX, isFramingError, repairFraming } from './response-head.js';
+import { limitConnecting, limitSilence, type Activity } from './timeouts.js';
+import { describeAnswer, describeRequest } from './trace.js';
 
 /** Connections kept to one server at most; transfers run fewer requests than this at once. */
 const CONNECTIONS_MAX = 256;
@@ -34,56 +41,14 @@ const PROXY_TIMEOUT_MS = 30_000;
 const CONTINUE_MS = 1_000;
 const TLS_PROBE_MS = 2_000;
 
+/** Without `Accept-Encoding`, proxies may compress a response or decompress a stored object. */
+const DEFAULT_HEADERS = {
+  'user-agent': `mts (${process.platform}; ${process.arch})`,
+  'accept-encoding': 'identity',
+} as const;
+
 const READ_BYTES = 512 * 1024;
 let readBuffer: Buffer | undefined;
-
-/** Connection settings from the global flags. */
-export interface ConnectionOptions {
-  /** Accept any certificate. */
-  readonly insecure?: boolean;
-  /** `host[:port]` -> address, from `--resolve`. */
-  readonly resolve?: ReadonlyMap<string, string>;
-  /** Sent with every request, from `--custom-header`. */
-  readonly customHeaders?: Readonly<Record<string, string>>;
-  /** Directories with certs/CAs, whose CAs are trusted in addition to Node's and the system's. */
-  readonly settingsFolders?: readonly string[];
-  /** Additional CA certificates, as PEM. */
-  readonly authorities?: readonly string[];
-  /** Opens the connection for each request, in place of the network. */
-  readonly createConnection?: () => Duplex;
-  /** Receives the lines of the `--debug` trace. */
-  readonly trace?: (text: string) => void;
-}
-
-/**
- * The path is kept separate, as signed, because URL normalizes "." and ".." segments (even encoded) that keys may
- * contain.
- */
-export interface HttpTarget {
-  readonly origin: URL;
-  /** Path and query, encoded, beginning with `/`. */
-  readonly path: string;
-}
-
-export interface HttpRequest {
-  readonly method: string;
-  readonly target: HttpTarget;
-  readonly headers: Readonly<Record<string, string>>;
-  /** The next chunk is requested once the previous one is sent, so the source may reuse its memory. */
-  readonly body?: Uint8Array | AsyncIterable<Uint8Array> | undefined;
-  readonly signal?: AbortSignal | undefined;
-  /** The server may take a long time to respond. */
-  readonly isSlow?: boolean | undefined;
-  /** Lets the server refuse the request before the body is sent. */
-  readonly expectsContinue?: boolean;
-}
-
-export interface HttpResponse {
-  readonly status: number;
-  readonly statusText: string;
-  readonly headers: http.IncomingHttpHeaders;
-  readonly body: http.IncomingMessage;
-}
 
 /** How requests reach one origin. */
 interface Link {
@@ -93,6 +58,9 @@ interface Link {
   readonly agent: http.Agent | undefined;
   readonly proxy: Proxy | undefined;
   readonly isForwarded: boolean;
+  readonly addressing: AddressOptions;
+  /** Set once a response has repeated the headers that delimit its body. */
+  repeatsFraming: boolean;
 }
 
 /** Node.js passes a request's options to its agent. */
@@ -119,7 +87,7 @@ export class Transport {
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
     const { customHeaders, trace } = this.#options;
-    const headers = customHeaders === undefined ? request.headers : { ...request.headers, ...customHeaders };
+    const headers = { ...DEFAULT_HEADERS, ...request.headers, ...customHeaders };
     if (trace === undefined) return this.#exchange(request, headers);
     const startedMs = performance.now();
     trace(describeRequest(request, headers));
@@ -167,22 +135,36 @@ export class Transport {
       path: link.isForwarded ? target.origin.origin + target.path : target.path,
       headers: link.isForwarded ? { ...(isRead(method) && NO_CACHE), ...headers, ...proxy?.headers } : headers,
       agent: link.agent,
+      maxHeaderSize: HEAD_BYTES_MAX,
+      ...link.addressing,
     };
     if (proxy !== undefined) options.connectSignal = signal;
     if (link.agent === undefined)
       Object.assign(options, { createConnection: this.#options.createConnection, defaultPort: 80 });
     return new Promise<HttpResponse>((resolve, reject) => {
       const outgoing = link.request(options);
-      outgoing.setTimeout(request.isSlow === true ? SLOW_TIMEOUT_MS : IDLE_TIMEOUT_MS, () =>
-        outgoing.destroy(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' })),
-      );
+      outgoing.maxHeadersCount = 0;
+      const activity: Activity = { isAwaitingSource: false, response: undefined };
+      const { idleTimeoutMs = IDLE_TIMEOUT_MS } = this.#options;
+      limitSilence(outgoing, request.isSlow === true ? SLOW_TIMEOUT_MS : idleTimeoutMs, activity);
+      const isRepaired = link.repeatsFraming;
+      outgoing.on('socket', (socket) => {
+        if (socket.connecting) limitConnecting(outgoing, socket);
+        if (isRepaired) repairFraming(socket);
+      });
+      let sourceError: Error | undefined;
       const failure = (error: unknown): Error => {
         const through = proxy === undefined ? '' : ` through the proxy ${proxy.hostname}:${proxy.port}`;
         const what = `${titleCase(method)} "${target.origin.origin}${target.path}"${through}`;
-        return signal?.aborted === true ? asError(signal.reason) : connectionError(error, what);
+        if (signal?.aborted === true) return asError(signal.reason);
+        if (isRepaired || !isFramingError(error)) return connectionError(error, what, error === sourceError);
+        link.repeatsFraming = true;
+        return new ConnectionError(`${what}: the response has repeated length headers`, 'ECONNABORTED', error);
       };
       outgoing.on('error', (error) => reject(failure(error)));
       outgoing.on('response', (incoming) => {
+        activity.response = incoming;
+        dropRepeatedValues(incoming);
         if (link.isForwarded && isProxyError(incoming)) return void outgoing.destroy(proxyError(incoming));
         // A server may respond before it has read the whole body; stop sending the rest.
         if (body !== undefined)
@@ -198,8 +180,12 @@ export class Transport {
         resolve(endOfTurn().then(respond));
       });
       if (signal !== undefined) destroyOnAbort(outgoing, signal);
-      if (waits) afterContinue(outgoing, () => writeBody(outgoing, body, true));
-      else writeBody(outgoing, body, encoded === undefined);
+      const write = (): void => {
+        if (body === undefined || body instanceof Uint8Array) writeBytes(outgoing, body, encoded === undefined);
+        else writeChunks(outgoing, body, activity).catch((error: Error) => outgoing.destroy((sourceError = error)));
+      };
+      if (waits) afterContinue(outgoing, write);
+      else write();
     });
   }
 
@@ -215,6 +201,8 @@ export class Transport {
       agent: isNetwork ? this.#agentFor(url, proxy) : undefined,
       proxy,
       isForwarded: proxy !== undefined && isForwarded(proxy, url),
+      addressing: addressOptions(portOf(url), this.#lookup().lookup),
+      repeatsFraming: false,
     };
     this.#links.set(url, link);
     return link;
@@ -229,7 +217,6 @@ export class Transport {
       keepAliveMsecs: PROBE_AFTER_MS,
       maxSockets: CONNECTIONS_MAX,
       ...(url.protocol === 'https:' ? this.tlsOptions() : largeReads()),
-      ...this.#lookup(),
     });
     if (proxy !== undefined) this.#connectThrough(agent, proxy, url);
     this.#agents.set(key, agent);
@@ -337,21 +324,28 @@ const abortRequests = ({ target }: Event): void => requestsBySignal.get(target a
 const abort = (outgoing: http.ClientRequest): void =>
   void outgoing.destroy(new DOMException('The operation was aborted', 'AbortError'));
 
-async function writeChunks(outgoing: http.ClientRequest, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+async function writeChunks(
+  outgoing: http.ClientRequest,
+  chunks: AsyncIterable<Uint8Array>,
+  activity: Activity,
+): Promise<void> {
   let resume = (): void => {};
   // A request that fails before it has a socket does not call back.
   outgoing.on('close', () => resume());
+  activity.isAwaitingSource = true;
   for await (const chunk of chunks) {
+    activity.isAwaitingSource = false;
     if (!outgoing.destroyed)
       await new Promise<unknown>((done) => outgoing.write(chunk, (resume = () => done(undefined))));
     if (outgoing.destroyed) return;
+    activity.isAwaitingSource = true;
   }
+  activity.isAwaitingSource = false;
   outgoing.end();
 }
 
-function writeBody(outgoing: http.ClientRequest, body: HttpRequest['body'], hasAsciiHeaders: boolean): void {
+function writeBytes(outgoing: http.ClientRequest, body: Uint8Array | undefined, hasAsciiHeaders: boolean): void {
   if (body === undefined) outgoing.end();
-  else if (!(body instanceof Uint8Array)) writeChunks(outgoing, body).catch((error: Error) => outgoing.destroy(error));
   else if (hasAsciiHeaders) outgoing.end(body);
   else {
     // `end(body)` would reveal the length before the headers are written; see encodeHeaders.
@@ -411,34 +405,8 @@ export interface TlsOptions {
 
 function tlsSettings({ insecure = false, settingsFolders = [], authorities = [] }: ConnectionOptions): TlsOptions {
   const ca = insecure ? undefined : trustedCaCertificates(settingsFolders, authorities);
-  const { createSecureContext } = process.getBuiltinModule('node:tls');
-  return { rejectUnauthorized: !insecure, ...(ca === undefined ? {} : { secureContext: createSecureContext({ ca }) }) };
+  return { rejectUnauthorized: !insecure, ...(ca === undefined ? {} : { secureContext: secureContextOf({ ca }) }) };
 }
 
 const asError = (reason: unknown): Error => (reason instanceof Error ? reason : new Error('aborted'));
 const titleCase = (method: string): string => method.charAt(0) + method.slice(1).toLowerCase();
-
-/** Redacts signatures, tokens and SSE-C keys from the trace. */
-const redact = (name: string, value: string): string =>
-  /security-token|customer-key$|^proxy-authorization$/.test(name)
-    ? '**REDACTED**'
-    : name === 'authorization'
-      ? value.replace(/Credential=[^/,]*/, 'Credential=**REDACTED**').replace(/(Signature=|:)\S+$/, '$1**REDACTED**')
-      : value;
-
-function describeRequest(request: HttpRequest, headers: HttpRequest['headers']): string {
-  const path = request.target.path.replace(/(X-Amz-(?:Signature|Credential)|Signature)=[^&]*/g, '$1=**REDACTED**');
-  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${redact(name.toLowerCase(), value)}`);
-  return [`${request.method} ${path} HTTP/1.1`, `host: ${request.target.origin.host}`, ...lines, ''].join('\n');
-}
-
-function describeAnswer(answer: HttpResponse, elapsedMs: number): string {
-  const lines = Object.entries(answer.headers).map(([name, value]) => `${name}: ${String(value)}`);
-  return [
-    `HTTP/1.1 ${answer.status} ${answer.statusText}`,
-    ...lines,
-    '',
-    `Response Time:  ${elapsedMs.toFixed(3)}ms`,
-    '',
-  ].join('\n');
-}

@@ -1,7 +1,7 @@
 /** The undici agent for webhooks, KES and OpenID: keep-alive connections with the proxies and CAs of `outbound`. */
-import { createSecureContext } from 'node:tls';
 import type { Agent, buildConnector, Dispatcher } from 'undici';
-import { connectThrough, isForwarded, proxyFor } from '../outbound/index.js';
+import { getOrInsert } from '../base/index.js';
+import { addressOptions, connectThrough, isForwarded, portOf, proxyFor, secureContextOf } from '../outbound/index.js';
 import { trusted } from './trusted.js';
 
 interface OutgoingOptions extends Pick<
@@ -20,14 +20,18 @@ export async function openAgent({ authorities, identity, ...options }: OutgoingO
   const [undici, ca] = await Promise.all([import('undici'), trusted(authorities)]);
   const timeoutMs = options.connectTimeout ?? CONNECT_MS;
   // Created once: parsing the CA certificates takes longer than opening a connection.
-  const secureContext = createSecureContext({ ca, ...identity });
+  const secureContext = secureContextOf({ ca, ...identity });
   let proxyContext = identity === undefined ? secureContext : undefined;
-  const tls = () => ({ secureContext: (proxyContext ??= createSecureContext({ ca })) });
-  const direct = undici.buildConnector({ secureContext, timeout: timeoutMs });
+  const tls = () => ({ secureContext: (proxyContext ??= secureContextOf({ ca })) });
+  const connectors = new Map<number, buildConnector.connector>();
 
   const connect: buildConnector.connector = (target, done) => {
     const url = new URL(`${target.protocol}//${target.host ?? target.hostname}`);
     const proxy = proxyFor(url);
+    const port = portOf(url);
+    const direct = getOrInsert(connectors, port, () =>
+      undici.buildConnector({ secureContext, timeout: timeoutMs, ...addressOptions(port) }),
+    );
     if (proxy === undefined) return direct(target, done);
     connectThrough(proxy, url, { tls, timeoutMs })
       .then((socket) =>

@@ -1,10 +1,11 @@
 /**
  * Certificate authorities (CAs) trusted in addition to Node's, as in mc: certs/CAs in the configuration directory, and
- * the system's (SSL_CERT_FILE and SSL_CERT_DIR, or the distribution's bundle).
+ * the system's (SSL_CERT_FILE and SSL_CERT_DIR, or the distribution's bundle and directories).
  */
 import { X509Certificate } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { UsageError } from '../base/index.js';
 
 /** Debian, Fedora and RHEL, openSUSE, Alpine and macOS. */
@@ -15,6 +16,7 @@ const SYSTEM_BUNDLES = [
   '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
   '/etc/ssl/cert.pem',
 ];
+const SYSTEM_FOLDERS = ['/etc/ssl/certs', '/etc/pki/tls/certs'];
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** Returns all trusted CAs as PEM, or undefined if Node's built-in ones suffice, which load much faster. */
@@ -30,6 +32,11 @@ export function trustedCaCertificates(
     return isNew;
   });
   return more.length === 0 ? undefined : [...rootCertificates, ...more];
+}
+
+/** As in Go, each certificate in `ca` is a trust anchor, also that of an intermediate CA or of the server itself. */
+export function secureContextOf(options: SecureContextOptions): SecureContext {
+  return process.getBuiltinModule('node:tls').createSecureContext({ ...options, allowPartialTrustChain: true });
 }
 
 const bare = (pem: string): string => pem.replace(/\s+/g, '');
@@ -54,14 +61,25 @@ function ownAuthorities(settingsFolder: string): string[] {
 function systemAuthorities(): string[] {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: extra } = process.env;
   const bundles = file ? [file] : SYSTEM_BUNDLES.filter((bundle) => isFile(bundle)).slice(0, 1);
-  const files = [...bundles, ...(folders ?? '').split(':').filter(Boolean).flatMap(filesIn), ...(extra ? [extra] : [])];
-  return files.flatMap((path) => {
+  const single = folders
+    ? folders.split(':').filter(Boolean).flatMap(filesIn)
+    : // OpenSSL's links, which are named after a hash, repeat the other files.
+      SYSTEM_FOLDERS.flatMap(filesIn).filter((path) => !isHashLink(path));
+  return [...new Set([...bundles, ...single, ...(extra ? [extra] : [])])].flatMap((path) => {
     try {
       return readFileSync(path, 'latin1').match(CERTIFICATE) ?? [];
     } catch {
       return [];
     }
   });
+}
+
+function isHashLink(path: string): boolean {
+  try {
+    return /\/[0-9a-f]{8}\.\d+$/.test(path) && !readlinkSync(path).includes('/');
+  } catch {
+    return false;
+  }
 }
 
 /** Skips subdirectories, which Kubernetes mounts contain. */

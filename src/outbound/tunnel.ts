@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { request, type IncomingMessage } from 'node:http';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
+import { addressOptions } from './addresses.js';
 import { bareHost, isForwarded, portOf, type Proxy } from './proxy.js';
 
 interface TunnelOptions {
@@ -21,7 +22,7 @@ interface TunnelOptions {
 export async function connectThrough(proxy: Proxy, url: URL, options: TunnelOptions): Promise<Socket> {
   const { tls, timeoutMs, lookup, signals = [] } = options;
   for (const signal of signals) signal?.throwIfAborted();
-  const address = { host: proxy.hostname, port: proxy.port, ...(lookup && { lookup }) };
+  const address = { host: proxy.hostname, port: proxy.port, ...addressOptions(proxy.port, lookup) };
   const isTls = proxy.protocol === 'https';
   const socket = isTls
     ? process

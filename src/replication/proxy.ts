@@ -68,7 +68,6 @@ export class TargetProxy {
     const targets = await this.#targetsFor(settings, request);
     const responses = await Promise.all(targets.map((target) => this.#ask(settings, target, request)));
     const applied = responses.filter((response) => typeof response === 'object');
-    for (const { body } of applied) body.resume();
     if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, applied.length === 0);
     return applied[0];
   }
@@ -86,8 +85,7 @@ export class TargetProxy {
       // 400: an SSE-C object. 405: a delete marker.
       if (response === 400 || response === 405) return [{}];
       if (typeof response !== 'object') return siteArns(settings).includes(target.arn) ? [{}] : [];
-      const { body, headers } = response;
-      body.resume();
+      const { headers } = response;
       const modifiedMs = Date.parse(headers['last-modified'] ?? '') || 0;
       return [{ versionId: headers['x-amz-version-id']?.toString() ?? 'null', modifiedMs }];
     };
@@ -133,7 +131,7 @@ export class TargetProxy {
     const timer = setTimeout(() => deadline.abort(), RESPONSE_MS);
     try {
       const s3 = await clients.of(target);
-      return await s3.request({
+      return await s3[operation === 'get' ? 'stream' : 'request']({
         method: METHODS[operation],
         bucket: target.targetbucket,
         key,

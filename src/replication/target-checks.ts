@@ -85,8 +85,7 @@ export async function isPlainS3(s3: S3, target: RemoteTarget): Promise<boolean> 
   const outcome = await permissionCheck(s3, target, 'DELETE', signal);
   if (outcome === 'ReplicationPermissionCheck') return false;
   try {
-    const { headers, body } = await s3.request({ method: 'GET', plainPath: '/minio/health/live', signal });
-    body.resume();
+    const { headers } = await s3.request({ method: 'GET', plainPath: '/minio/health/live', signal });
     // Releases before 2023-08 do not know the check; credentials without delete permissions do not reach it.
     return outcome !== 'AccessDenied' && !/^(minio|mts)/i.test(headers['server']?.toString() ?? '');
   } catch (error) {
@@ -127,7 +126,7 @@ async function permissionCheck(
 ): Promise<string> {
   const versionId = randomUUID();
   try {
-    const { body } = await s3.request({
+    await s3.request({
       method,
       bucket: target.targetbucket,
       key: `${prefix}minio/${versionId}/deleteme`,
@@ -140,7 +139,6 @@ async function permissionCheck(
       attempts: 1,
       signal,
     });
-    body.resume();
     return '';
   } catch (error) {
     if (isS3Error(error)) return error.code;

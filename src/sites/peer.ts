@@ -55,7 +55,7 @@ export class PeerClient {
       const plainPath = `/minio/admin/v3/${path}`;
       const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts: 2 };
       const sentMs = this.clock.now();
-      const response = await this.s3.request({ ...request, signal: deadline.signal });
+      const response = await this.s3.stream({ ...request, signal: deadline.signal });
       this.peerClock.observe(response.headers.date, sentMs, this.clock.now());
       const chunks: Buffer[] = [];
       let size = 0;

@@ -121,7 +121,7 @@ describe('the log', () => {
 
 describe('realtime metrics', () => {
   it('are sent the requested number of times, and the last sample is marked as final', async () => {
-    const answer = await s3.request({
+    const answer = await s3.stream({
       method: 'GET',
       plainPath: '/minio/admin/v3/metrics',
       query: { types: '3', n: '2', interval: '100ms', 'by-host': 'true' },

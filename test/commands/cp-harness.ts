@@ -62,6 +62,7 @@ export class Harness implements AsyncDisposable {
       cwd: this.folder,
       env: {
         PATH: process.env['PATH'],
+        MTS_OUTAGE_SECONDS: process.env['MTS_OUTAGE_SECONDS'],
         HOME: this.folder,
         MC_HOST_loc: host,
         MC_HOST_far: host,

@@ -21,6 +21,7 @@ export function spawnMts(
   return spawn(process.execPath, [MTS, ...words], {
     env: {
       PATH: process.env['PATH'],
+      MTS_OUTAGE_SECONDS: process.env['MTS_OUTAGE_SECONDS'],
       HOME: tmpdir(),
       MTS_CONFIG_DIR: join(tmpdir(), 'mts-test-no-config'),
       ...environment,

@@ -255,7 +255,7 @@ describe('a transition', () => {
 describe('a restore', () => {
   it('makes a copy that is read without the tier', async () => {
     await tieredBucket('restore');
-    const listening = await s3.request({
+    const listening = await s3.stream({
       method: 'GET',
       bucket: 'restore',
       query: { events: 's3:ObjectRestore:*', ping: '1' },

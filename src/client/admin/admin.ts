@@ -6,7 +6,7 @@ import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
-import type { S3ClientResponse } from '../s3-connection.js';
+import type { S3ClientResponse } from '../s3-request.js';
 import { encodeStrict } from '../sign.js';
 import { rejectWebPage, responseBytes } from './response.js';
 import { jsonObjects } from './json-stream.js';
@@ -317,7 +317,8 @@ export class Admin {
     signal: AbortSignal | undefined,
     durationMs?: number,
   ): AsyncGenerator<unknown, void> {
-    const { body } = await this.#call('GET', path, { query, signal });
+    const response = await this.s3.stream({ method: 'GET', plainPath: `/minio/admin/v3/${path}`, query, signal });
+    const { body } = rejectWebPage(response, this.s3.alias.url);
     const end = durationMs === undefined ? undefined : AbortSignal.timeout(durationMs);
     try {
       yield* jsonObjects(end === undefined ? body : addAbortSignal(end, body));

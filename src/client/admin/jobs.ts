@@ -56,7 +56,7 @@ export class JobsClient {
     signal: AbortSignal,
   ): AsyncGenerator<ScannerSample, void> {
     const query = { types: '1', n: String(count), interval: `${intervalSeconds}s`, hosts: nodes };
-    const { body } = await this.s3.request({ method: 'GET', plainPath: '/minio/admin/v3/metrics', query, signal });
+    const { body } = await this.s3.stream({ method: 'GET', plainPath: '/minio/admin/v3/metrics', query, signal });
     try {
       yield* jsonObjects(body) as AsyncGenerator<ScannerSample, void>;
     } finally {

@@ -1,9 +1,7 @@
-/** Reads complete admin API responses. Long ones are gzip-compressed. */
+/** Reads admin API responses. */
 import { buffer } from 'node:stream/consumers';
-import { promisify } from 'node:util';
-import { gunzip } from 'node:zlib';
 import { UsageError } from '../../base/index.js';
-import type { S3ClientResponse } from '../s3-connection.js';
+import type { S3ClientResponse } from '../s3-request.js';
 
 /** A console or a proxy's login page answers every path with 200. */
 export function rejectWebPage(response: S3ClientResponse, url: string): S3ClientResponse {
@@ -15,7 +13,4 @@ export function rejectWebPage(response: S3ClientResponse, url: string): S3Client
   );
 }
 
-export async function responseBytes({ headers, body }: S3ClientResponse): Promise<Buffer> {
-  const bytes = await buffer(body);
-  return headers['content-encoding'] === 'gzip' ? promisify(gunzip)(bytes) : bytes;
-}
+export const responseBytes = ({ body }: S3ClientResponse): Promise<Buffer> => buffer(body);

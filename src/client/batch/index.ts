@@ -1,5 +1,4 @@
 /** The admin API for batch jobs. */
-import { jsonObjects } from '../admin/json-stream.js';
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
 
@@ -55,8 +54,7 @@ export class BatchCalls {
 
   /** Only mts has this call. It is not a parameter of `start-job`, which MinIO would ignore. */
   async *dryRun(yaml: string): AsyncGenerator<PlannedDeletion, void> {
-    const { body } = await this.#calls.send('POST', 'mts/batch-dry-run', { body: Buffer.from(yaml) });
-    for await (const value of jsonObjects(body)) {
+    for await (const value of this.#calls.objects('POST', 'mts/batch-dry-run', { body: Buffer.from(yaml) })) {
       const line = value as PlannedDeletion | { readonly done: true } | { readonly error: string };
       if ('error' in line) throw new Error(line.error);
       if ('done' in line) return;

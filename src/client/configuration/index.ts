@@ -97,8 +97,7 @@ export class Configuration {
     return this.#applied(await this.#calls.send(method, path, { body: await this.#calls.seal(text) }));
   }
 
-  #applied({ headers, body }: Awaited<ReturnType<IdentityCalls['send']>>): Applied {
-    body.resume();
+  #applied({ headers }: Awaited<ReturnType<IdentityCalls['send']>>): Applied {
     const idle = String(headers['x-mts-config-idle'] ?? '');
     return {
       isApplied: headers['x-minio-config-applied'] === 'true',

@@ -1,8 +1,9 @@
 /** Admin API calls for identities. Bodies that contain secrets are encrypted with the caller's secret key. */
 import { sealPayload, unsealPayload } from '../../wire/index.js';
+import { jsonObjects } from '../admin/json-stream.js';
 import { responseBytes } from '../admin/response.js';
 import type { S3 } from '../s3.js';
-import type { S3ClientResponse } from '../s3-connection.js';
+import type { S3ClientResponse, S3Request } from '../s3-request.js';
 import type { Query } from '../sign.js';
 
 type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
@@ -15,12 +16,21 @@ interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+function requestOf(method: Method, path: string, { query, body, attempts, signal }: CallOptions): S3Request {
+  const headers = body === undefined ? {} : { 'content-type': 'application/octet-stream' };
+  return { method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts, signal };
+}
+
 export class IdentityCalls {
   constructor(private readonly s3: S3) {}
 
-  send(method: Method, path: string, { query, body, attempts, signal }: CallOptions = {}): Promise<S3ClientResponse> {
-    const headers = body === undefined ? {} : { 'content-type': 'application/octet-stream' };
-    return this.s3.request({ method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts, signal });
+  send(method: Method, path: string, options: CallOptions = {}): Promise<S3ClientResponse> {
+    return this.s3.request(requestOf(method, path, options));
+  }
+
+  /** The JSON objects of a response, as they arrive. */
+  async *objects(method: Method, path: string, options: CallOptions): AsyncGenerator<unknown, void> {
+    yield* jsonObjects((await this.s3.stream(requestOf(method, path, options))).body);
   }
 
   async bytes(method: Method, path: string, options?: CallOptions): Promise<Buffer> {

@@ -57,12 +57,7 @@ export class IdentityProviders {
   }
 
   async #changed(method: 'PUT' | 'POST' | 'DELETE', type: ProviderType, name: string, body?: Buffer): Promise<boolean> {
-    const { headers, body: rest } = await this.calls.send(
-      method,
-      pathOf(type, name),
-      body === undefined ? {} : { body },
-    );
-    rest.resume();
+    const { headers } = await this.calls.send(method, pathOf(type, name), body === undefined ? {} : { body });
     return headers['x-minio-config-applied'] === 'true';
   }
 }

@@ -1,6 +1,5 @@
 /** The calls of bucket replication and site replication. */
 import { responseBytes } from '../admin/response.js';
-import { jsonObjects } from '../admin/json-stream.js';
 import { IdentityCalls } from '../identities/calls.js';
 import type { S3 } from '../s3.js';
 import type { Query } from '../sign.js';
@@ -60,13 +59,9 @@ export class ReplicationAdmin {
   }
 
   /** `mrf` lists recent failures; `diff` scans the bucket for everything that is not replicated. */
-  async *backlog(kind: 'mrf' | 'diff', query: Query): AsyncGenerator<BacklogEntry, void> {
-    const { body } = await this.#calls.send(kind === 'mrf' ? 'GET' : 'POST', `replication/${kind}`, { query });
-    try {
-      yield* jsonObjects(body) as AsyncGenerator<BacklogEntry, void>;
-    } finally {
-      body.destroy();
-    }
+  backlog(kind: 'mrf' | 'diff', query: Query): AsyncGenerator<BacklogEntry, void> {
+    const entries = this.#calls.objects(kind === 'mrf' ? 'GET' : 'POST', `replication/${kind}`, { query });
+    return entries as AsyncGenerator<BacklogEntry, void>;
   }
 
   async failures(bucket: string, node: string): Promise<BacklogEntry[]> {

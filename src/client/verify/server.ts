@@ -20,7 +20,7 @@ export async function* verifyOnServer(
 ): AsyncGenerator<TargetLine, void> {
   const query = { bucket, prefix, arn, bytes: String(withBytes), repair: String(repair) };
   const plainPath = '/minio/admin/v3/mts/replication/verify';
-  const { body } = await s3.request({ method: 'POST', plainPath, query, signal, attempts: 1 });
+  const { body } = await s3.stream({ method: 'POST', plainPath, query, signal, attempts: 1 });
   for await (const line of jsonObjects(body)) {
     if ('isComplete' in (line as object)) return;
     yield line as TargetLine;

@@ -63,8 +63,7 @@ async function bring(
     if (HAS_ENTRIES.test(there))
       return comparable(there) === comparable(Buffer.from(bytes).toString()) ? undefined : ALREADY_CONFIGURED;
     const headers = { 'content-md5': createHash('md5').update(bytes).digest('base64') };
-    const { body } = await s3.request({ method: 'PUT', bucket, query: { [resource]: '' }, headers, body: bytes });
-    body.resume();
+    await s3.request({ method: 'PUT', bucket, query: { [resource]: '' }, headers, body: bytes });
     return undefined;
   } catch (error) {
     if (error instanceof S3Error) return error.message;

@@ -38,8 +38,7 @@ export async function openServerTarget(
   const { s3 } = location;
   // All concurrent requests listen to this signal.
   setMaxListeners(0, signal);
-  const { headers, body } = await s3.request({ method: 'GET', signal });
-  body.resume();
+  const { headers } = await s3.request({ method: 'GET', signal });
   const isExact = /^(?:minio|mts\b)/i.test(String(headers['server'] ?? ''));
   const toSuspend = new Set<string>();
   return {

@@ -16,12 +16,11 @@ export async function getBucketCors(s3: S3, bucket: string): Promise<string | un
 /** An empty document deletes the configuration. */
 export async function putBucketCors(s3: S3, bucket: string, document: string): Promise<void> {
   const [query, body] = [{ cors: '' }, Buffer.from(document)];
-  const answer = await s3.request(
+  await s3.request(
     document === ''
       ? { method: 'DELETE', bucket, query }
       : { method: 'PUT', bucket, query, body, headers: { ...md5Header(body), 'content-type': 'application/xml' } },
   );
-  answer.body.resume();
 }
 
 /** Reads a file, or standard input for `-`. Throws UsageError if it is not a CORS configuration. */

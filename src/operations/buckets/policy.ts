@@ -16,10 +16,9 @@ export async function getBucketPolicy(s3: S3, bucket: string, signal?: AbortSign
 /** An empty document deletes the policy. */
 export async function putBucketPolicy(s3: S3, bucket: string, document: string): Promise<void> {
   const query = { policy: '' };
-  const { body } = await s3.request(
+  await s3.request(
     document === ''
       ? { method: 'DELETE', bucket, query }
       : { method: 'PUT', bucket, query, body: Buffer.from(document) },
   );
-  body.resume();
 }

@@ -46,7 +46,7 @@ export class EventStream {
     const patience = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort(), timeoutMs);
     const { bucket, ...query } = options;
     try {
-      const { headers, body } = await s3.request({
+      const { headers, body } = await s3.stream({
         method: 'GET',
         bucket,
         query: { ...query, ping: String(PING_SECONDS) },

@@ -114,8 +114,7 @@ async function put(s3: S3, bucket: string, { rules, hasBridge }: Rules): Promise
     `<NotificationConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${inner}</NotificationConfiguration>`,
   );
   const headers = { ...md5Header(body), 'content-type': 'application/xml' };
-  const answer = await s3.request({ method: 'PUT', bucket, query: { notification: '' }, body, headers });
-  answer.body.resume();
+  await s3.request({ method: 'PUT', bucket, query: { notification: '' }, body, headers });
 }
 
 function ruleXml({ id, arn, events, prefix, suffix }: EventRule): string {

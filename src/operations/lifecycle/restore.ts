@@ -55,7 +55,7 @@ async function requestRestore(
   );
   try {
     const query = { restore: '', versionId };
-    (await s3.request({ method: 'POST', bucket, key, query, body, headers: md5Header(body), signal })).body.resume();
+    await s3.request({ method: 'POST', bucket, key, query, body, headers: md5Header(body), signal });
   } catch (error) {
     if (!isS3Error(error, 'RestoreAlreadyInProgress')) throw error;
   }

@@ -27,7 +27,7 @@ export async function getLifecycle(s3: S3, bucket: string): Promise<BucketRules>
 export async function putLifecycle(s3: S3, bucket: string, lifecycle: Lifecycle): Promise<void> {
   const query = { lifecycle: '' };
   const document = Buffer.from(lifecycleDocument(lifecycle));
-  const { body } = await s3.request(
+  await s3.request(
     lifecycle.rules.length === 0
       ? { method: 'DELETE', bucket, query }
       : {
@@ -38,5 +38,4 @@ export async function putLifecycle(s3: S3, bucket: string, lifecycle: Lifecycle)
           headers: md5Header(document),
         },
   );
-  body.resume();
 }

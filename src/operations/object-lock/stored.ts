@@ -72,6 +72,5 @@ async function write(
   const bytes = Buffer.from(document);
   const headers = { ...more, 'content-md5': createHash('md5').update(bytes).digest('base64') };
   const query = { [resource]: '', versionId };
-  const { body } = await s3.request({ method: 'PUT', bucket, key, query, headers, body: bytes });
-  body.resume();
+  await s3.request({ method: 'PUT', bucket, key, query, headers, body: bytes });
 }

@@ -78,7 +78,7 @@ export async function* selectRows(location: RemoteLocation, given: SelectOptions
 const LAYOUT_ERRORS: readonly string[] = ['MissingHeaders', 'EvaluatorInvalidArguments'];
 
 async function* request({ s3, bucket, key }: RemoteLocation, options: SelectOptions): AsyncGenerator<Uint8Array, void> {
-  const response = await s3.request({
+  const response = await s3.stream({
     method: 'POST',
     bucket,
     key,

@@ -51,10 +51,9 @@ export async function setTags(
   );
   const body = Buffer.from(`<Tagging><TagSet>${rows.join('')}</TagSet></Tagging>`);
   const headers = { ...md5Header(body), 'content-type': 'application/xml' };
-  const answer = await s3.request(
+  await s3.request(
     tags.length === 0 ? { ...location, method: 'DELETE' } : { ...location, method: 'PUT', body, headers },
   );
-  answer.body.resume();
 }
 
 /** Parses `k=v&k2=v2`, decoding escapes such as `%20`. Throws UsageError if there are no tags. */

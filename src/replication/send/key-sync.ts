@@ -301,7 +301,7 @@ function isUnchanged(sent: Version, current: Version): boolean {
 
 function failureOf(error: unknown): KeyFailure {
   if (isS3Error(error)) {
-    const isRejection = isRejectionStatus(error.status);
+    const isRejection = isRejectionStatus(error.status, error.code);
     return { message: `${error.code}: ${error.message.slice(0, 300)}`, isRejection, isDenied: error.status === 403 };
   }
   const isUnreadable = isStorageError(

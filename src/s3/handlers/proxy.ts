@@ -105,10 +105,7 @@ async function askTargets(
   delete headers['Content-Security-Policy'];
   request.signal.addEventListener('abort', () => body.destroy(), { once: true });
   await hideLock(permission, headers);
-  if (operation === 'head') {
-    body.resume();
-    return { status, headers };
-  }
+  if (operation === 'head') return { status, headers };
   const length = headers['Content-Length'];
   return { status, headers, body: { stream: body, length: length === undefined ? undefined : Number(length) } };
 }

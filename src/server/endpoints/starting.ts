@@ -59,6 +59,7 @@ function refuse(request: IncomingMessage, response: ServerResponse): void {
     'Content-Type': 'application/xml',
     'Content-Length': String(NOT_READY.length),
     'Retry-After': '60',
+    'X-Minio-Error-Code': 'XMinioServerNotInitialized',
   });
   response.end(request.method === 'HEAD' ? undefined : NOT_READY);
 }

@@ -79,9 +79,9 @@ async function attempted<T>(
       return await work(target);
     } catch (error) {
       if (!isStorageError(error, 'tier-away')) throw error;
-      const { status = 500, message } = (error.cause ?? error) as Error & { readonly status?: number };
+      const { status = 500, code, message } = (error.cause ?? error) as Error & { status?: number; code?: unknown };
       // A full tier can be listed but not written, and a refused read says nothing about its other objects.
-      const isRefusedRead = operation === 'restore' && isRejectionStatus(status);
+      const isRefusedRead = operation === 'restore' && isRejectionStatus(status, code);
       await (isRefusedRead ? target.ping(signal) : target.probe(signal)).catch((failure: unknown) => {
         throw signal.aborted ? failure : error;
       });

@@ -10,6 +10,7 @@ import { defaultConfigDir, Session, type Location, type LocationUse } from '../.
 import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
+import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
 import { Output } from '../output/output.js';
 import { terminalText } from '../output/printable.js';
@@ -268,11 +269,19 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   /** Identifies the command's requests in traces and logs. */
   protected readonly userAgent: string | undefined = undefined;
 
+  /** False for commands that report the server's state. */
+  protected readonly waitsInOutage: boolean = true;
+
+  #notice(text: string): void {
+    if (process.stderr.isTTY === true && !this.flags.quiet) process.stderr.write(`mts: ${forStandardError(text)}\n`);
+  }
+
   #sessionOptions() {
     const { 'config-dir': configDir, insecure, resolve = [], 'custom-header': headers = [], debug } = this.flags;
     return {
       configDir: configDir ?? defaultConfigDir(),
       insecure,
+      outage: this.waitsInOutage ? outageOptions((text) => this.#notice(text)) : undefined,
       encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
       customHeaders: {

@@ -1,0 +1,56 @@
+/** Tolerates response headers that a proxy has repeated, as Go's HTTP client does. */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+
+/** Go's limit. That of Node.js is 16 KiB, which metadata and the cookies of a proxy can exceed. */
+export const HEAD_BYTES_MAX = 10 * 1024 * 1024;
+
+/** Node.js joins repeated values with commas, which would corrupt a version ID or a checksum. */
+export function dropRepeatedValues({ headers, rawHeaders }: IncomingMessage): void {
+  if (rawHeaders.length === 2 * Object.keys(headers).length) return;
+  const values = new Map<string, Set<string>>();
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = (rawHeaders[at] ?? '').toLowerCase();
+    values.set(name, (values.get(name) ?? new Set<string>()).add(rawHeaders[at + 1] ?? ''));
+  }
+  for (const [name, [first, second]] of values)
+    if (second === undefined && typeof headers[name] === 'string') headers[name] = first;
+}
+
+/** True if the parser of Node.js refused the headers that delimit the body. */
+export const isFramingError = (error: unknown): boolean =>
+  /^HPE_\w+_(?:CONTENT_LENGTH|TRANSFER_ENCODING)$/.test(String((error as { readonly code?: unknown }).code));
+
+/** Chunked encoding overrides a length. Lengths that differ remain, and are refused. */
+function withSingleFraming(head: string): string {
+  const isChunked = /^transfer-encoding:\s*chunked\s*$/im.test(head);
+  const seen = new Set<string>();
+  return head.replace(/^(content-length|transfer-encoding):(.*)\r\n/gim, (line, name: string, value: string) => {
+    const field = `${name}:${value.trim()}`.toLowerCase();
+    if (seen.has(field) || (isChunked && field.startsWith('content-length'))) return '';
+    seen.add(field);
+    return line;
+  });
+}
+
+/** Corrects the framing headers of the next response before the parser sees them. Node.js has no option for this. */
+export function repairFraming(socket: Socket): void {
+  const emit = socket.emit.bind(socket) as (event: string | symbol, ...values: unknown[]) => boolean;
+  let held = '';
+  const intercept: typeof emit = (event, ...values) => {
+    if (event !== 'data') return emit(event, ...values);
+    const searchedLength = Math.max(0, held.length - 3);
+    held += (values[0] as Buffer).toString('latin1');
+    const end = held.indexOf('\r\n\r\n', searchedLength) + 4;
+    if (end < 4 && held.length <= HEAD_BYTES_MAX) return true;
+    const [head, rest] = [held.slice(0, end), held.slice(end)];
+    held = '';
+    if (/^HTTP\/1\.\d 1/.test(head)) {
+      emit(event, Buffer.from(head, 'latin1'));
+      return intercept(event, Buffer.from(rest, 'latin1'));
+    }
+    Reflect.deleteProperty(socket, 'emit');
+    return emit(event, Buffer.from(withSingleFraming(head) + rest, 'latin1'));
+  };
+  Object.assign(socket, { emit: intercept });
+}

@@ -1,0 +1,43 @@
+/** The requests and responses of the S3 connection. */
+import type { IncomingHttpHeaders } from 'node:http';
+import type { Readable } from 'node:stream';
+import type { Query } from './sign.js';
+
+/**
+ * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
+ * `isFast` says that the stream delivers data as fast as it is sent, so that it can go in large frames.
+ * A chunk's memory may be reused once the next is requested. The connection closes the stream when the request fails.
+ * If the server requires a checksum, the data is
+ * read once more, with `read` if `open` counts or throttles it.
+ */
+export type S3Body =
+  | Uint8Array
+  | {
+      readonly sizeBytes: number;
+      open(): AsyncIterable<Uint8Array>;
+      read?(): AsyncIterable<Uint8Array>;
+      readonly isFast?: boolean;
+    };
+
+export interface S3Request {
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
+  readonly bucket?: string | undefined;
+  readonly key?: string | undefined;
+  readonly query?: Query | undefined;
+  /** Lower-case names; an undefined value is left out. */
+  readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
+  readonly body?: S3Body | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** Path on the server instead of bucket and key; health checks (`/minio/health/...`) and metrics are sent unsigned. */
+  readonly plainPath?: string | undefined;
+  /** 1 sends the request once only. A request with its own number of attempts does not wait during an outage. */
+  readonly attempts?: number | undefined;
+  /** The server copies data before it responds, so a long silence is not a failure. */
+  readonly isSlow?: boolean | undefined;
+}
+
+export interface S3ClientResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Readable;
+}
