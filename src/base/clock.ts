@@ -4,7 +4,10 @@ import { randomBytes, randomUUID } from 'node:crypto';
 export interface Clock {
   /** Wall clock, milliseconds since 1970. */
   now(): number;
-  /** Wall clock in nanoseconds since 1970, strictly increasing within this clock: the mod times of versions. */
+  /**
+   * Wall clock in nanoseconds since 1970: the mod times of versions. Strictly increasing, unless the clock is set back
+   * by more than a second. The order of one key's versions does not depend on it.
+   */
   nextModTimeNs(): bigint;
   /** Monotonic milliseconds, for durations. */
   monotonicMs(): number;
@@ -18,6 +21,11 @@ export interface Random {
   fraction(): number;
 }
 
+/** The two clocks of a process differ by less than this until the wall clock is changed. */
+const DRIFT_MAX_NS = 5_000_000n;
+/** A larger step back is a correction. Mod times follow it, or they would stay in the future until a restart. */
+const STEP_BACK_MAX_NS = 1_000_000_000n;
+
 export class SystemClock implements Clock {
   #lastModTimeNs = 0n;
 
@@ -28,10 +36,11 @@ export class SystemClock implements Clock {
   nextModTimeNs(): bigint {
     const wall = BigInt(Math.round((performance.timeOrigin + performance.now()) * 1000)) * 1000n;
     // Date.now() follows changes of the wall clock and performance.now() does not: trust the former if they diverge.
-    const coarse = BigInt(Date.now()) * 1_000_000n;
+    const coarse = BigInt(this.now()) * 1_000_000n;
     const apart = wall > coarse ? wall - coarse : coarse - wall;
-    const nowNs = apart > 1_000_000_000n ? coarse : wall;
-    this.#lastModTimeNs = nowNs > this.#lastModTimeNs ? nowNs : this.#lastModTimeNs + 1n;
+    const nowNs = apart > DRIFT_MAX_NS ? coarse : wall;
+    const behindNs = this.#lastModTimeNs - nowNs;
+    this.#lastModTimeNs = behindNs < 0n || behindNs > STEP_BACK_MAX_NS ? nowNs : this.#lastModTimeNs + 1n;
     return this.#lastModTimeNs;
   }
 
