@@ -4,7 +4,7 @@
  * directories and removed after them, so no failure leaves a bucket without the settings that it was created with.
  */
 import type { BucketSettings } from '../../bucket/index.js';
-import { isStorageError, orUndefined, StorageError } from '../../base/index.js';
+import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../base/index.js';
 import { allSets, halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -16,8 +16,10 @@ import { journalRemoteObjects } from '../tier/remote-deletion.js';
 import { settleTombstones } from '../replication/tombstones.js';
 import { recordEarlierUploads } from './earlier-uploads.js';
 import { dropFreeVersions } from './free-versions.js';
+import { bucketPresence } from './presence.js';
 import { removeUploads } from './remove-uploads.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf, type DriveOutcome } from '../outcomes.js';
+import type { Outcome } from '../quorum.js';
 import type { BucketInfo, ObjectStore } from '../types.js';
 
 export interface BucketsOptions {
@@ -26,6 +28,8 @@ export interface BucketsOptions {
   /** Runs work while no other request, of this or another server, changes the bucket. */
   readonly exclusively: <T>(bucket: string, work: () => Promise<T>) => Promise<T>;
 }
+
+const RESPONSES = ['volume-not-found', 'volume-exists', 'volume-not-empty', 'file-not-found'] as const;
 
 type MakeOptions = Parameters<ObjectStore['makeBucket']>[1];
 
@@ -81,13 +85,13 @@ export class Buckets {
     let isDoubtful = false;
     for (const set of sets) {
       const outcomes = await onMostDrives(set, (drive) => drive.statVolume(bucket));
-      const present = outcomes.filter(({ error }) => error === undefined).length;
-      const lacking = outcomes.filter(({ error }) => isStorageError(error, 'volume-not-found'));
-      if (present + lacking.length < majorityOf(set.size))
+      const { having, without } = byDirectory(outcomes);
+      if (having.length + without.length < majorityOf(set.size))
         throw quorumError('write-quorum', 'Creating the bucket', bucket, set, outcomes);
-      const absent = lacking.filter(({ drive }) => drive !== undefined && !set.isHealing(drive)).length;
-      if (bucketPresence(set, present, absent) === 'present') return true;
-      isDoubtful ||= present > 0 && set.size - absent >= halfOf(set.size);
+      const presence = await bucketPresence(set, bucket, having, without);
+      if (presence === 'present') return true;
+      const absent = without.filter((drive) => !set.isHealing(drive)).length;
+      isDoubtful ||= having.length > 0 && set.size - absent >= halfOf(set.size);
     }
     // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
     return isDoubtful && this.options.settings.isThere(bucket);
@@ -104,35 +108,42 @@ export class Buckets {
     await this.options.settings.restore(bucket, settings);
   }
 
-  /** Buckets by name; a directory that only a few drives have is a leftover. Throws read-quorum. */
+  /**
+   * Buckets by name; a directory that only a few drives have is a leftover. One bucket whose state needs offline drives
+   * does not fail the listing: it is listed, with the time of its directory. Throws read-quorum.
+   */
   async list(): Promise<BucketInfo[]> {
-    const names = new Set<string>();
-    const doubtful = new Set<string>();
+    const { settings } = this.options;
+    const found = new Map<string, VolumeInfo>();
+    const doubtful = new Map<string, VolumeInfo>();
     for (const set of await this.#sets()) {
       const outcomes = await onMostDrives(set, (drive) => drive.listVolumes());
-      const answered = outcomes.filter(({ value }) => value !== undefined).length;
-      if (answered < halfOf(set.size)) throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
-      const holders = new Map<string, Set<unknown>>();
+      const answered = outcomes.flatMap(({ drive, value }) => (drive && value ? [drive] : []));
+      if (answered.length < halfOf(set.size))
+        throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
+      const holders = new Map<string, { readonly volume: VolumeInfo; readonly drives: Drive[] }>();
       for (const { value = [], drive } of outcomes) {
-        for (const { name } of value)
-          if (isBucketName(name)) holders.set(name, (holders.get(name) ?? new Set()).add(drive));
+        for (const volume of value)
+          if (drive !== undefined && isBucketName(volume.name))
+            getOrInsert(holders, volume.name, () => ({ volume, drives: [] })).drives.push(drive);
       }
-      for (const [name, drives] of holders) {
-        const absent = outcomes.filter(
-          ({ value, drive }) =>
-            value !== undefined && drive !== undefined && !drives.has(drive) && !set.isHealing(drive),
-        ).length;
-        const presence = bucketPresence(set, drives.size, absent);
-        if (presence === 'present') names.add(name);
-        else if (presence === 'unknown') doubtful.add(name);
+      for (const [name, { volume, drives }] of holders) {
+        if (found.has(name)) continue;
+        const without = answered.filter((drive) => !drives.includes(drive));
+        const presence = await bucketPresence(set, name, drives, without);
+        if (presence !== 'absent') (presence === 'present' ? found : doubtful).set(name, volume);
       }
     }
-    for (const name of doubtful) if (!names.has(name) && (await this.options.settings.isThere(name))) names.add(name);
+    for (const [name, volume] of doubtful)
+      if (!found.has(name) && (await orUndefined(settings.isThere(name), 'read-quorum')) !== false)
+        found.set(name, volume);
     return Promise.all(
-      [...names].sort().map(async (name): Promise<BucketInfo> => ({
-        name,
-        createdMs: (await this.options.settings.read(name)).createdMs,
-      })),
+      [...found.values()]
+        .sort((a, b) => (a.name < b.name ? -1 : 1))
+        .map(async ({ name, createdMs }): Promise<BucketInfo> => ({
+          name,
+          createdMs: (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? createdMs,
+        })),
     );
   }
 
@@ -153,13 +164,10 @@ export class Buckets {
       });
       const outcomes = await Promise.race([all, isSeen]);
       if (outcomes === undefined) return;
-      const present = outcomes.filter(({ error }) => error === undefined).length;
-      const absent = outcomes.filter(
-        ({ error, drive }) => isStorageError(error, 'volume-not-found') && drive !== undefined && !set.isHealing(drive),
-      ).length;
-      const presence = bucketPresence(set, present, absent);
+      const { having, without } = byDirectory(outcomes);
+      const presence = await bucketPresence(set, bucket, having, without);
       if (presence === 'present') return;
-      if (presence === 'unknown' && present === 0)
+      if (presence === 'unknown' && having.length === 0)
         throw quorumError('read-quorum', 'Looking up the bucket', bucket, set, outcomes);
       isDoubtful ||= presence === 'unknown';
     }
@@ -255,26 +263,29 @@ async function isEmpty(context: StoreContext, bucket: string): Promise<boolean> 
   return page.versions.length === 0;
 }
 
-/**
- * An acknowledged change is on more than half of a set's drives, so fewer than half lacking a bucket proves nothing.
- * Fewer than half having it may be left over from a removal, unless no drive lacks it: the others are then new, slow or
- * offline.
- */
-function bucketPresence(set: ErasureSet, present: number, absent: number): 'present' | 'absent' | 'unknown' {
-  if (present >= halfOf(set.size) || (present > 0 && absent === 0)) return 'present';
-  return absent >= halfOf(set.size) ? 'absent' : 'unknown';
+/** The drives that have a bucket's directory and those that lack it, from the outcomes of `statVolume`. */
+function byDirectory(outcomes: readonly DriveOutcome<unknown>[]): Record<'having' | 'without', Drive[]> {
+  const drivesWith = (isMeant: (error: unknown) => boolean): Drive[] =>
+    outcomes.flatMap(({ drive, error }) => (drive !== undefined && isMeant(error) ? [drive] : []));
+  return {
+    having: drivesWith((error) => error === undefined),
+    without: drivesWith((error) => isStorageError(error, 'volume-not-found')),
+  };
 }
 
 /**
  * Like `onEachDrive`, but a drive much slower than most fails with drive-timeout, though it may still execute the call.
+ * An error that states whether the directory exists is a response: the grace period begins after a majority of those.
  */
 async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<T>): Promise<DriveOutcome<T>[]> {
-  const votes = set.drives.map((drive) =>
-    outcomeOf(drive?.state === 'online' ? call(drive) : Promise.reject(offlineError(drive))),
-  );
+  const votes = set.drives.map(async (drive): Promise<Outcome<Outcome<T>>> => {
+    const outcome = await outcomeOf(drive?.state === 'online' ? call(drive) : Promise.reject(offlineError(drive)));
+    return outcome.ok || isStorageError(outcome.error, ...RESPONSES) ? { ok: true, value: outcome } : outcome;
+  });
   const outcomes = await gather(votes, majorityOf(set.size), { ...SHORT_GRACE, isWaitedFor: () => true });
-  return outcomes.map((outcome, slot): DriveOutcome<T> => {
+  return outcomes.map((vote, slot): DriveOutcome<T> => {
     const drive = set.drives[slot];
+    const outcome = vote?.ok === true ? vote.value : vote;
     if (outcome === undefined)
       return {
         drive,

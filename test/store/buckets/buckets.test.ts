@@ -134,18 +134,33 @@ describe('a bucket that some drives missed', () => {
     return [listed, await store.bucketSettings('bucket').then(() => 'bucket', codeOf)];
   };
 
-  it.each<[readonly number[], string]>([
-    [[], 'bucket'],
-    [[4, 5], 'bucket'],
-    [[0], 'bucket'],
-    [[0, 1], 'read-quorum'],
-    [[0, 1, 2], 'read-quorum'],
-    [[1, 2, 3], 'read-quorum'],
-    [[0, 1, 2, 3], 'read-quorum'],
+  it.each<[readonly number[], [string, string]]>([
+    [[], ['bucket', 'bucket']],
+    [
+      [4, 5],
+      ['bucket', 'bucket'],
+    ],
+    [[0], ['bucket', 'bucket']],
+    [
+      [0, 1],
+      ['bucket', 'read-quorum'],
+    ],
+    [
+      [0, 1, 2],
+      ['bucket', 'read-quorum'],
+    ],
+    [
+      [1, 2, 3],
+      ['bucket', 'read-quorum'],
+    ],
+    [
+      [0, 1, 2, 3],
+      ['read-quorum', 'read-quorum'],
+    ],
   ])('exists or returns a quorum error, but is never reported missing: without drives %j', async (slots, expected) => {
     await using fresh = await missed('made');
     fresh.away(...slots);
-    expect(await said(fresh.other)).toEqual([expected, expected]);
+    expect(await said(fresh.other)).toEqual(expected);
   });
 
   it.each<[readonly number[], [string, string]]>([
@@ -156,10 +171,14 @@ describe('a bucket that some drives missed', () => {
     ],
     [
       [2, 3],
-      ['read-quorum', 'read-quorum'],
+      ['', 'bucket-not-found'],
     ],
     [
       [0, 1, 2],
+      ['', 'bucket-not-found'],
+    ],
+    [
+      [0, 1, 2, 3],
       ['read-quorum', 'read-quorum'],
     ],
   ])('stays removed or returns a quorum error: without drives %j', async (slots, expected) => {
@@ -167,6 +186,15 @@ describe('a bucket that some drives missed', () => {
     fresh.away(...slots);
     expect(await said(fresh.other)).toEqual(expected);
   });
+});
+
+it('creates a bucket while half of the drives are slow to report that they lack it', async () => {
+  const drives: FaultyDrive[] = [];
+  await using fresh = new FreshDeployment(6, (drive) => drives[drives.push(new FaultyDrive(drive)) - 1]!);
+  for (const drive of drives.slice(3)) drive.misbehave('statVolume', { delayMs: 1200 }, 1);
+  const store = storeOver(fresh);
+  await store.makeBucket('bucket', {});
+  expect(await store.listBuckets()).toMatchObject([{ name: 'bucket' }]);
 });
 
 describe('a bucket whose set has two newly replaced drives', () => {
