@@ -118,6 +118,10 @@ export class FaultyDrive implements Drive {
   get id(): string | undefined {
     return this.inner.id;
   }
+  get calls(): Drive['calls'] {
+    return this.inner.calls;
+  }
+
   get state(): DriveState {
     return this.#state ?? this.inner.state;
   }

@@ -2,9 +2,13 @@
  * The rebuild of a drive that is new, was erased, or missed too many writes. It is a task whose checkpoint is MinIO's
  * healing tracker on the drive itself, so it needs no write quorum and MinIO can continue it. Until the tracker is
  * finished, an object's absence from the drive proves nothing.
+ *
+ * It heals the queued buckets and the uploads in progress. It then compares the drive's listing of all buckets and
+ * system objects with those of the other drives, and heals what still differs.
  */
 import {
   errorMessage,
+  mapInOrder,
   StorageError,
   type Clock,
   type Log,
@@ -13,20 +17,18 @@ import {
   type StorageErrorCode,
 } from '../../base/index.js';
 import { halfOf, type ErasureSet, type Locker } from '../../cluster/index.js';
-import type { Drive } from '../../drive/index.js';
-import {
-  SYSTEM_VOLUME,
-  encodeObjectPath,
-  msToNs,
-  type HealingCounter,
-  type HealingTracker,
-} from '../../format/index.js';
+import type { ChangedName, Drive } from '../../drive/index.js';
+import { SYSTEM_VOLUME, encodeObjectPath, msToNs, type HealingTracker } from '../../format/index.js';
 import { TaskRun, newRecord, tryLease, type Task, type TaskRecord, type Throttle } from '../../jobs/index.js';
 import { walkRange, type RemainingRange } from '../list/walk-set.js';
+import type { FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import { fullTooSoon, capacityOf, tooSmall } from './drive-capacity.js';
 import { driveOf, type DriveProblems } from './drive-problems.js';
 import type { HealQueue } from './heal-queue.js';
+import { isHealableUpload } from './heal-upload.js';
+import { systemPrefixes } from './system-prefixes.js';
+import { NOTHING, tally, withoutUnchanged, type Tally } from './tally.js';
 import { counted, freshTracker, readTracker, writeTracker } from './tracker-file.js';
 import type { HealFailure, HealItem } from './types.js';
 
@@ -45,13 +47,10 @@ export interface DriveHealOptions {
   /** Newest first. Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly string[]>;
   readonly healBucket: (bucket: string) => Promise<HealItem>;
-  readonly heal: (
-    set: ErasureSet,
-    volume: string,
-    path: string,
-    modTimeMaxNs: bigint,
-    signal: AbortSignal,
-  ) => Promise<HealItem[]>;
+  readonly heal: (set: ErasureSet, volume: string, path: string, signal: AbortSignal) => Promise<HealItem[]>;
+  /** Throws read-quorum. */
+  readonly uploadsOf: (set: ErasureSet) => AsyncIterable<FoundUpload>;
+  readonly healUpload: (set: ErasureSet, folder: string, signal: AbortSignal) => Promise<HealItem[]>;
   /** Called when the drive has all data, before it is marked healthy. */
   readonly onRebuilt: (set: ErasureSet, slot: number, drive: Drive) => Promise<void>;
   /**
@@ -66,6 +65,14 @@ export interface DriveHealOptions {
 const FAILURES_MAX = 100;
 /** System data is healed first, under the names that MinIO uses in its trackers. */
 const SYSTEM_QUEUE = [`${SYSTEM_VOLUME}/config`, `${SYSTEM_VOLUME}/buckets`];
+
+const OLD_UPLOAD = 'MinIO began this multipart upload before 2023; complete or abort it';
+
+interface Sources {
+  readonly drives: readonly Drive[];
+  /** Set if too few drives are complete: the error that ends the rebuild at the first failure. */
+  readonly shortage?: StorageError;
+}
 
 export class DriveHeal {
   readonly failures: HealFailure[] = [];
@@ -107,7 +114,11 @@ export class DriveHeal {
           queued: this.#known.queuedBuckets.length,
         });
       await this.#checkCapacity();
-      await task.perform(() => this.#healQueued(task));
+      await task.perform(async () => {
+        await this.#healQueued(task);
+        await this.#healUploads(task);
+        await this.#compare(task);
+      });
       await this.#finish();
       task.stop('ended');
       return true;
@@ -192,44 +203,120 @@ export class DriveHeal {
   }
 
   async #healKeys(task: Task, range: RemainingRange): Promise<void> {
-    const { set, drive } = this;
-    const { queue, heal, workers } = this.options;
-    const whole = set.drives.filter((other): other is Drive => other?.state === 'online' && !set.isHealing(other));
-    if (whole.length === 0 && (await this.#areAllNew())) return;
-    const online = set.drives.filter((other): other is Drive => other?.state === 'online');
-    const isShort = whole.length < halfOf(set.size);
-    const tooFew = (): StorageError =>
-      new StorageError('read-quorum', `only ${whole.length} of the ${set.size} drives in the set can be listed`);
-    // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
-    // the heal continues from all of them for as long as every object can be healed.
-    if (isShort && (online.length < set.size || whole.length === 0)) throw tooFew();
-    const { startedNs } = this.#known;
+    const sources = await this.#sources();
+    if (sources === undefined) return;
     await walkRange(task, range, {
-      concurrency: workers(),
-      drives: isShort ? online : whole,
-      work: async ({ key }) => {
-        const path = encodeObjectPath(key);
-        const items = await queue.run(set, 'drive', () =>
-          this.#healOne(() => heal(set, range.bucket, path, startedNs, task.signal), range.bucket, key),
-        );
-        if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
-        // No later object would fit either. The rebuild is retried when there is free space.
-        if (!('reason' in items)) this.#stopIfBlocked(items);
-        if (isShort && ('reason' in items || items.some(({ outcome }) => outcome === 'failed'))) throw tooFew();
-        const result = tally(items, this.slot);
-        // The journal retries a failed object, so a few failures never restart the rebuild.
-        if (result.failures.length > 0)
-          await onEachDrive(set, (each) => each.noteMissed([this.slot], { volume: range.bucket, path }));
-        return result;
-      },
-      commit: ({ key }, { counts, failures }) => {
-        this.#tracker = { ...counts.reduce(counted, this.#known), object: key };
-        for (const { BytesDone, BytesSkipped } of counts)
-          task.done({ objects: 1, bytes: BytesDone ?? BytesSkipped ?? 0 });
-        this.failures.push(...failures);
-        this.failures.splice(0, this.failures.length - FAILURES_MAX);
+      concurrency: this.options.workers(),
+      drives: sources.drives,
+      work: ({ key }) => this.#healKey(task, range.bucket, key, sources.shortage),
+      commit: ({ key }, result) => {
+        this.#count(task, result);
+        this.#tracker = { ...this.#known, object: key };
       },
     });
+  }
+
+  /** It has no checkpoint: parts that the drive has are not copied again. */
+  async #healUploads(task: Task): Promise<void> {
+    const { set } = this;
+    const { uploadsOf, healUpload, workers } = this.options;
+    if ((await this.#sources()) === undefined) return;
+    const results = mapInOrder(uploadsOf(set), workers(), async ({ folder, version, isUnreadable }) => {
+      const name = { volume: SYSTEM_VOLUME, path: folder };
+      if (version === undefined && !isUnreadable) return NOTHING;
+      if (version !== undefined && !isHealableUpload(version))
+        return tally({ bucket: SYSTEM_VOLUME, object: folder, versionId: '', reason: OLD_UPLOAD }, this.slot);
+      const work = (): Promise<HealItem[]> => healUpload(set, folder, task.signal);
+      return withoutUnchanged(await task.paced(() => this.#healOne(name, folder, work)));
+    });
+    for await (const result of results) this.#count(task, result);
+  }
+
+  /** The final check. It has no checkpoint, and reads only listings unless a key differs. */
+  async #compare(task: Task): Promise<void> {
+    const { set, drive, slot } = this;
+    const { listBuckets, healBucket, workers } = this.options;
+    const ranges = [
+      ...(await systemPrefixes(set)).map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),
+      ...(await listBuckets()).map((bucket) => ({ bucket, prefix: '' })),
+    ];
+    for (const { bucket, prefix } of ranges) {
+      const sources = await this.#sources();
+      if (sources === undefined) return;
+      if (bucket !== SYSTEM_VOLUME) this.#stopIfBlocked([await healBucket(bucket)], ['file-access-denied']);
+      await walkRange(
+        task,
+        { pass: 1, bucket, prefix, from: '' },
+        {
+          concurrency: workers(),
+          drives: [...new Set([...sources.drives, drive])],
+          required: drive,
+          work: async ({ key, isSame }) => {
+            // A key that has failed is counted, and the journal retries it.
+            if (isSame || (await drive.missedBy({ volume: bucket, path: encodeObjectPath(key) })).includes(slot))
+              return NOTHING;
+            // A lost system document, such as the scanner's state, must not block a set that is short of drives.
+            const shortage = bucket === SYSTEM_VOLUME ? undefined : sources.shortage;
+            return withoutUnchanged(await this.#healKey(task, bucket, key, shortage));
+          },
+          commit: (_, result) => this.#count(task, result),
+        },
+      );
+    }
+  }
+
+  /** The drives to list; undefined if there is nothing to heal from. Throws read-quorum. */
+  async #sources(): Promise<Sources | undefined> {
+    const { set } = this;
+    const online = set.drives.filter((other): other is Drive => other?.state === 'online');
+    const whole = online.filter((other) => !set.isHealing(other));
+    if (whole.length === 0 && (await this.#areAllNew())) return undefined;
+    if (whole.length >= halfOf(set.size)) return { drives: whole };
+    const shortage = new StorageError(
+      'read-quorum',
+      `only ${whole.length} of the ${set.size} drives in the set can be listed`,
+    );
+    // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
+    // the heal continues from all of them for as long as every object can be healed.
+    if (online.length < set.size || whole.length === 0) throw shortage;
+    return { drives: online, shortage };
+  }
+
+  #healKey(task: Task, volume: string, key: string, shortage: StorageError | undefined): Promise<Tally> {
+    const path = encodeObjectPath(key);
+    return this.#healOne({ volume, path }, key, () => this.options.heal(this.set, volume, path, task.signal), shortage);
+  }
+
+  /** An object that cannot be healed now counts as a failure, and the rebuild continues unless there is a `shortage`. */
+  async #healOne(
+    name: ChangedName,
+    object: string,
+    work: () => Promise<HealItem[]>,
+    shortage?: StorageError,
+  ): Promise<Tally> {
+    const { set, drive, slot } = this;
+    const items = await this.options.queue.run(set, 'drive', () =>
+      work().catch((error: unknown): HealFailure => {
+        if (!(error instanceof StorageError) || error.code === 'aborted') throw error;
+        return { bucket: name.volume, object, versionId: '', reason: error.message };
+      }),
+    );
+    if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
+    // No later object would fit either. The rebuild is retried when there is free space.
+    if (!('reason' in items)) this.#stopIfBlocked(items);
+    if (shortage !== undefined && ('reason' in items || items.some(({ outcome }) => outcome === 'failed')))
+      throw shortage;
+    const result = tally(items, slot);
+    // The journal retries a failed object, so a few failures never restart the rebuild.
+    if (result.failures.length > 0) await onEachDrive(set, (each) => each.noteMissed([slot], name));
+    return result;
+  }
+
+  #count(task: Task, { counts, failures }: Tally): void {
+    this.#tracker = counts.reduce(counted, this.#known);
+    for (const { BytesDone, BytesSkipped } of counts) task.done({ objects: 1, bytes: BytesDone ?? BytesSkipped ?? 0 });
+    this.failures.push(...failures);
+    this.failures.splice(0, this.failures.length - FAILURES_MAX);
   }
 
   /**
@@ -249,16 +336,6 @@ export class DriveHeal {
     const failure = own.find(({ code }) => code === 'drive-full' || (code !== undefined && codes.includes(code)));
     if (failure?.code !== undefined)
       throw new StorageError(failure.code, failure.reason ?? '', { drive: failure.endpoint });
-  }
-
-  /** An object that cannot be healed now counts as one failure; the rebuild continues. */
-  async #healOne(work: () => Promise<HealItem[]>, bucket: string, object: string): Promise<HealItem[] | HealFailure> {
-    try {
-      return await work();
-    } catch (error) {
-      if (!(error instanceof StorageError) || error.code === 'aborted') throw error;
-      return { bucket, object, versionId: '', reason: error.message };
-    }
   }
 
   async #save(): Promise<void> {
@@ -282,28 +359,10 @@ export class DriveHeal {
       `healing of drive ${this.drive.endpoint} is finished (healed: ${healed}, skipped: ${skipped}, failed: ${failed})`,
       { drive: this.drive.endpoint },
     );
+    for (const { bucket, object, versionId, reason } of this.failures)
+      this.options.log.warn(`${bucket}/${object} could not be rebuilt: ${reason}`, {
+        drive: this.drive.endpoint,
+        versionId,
+      });
   }
-}
-
-interface Tally {
-  /** One entry for each version. */
-  readonly counts: Partial<Record<HealingCounter, number>>[];
-  readonly failures: HealFailure[];
-}
-
-/** What the heal of one key did for the drive in `slot`. */
-function tally(result: readonly HealItem[] | HealFailure, slot: number): Tally {
-  if ('reason' in result) return { counts: [{ ItemsFailed: 1 }], failures: [result] };
-  const { counts, failures }: Tally = { counts: [], failures: [] };
-  for (const { drives, outcome, size, bucket, object, versionId, reason } of result) {
-    const drive = drives[slot];
-    if (outcome === 'skipped' || outcome === 'dangling') counts.push({ ItemsSkipped: 1, BytesSkipped: size });
-    else if (drive?.after === 'ok' && (outcome !== 'failed' || drive.before !== 'ok'))
-      counts.push({ ItemsHealed: 1, BytesDone: size });
-    else {
-      counts.push({ ItemsFailed: 1, BytesFailed: size });
-      failures.push({ bucket, object, versionId, reason: drive?.reason ?? reason });
-    }
-  }
-  return { counts, failures };
 }

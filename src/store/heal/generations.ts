@@ -7,7 +7,7 @@
  *
  * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
  */
-import { orUndefined, StorageError, type Clock, type Log } from '../../base/index.js';
+import { orUndefined, StorageError, sum, type Clock, type Log } from '../../base/index.js';
 import { allSets, halfOf, majorityOf, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
@@ -19,8 +19,6 @@ export interface GenerationsOptions {
   readonly deployment: Deployment;
   readonly log: Log;
   readonly clock: Clock;
-  /** Changes that this server made since it started. */
-  readonly changes: () => number;
 }
 
 export class Generations {
@@ -29,8 +27,8 @@ export class Generations {
    * generation is lower: it was then swapped too quickly to be seen offline.
    */
   readonly #known = new Map<Drive, number>();
-  /** The change count when the generations were last incremented. */
-  #raisedAt = -1;
+  /** Each drive's number of changes when its generation was last incremented. */
+  readonly #raisedAt = new WeakMap<Drive, number>();
 
   constructor(private readonly options: GenerationsOptions) {}
 
@@ -53,23 +51,22 @@ export class Generations {
     }
   }
 
-  /** Increments the generations of the local drives if anything has changed since the last call. */
+  /** Increments the generation of each local drive that has changed since the last call, through whichever node. */
   async raise(): Promise<void> {
-    const changes = this.options.changes();
-    if (changes === this.#raisedAt) return;
-    this.#raisedAt = changes;
     for (const set of allSets(this.options.deployment)) {
       for (const [slot, drive] of set.drives.entries()) {
-        if (drive?.state === 'online' && drive.isLocal && !set.isHealing(drive) && this.#known.has(drive))
-          await outcomeOf(this.#raiseOne(set, slot, drive));
+        if (drive?.state !== 'online' || !drive.isLocal || set.isHealing(drive) || !this.#known.has(drive)) continue;
+        const changes = changesOf(drive);
+        if (changes === this.#raisedAt.get(drive)) continue;
+        if ((await outcomeOf(this.#raiseOne(set, slot, drive))).ok) this.#raisedAt.set(drive, changes);
       }
     }
   }
 
   /** Sets a rebuilt drive's generation to the one that the other drives recorded. */
   async catchUp(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
-    const remembered = await this.#remembered(set, slot, drive);
-    if (remembered > 0) await write(drive, slot, remembered);
+    const { highest } = await this.#remembered(set, slot, drive);
+    if (highest > 0) await write(drive, slot, highest);
   }
 
   /** Returns the drive's own generation. */
@@ -77,7 +74,10 @@ export class Generations {
     const known = this.#known.get(drive);
     const own = await read(drive, slot);
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;
-    const remembered = await this.#remembered(set, slot, drive);
+    const { highest: remembered, isConclusive } = await this.#remembered(set, slot, drive);
+    // A node that starts before the others checks its drives again when they are there.
+    if (own >= remembered && !isConclusive)
+      throw new StorageError('read-quorum', 'too few drives of the set responded');
     // Without any number it is an old copy or was replaced under MinIO. A heal settles that, if the set can spare it.
     const isBehind = own < remembered && (own > 0 || known !== undefined || (await canSpare()));
     if (!isBehind && (own > 0 || !(await lacksAllBuckets(set, drive)))) {
@@ -95,9 +95,14 @@ export class Generations {
 
   async #raiseOne(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
     const own = await read(drive, slot);
+    const { highest } = await this.#remembered(set, slot, drive);
     // The drive must be checked first: a higher number would hide what it missed.
     if (own < (this.#known.get(drive) ?? 0)) return;
-    const next = Math.max(own, await this.#remembered(set, slot, drive)) + 1;
+    if (own < highest) {
+      this.#known.set(drive, highest);
+      return;
+    }
+    const next = own + 1;
     // The drive's own copy first: a crash in between leaves it ahead of the others' records, which is harmless.
     await write(drive, slot, next);
     this.#known.set(drive, next);
@@ -106,10 +111,21 @@ export class Generations {
     });
   }
 
-  async #remembered(set: ErasureSet, slot: number, drive: Drive): Promise<number> {
-    const numbers = await onEachDrive(set, (other) => (other === drive ? Promise.resolve(0) : read(other, slot)));
-    return Math.max(0, ...numbers.map(({ value }) => value ?? 0));
+  /** The highest generation that the other drives recorded, and whether a majority of the set responded. */
+  async #remembered(
+    set: ErasureSet,
+    slot: number,
+    drive: Drive,
+  ): Promise<{ readonly highest: number; readonly isConclusive: boolean }> {
+    const outcomes = await onEachDrive(set, (other) => (other === drive ? Promise.resolve(0) : read(other, slot)));
+    const numbers = outcomes.flatMap(({ value }) => value ?? []);
+    return { highest: Math.max(0, ...numbers), isConclusive: numbers.length >= majorityOf(set.size) };
   }
+}
+
+/** The calls that changed an object, a part or a bucket on a local drive since it was opened. */
+function changesOf({ calls }: Drive): number {
+  return sum(['RenameData', 'RenamePart', 'MakeVol', 'DeleteVol'].map((name) => calls?.total[name]?.count ?? 0));
 }
 
 /** True where more than half of the drives have a number of their own and are not being healed. */

@@ -99,9 +99,6 @@ async function healVersion(
   version: SurveyedVersion,
 ): Promise<VersionResult> {
   const { state } = version;
-  const modTimeNs = state.kind === 'agreed' ? state.agreed.version.modTimeNs : state.entry.header.modTimeNs;
-  if (options.modTimeMaxNs !== undefined && modTimeNs > options.modTimeMaxNs)
-    return { outcome: 'skipped', reason: 'it was written after the heal began' };
   const result = classifyVersion(version, look, subject.set.size);
   if (result.outcome === 'healable' && state.kind === 'agreed')
     return healVersionOnDrives(subject, options, version, state);

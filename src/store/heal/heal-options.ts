@@ -9,8 +9,6 @@ export interface ObjectHealOptions {
   readonly isDryRun: boolean;
   readonly scan: HealScan;
   readonly signal?: AbortSignal | undefined;
-  /** Versions with a later mod time are skipped. */
-  readonly modTimeMaxNs?: bigint | undefined;
   /** The object probably needs healing: lock it immediately instead of checking it first. */
   readonly isLikely?: boolean | undefined;
   /** Called under the object's lock with the outcome, and the slots of drives that could not report their state. */

@@ -6,11 +6,13 @@ import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';
 import { encodeObjectPath } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
+import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive } from '../outcomes.js';
 import type { DriveProblems } from './drive-problems.js';
 import { healBucket } from './heal-bucket.js';
 import { healObject } from './heal-object.js';
 import type { ObjectHealOptions } from './heal-options.js';
+import { healMissedUpload, healUpload, isUploadFolder } from './heal-upload.js';
 import type { MissedObject } from './journal.js';
 import type { OnLostBucket } from './lost-buckets.js';
 import type { DriveQuarantine } from './quarantine.js';
@@ -60,7 +62,7 @@ export class Healer {
   /** A background heal: dangling versions are quarantined only after a delay. */
   async inBackground(
     subject: Omit<HealSubject, 'context'>,
-    options: Pick<ObjectHealOptions, 'scan' | 'modTimeMaxNs' | 'signal' | 'isLikely'>,
+    options: Pick<ObjectHealOptions, 'scan' | 'signal' | 'isLikely'>,
   ): Promise<HealItem[]> {
     if (isListingCache(subject.volume, subject.path)) return [];
     return this.#object(subject, {
@@ -71,10 +73,9 @@ export class Healer {
   }
 
   /** Heals a change that drives missed. If only they have a version, they missed its deletion. */
-  missed(
-    { set, volume, path, slots }: MissedObject,
-    confirm: NonNullable<ObjectHealOptions['confirm']>,
-  ): Promise<HealItem[]> {
+  missed(missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>): Promise<HealItem[]> {
+    if (isUploadFolder(missed)) return healMissedUpload(this.options.context, missed, confirm);
+    const { set, volume, path, slots } = missed;
     const onDangling: ObjectHealOptions['onDangling'] = async (dangling) => {
       const isStale =
         dangling.holders.every((slot) => slots.has(slot)) &&
@@ -85,6 +86,20 @@ export class Healer {
       { set, volume, path },
       { isDryRun: false, scan: 'normal', missedBy: slots, onDangling, confirm },
     );
+  }
+
+  /** Throws read-quorum. */
+  uploadsOf(set: ErasureSet): AsyncGenerator<FoundUpload> {
+    return uploadsOfSet(this.options.context, set);
+  }
+
+  /** Throws read-quorum, aborted, timed-out. */
+  upload(
+    set: ErasureSet,
+    folder: string,
+    options: Pick<ObjectHealOptions, 'isDryRun' | 'signal'>,
+  ): Promise<HealItem[]> {
+    return healUpload(this.options.context, set, folder, options);
   }
 
   async bucket(

@@ -119,7 +119,6 @@ export class StoreHealing implements Healing {
       deployment,
       log,
       clock,
-      changes: () => activity.changes,
     }));
     const scanner = (this.#scanner = new Scanner({
       deployment,
@@ -155,8 +154,10 @@ export class StoreHealing implements Healing {
       problems,
       listBuckets,
       healBucket: (bucket) => healer.bucket(bucket),
-      heal: (set, volume, path, modTimeMaxNs, signal) =>
-        healer.inBackground({ set, volume, path }, { scan: 'normal', modTimeMaxNs, signal, isLikely: true }),
+      heal: (set, volume, path, signal) =>
+        healer.inBackground({ set, volume, path }, { scan: 'normal', signal, isLikely: true }),
+      uploadsOf: (set) => healer.uploadsOf(set),
+      healUpload: (set, folder, signal) => healer.upload(set, folder, { isDryRun: false, signal }),
       throttle: new Throttle({ ...pacing, speed: () => speeds().heal }),
       workers: () => speeds().healWorkers,
       schedule,

@@ -4,7 +4,7 @@ import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster
 import { SYSTEM_VOLUME, encodeObjectPath } from '../../format/index.js';
 import { keysOfSet } from '../list/set-keys.js';
 import type { Healer } from './healer.js';
-import { SYSTEM_PREFIXES, isListingCache } from './system-prefixes.js';
+import { isListingCache, systemPrefixes } from './system-prefixes.js';
 import type { HealItem, HealOptions, HealTarget } from './types.js';
 
 /** Objects healed concurrently per request: enough to keep the drives busy. */
@@ -21,15 +21,21 @@ export class RequestedHeals {
   async *heal(target: HealTarget, options: HealOptions): AsyncGenerator<HealItem, void> {
     const sets = allSets(this.deployment).filter((set) => isOf(target, set));
     const { bucket, prefix = '' } = target;
-    if (bucket === undefined) {
-      for (const system of SYSTEM_PREFIXES) yield* this.#below(sets, SYSTEM_VOLUME, system, options);
-    }
+    if (bucket === undefined) for (const set of sets) yield* this.#system(set, options);
     const buckets = bucket === undefined ? await this.listBuckets() : [bucket];
     for (const name of buckets) {
       stopIfAborted(options);
       yield await this.healer.bucket(name, options);
       if (options.recursive) yield* this.#named(sets, name, prefix, options);
       else if (prefix !== '') yield* this.#one(target, name, prefix, options);
+    }
+  }
+
+  async *#system(set: ErasureSet, options: HealOptions): AsyncGenerator<HealItem, void> {
+    for (const prefix of await systemPrefixes(set)) yield* this.#below([set], SYSTEM_VOLUME, prefix, options);
+    for await (const { folder, version } of this.healer.uploadsOf(set)) {
+      stopIfAborted(options);
+      if (version !== undefined) yield* await this.healer.upload(set, folder, options);
     }
   }
 

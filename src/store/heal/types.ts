@@ -60,7 +60,7 @@ export interface HealDrive {
 
 /**
  * `ok`: nothing to do. `healable`: it would have been healed, but this is a dry run. `healed`: every online drive has
- * it now. `failed`: see `reason`. `skipped`: not checked (written after the heal began, or deleted). `dangling`: too
+ * it now. `failed`: see `reason`. `skipped`: not checked (deleted). `dangling`: too
  * few drives have it; it awaits the second check or offline drives. `quarantined`: it was moved to the quarantine.
  */
 export type HealOutcome = 'ok' | 'healable' | 'healed' | 'failed' | 'skipped' | 'dangling' | 'quarantined';

@@ -24,6 +24,8 @@ export interface SetKeysOptions {
   readonly drives?: readonly Drive[] | undefined;
   /** Throws read-quorum once fewer drives than this are left. */
   readonly drivesMin?: number;
+  /** A drive whose failure ends the walk with its error. */
+  readonly required?: Drive | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -48,11 +50,12 @@ export async function* keysOfSet(
       if (cursors.some((cursor) => cursor.needsFill)) {
         const fills = await Promise.allSettled(cursors.map((cursor) => cursor.fill()));
         if (signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
-        cursors = cursors.filter((_, i) => {
+        cursors = cursors.filter(({ drive }, i) => {
           const fill = fills[i];
           if (fill?.status !== 'rejected') return true;
           // The drive is online but lacks the whole volume, so every key differs.
           if (isStorageError(fill.reason, 'volume-not-found')) lacking++;
+          else if (drive === options.required) throw fill.reason;
           return false;
         });
         continue;

@@ -93,16 +93,18 @@ interface RangeWalk<Result> {
   readonly commit?: (key: SetKey, result: Result) => void;
   /** The default is the online drives that are not being rebuilt. */
   readonly drives?: readonly Drive[];
+  /** One of `drives` that must be listed to the end. */
+  readonly required?: Drive;
 }
 
 /** Throws read-quorum if fewer than half of the set's drives can be listed to the end, aborted. */
 export async function walkRange<Result>(
   task: Task,
   { pass, bucket, prefix, from }: RemainingRange,
-  { concurrency, weightOf, work, commit, drives = listableDrives(task) }: RangeWalk<Result>,
+  { concurrency, weightOf, work, commit, required, drives = listableDrives(task) }: RangeWalk<Result>,
 ): Promise<void> {
   const { set, signal } = task;
-  const keys = keysOfSet(set, bucket, { prefix, from, drives, drivesMin: halfOf(set.size), signal });
+  const keys = keysOfSet(set, bucket, { prefix, from, drives, required, drivesMin: halfOf(set.size), signal });
   const visit = async (key: SetKey) => ({ key, result: await task.paced(() => work(key)) });
   const results = mapInOrder(keys, concurrency, visit, weightOf);
   for await (const { key, result } of results) {

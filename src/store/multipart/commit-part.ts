@@ -5,7 +5,7 @@ import { encodePartMeta, type PartMeta } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
-import type { Upload } from './upload.js';
+import { noteMissedUpload, type Upload } from './upload.js';
 
 /**
  * Throws upload-not-found, write-quorum, storage-full.
@@ -49,4 +49,5 @@ export async function commitPart(
     );
   }
   requireWriteQuorum(outcomes, quorum, `Writing part ${meta.number} of ${ref.key}`, ref);
+  await noteMissedUpload(upload, outcomes);
 }

@@ -85,7 +85,7 @@ async function complete(
     commit(context, upload, chosen, bodyMetadata, options, lock),
   );
   const isReplaced = await tidy(context, upload, chosen);
-  // Uploads are not healed, so a drive that was replaced or cut off during one lacks its parts although it is online.
+  // A drive that was replaced or cut off during the upload may not have been healed yet, although it is online.
   const { set, ref, version } = upload;
   if (isReplaced || lacking.some((slot) => isHealable(context, set, slot)))
     await restoreRedundancy(context, { set, ref, erasure: version.erasure, lacking });

@@ -29,7 +29,7 @@ const LOOKUPS_MAX = 64;
 /** Keys whose uploads are listed at once. */
 const KEYS_AT_ONCE = 32;
 
-interface FoundUpload {
+export interface FoundUpload {
   readonly set: ErasureSet;
   readonly folder: string;
   readonly name: string;

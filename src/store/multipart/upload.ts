@@ -263,6 +263,22 @@ export async function removeUpload(
     `Removing an upload of ${ref.key}`,
     ref,
   );
+  await noteMissedUpload({ set, folder }, outcomes);
+}
+
+/** Adds heal journal entries for the drives on which a change of an upload did not succeed. The caller holds its lock. */
+export async function noteMissedUpload(
+  { set, folder }: Pick<Upload, 'set' | 'folder'>,
+  outcomes: readonly (Outcome<unknown> | undefined)[],
+): Promise<void> {
+  const missed = outcomes.flatMap((outcome, slot) => (outcome?.ok === true ? [] : [slot]));
+  if (missed.length === 0) return;
+  const notes = set.drives.flatMap((drive, slot) =>
+    drive === undefined || missed.includes(slot)
+      ? []
+      : [outcomeOf(drive.noteMissed(missed, { volume: SYSTEM_VOLUME, path: folder }))],
+  );
+  await gather(notes, 1, { ...SHORT_GRACE, isWaitedFor: () => true });
 }
 
 /** Releases of 2016 and 2017 listed a key's uploads in a file beside them, which is removed with the last upload. */

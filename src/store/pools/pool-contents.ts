@@ -1,31 +1,17 @@
 /** Everything in an erasure set that a decommission has to move. */
 import { sum, unlessStorageError } from '../../base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
-import { MULTIPART_FOLDER, SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../format/index.js';
+import { SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
-import { isListingCache } from '../heal/system-prefixes.js';
+import { WITHOUT_OBJECTS, isListingCache } from '../heal/system-prefixes.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
 import type { WalkRange } from '../list/walk-set.js';
 import { foldersIn } from '../multipart/list-uploads.js';
 import { storedBytes } from '../transfer/move-key.js';
 import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
 
-/** The files of event queues and dead letters, on one drive of each node. */
-export const QUEUES_FOLDER = 'mts/events';
-
 /** Directories below `.minio.sys` that belong to a drive or a pool, or that are moved in another way. */
-const NOT_WALKED = [
-  'tmp',
-  'tmp-old',
-  MULTIPART_FOLDER,
-  POOL_LIST_PATH,
-  REBALANCE_PATH,
-  QUEUES_FOLDER,
-  'mts/generation',
-  'mts/missed',
-  'mts/quarantine',
-  'mts/spare',
-];
+const NOT_WALKED = [...WITHOUT_OBJECTS, POOL_LIST_PATH, REBALANCE_PATH];
 
 /** The buckets, and whatever the set has below `.minio.sys`. Throws read-quorum. */
 export async function rangesToMove(

@@ -7,7 +7,7 @@ import { orUndefined } from '../../base/index.js';
 import type { Pool } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { QUEUES_FOLDER } from './pool-contents.js';
+import { QUEUES_FOLDER } from '../heal/system-prefixes.js';
 
 /** Throws what the drives throw. */
 export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[]): Promise<void> {

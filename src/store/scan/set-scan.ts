@@ -2,7 +2,7 @@
 import { errorMessage, isStorageError, type Clock } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import type { Task } from '../../jobs/index.js';
-import { SYSTEM_PREFIXES } from '../heal/system-prefixes.js';
+import { systemPrefixes } from '../heal/system-prefixes.js';
 import type { HealItem } from '../heal/types.js';
 import type { SetKey } from '../list/set-keys.js';
 import { remainingRanges, walkRange, type RemainingRange } from '../list/walk-set.js';
@@ -50,7 +50,7 @@ export class SetScan {
   async run(): Promise<void> {
     const { task } = this;
     const ranges = [
-      ...SYSTEM_PREFIXES.map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),
+      ...(await systemPrefixes(task.set)).map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),
       ...(await this.options.listBuckets()).map((bucket) => ({ bucket })),
     ];
     for (const range of remainingRanges(task, ranges, 0)) {

@@ -35,11 +35,19 @@ export async function copyPart(
 
 async function* readPart(
   context: StoreContext,
-  { set, version, slots, volume, path, dataDir }: PartFiles,
-  { number, size, actualSize }: PartMeta,
+  files: PartFiles,
+  meta: PartMeta,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void> {
-  if (size === 0) return;
+  if (meta.size === 0) return;
+  yield* new StripeReader(storedPart(files, meta), context.dataLatency).read({ start: 0, length: meta.size }, signal);
+}
+
+/** A part as a version of its own, with its shards on the drives that are online. */
+export function storedPart(
+  { set, version, slots, volume, path, dataDir }: PartFiles,
+  { number, size, actualSize }: PartMeta,
+): StoredVersion {
   const own: ObjectVersion = { ...version, size, dataDir, parts: [{ number, size, actualSize }] };
   // Parts have no record in xl.meta: each drive holds the shard of its slot.
   const unrecorded = { meta: { versions: [], inline: new Map() }, record: undefined, recordedIndex: undefined };
@@ -48,6 +56,5 @@ async function* readPart(
     if (drive?.state !== 'online' || index === undefined) return [];
     return [{ ...unrecorded, drive, slot, source: slot, index, own, inline: undefined }];
   });
-  const stored = { entry: encodeVersion(version, { shardIndex: 1 }), version: own, volume, path, shards };
-  yield* new StripeReader(stored, context.dataLatency).read({ start: 0, length: size }, signal);
+  return { entry: encodeVersion(version, { shardIndex: 1 }), version: own, volume, path, shards };
 }

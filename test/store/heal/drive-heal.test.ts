@@ -7,7 +7,8 @@ import { silentLog } from '../../../src/base/index.js';
 import { decodeHealingTracker, encodeHealingTracker, newHealingTracker } from '../../../src/format/index.js';
 import { createStore, type Store } from '../../../src/store/index.js';
 import type { StoreOptions } from '../../../src/store/store.js';
-import { BUCKET, TestSet, content } from '../test-set.js';
+import { systemObjects } from '../../../src/store/system-objects.js';
+import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 import { filesBelow } from './damage.js';
 import { fastPause, journalEntries, until } from './healing-setup.js';
 
@@ -63,6 +64,34 @@ async function populated(testSet: TestSet): Promise<Map<string, Buffer>> {
 }
 
 describe('an emptied drive', () => {
+  it('gets future versions, all system objects, open uploads, and keys before its checkpoint', async () => {
+    await using testSet = await TestSet.begin(4);
+    const store = storeOver(testSet);
+    await store.makeBucket('older', {});
+    await testSet.put('ahead', content(300_000), {
+      origin: { modTimeNs: BigInt(Date.now() + 3_600_000) * 1_000_000n },
+    });
+    const documents = ['pool.bin', 'rebalance.bin', 'mts/jobs/1/job.json', 'mts/new-feature/state.json', 'other/a'];
+    for (const path of documents) await systemObjects(testSet.context).write(path, content(100));
+    const { uploadId } = await store.createUpload('older', 'open', { metaUser: new Map() });
+    for (const [index, size] of [2_500_000, 0, 100].entries())
+      await store.putPart('older', 'open', uploadId, index + 1, body(content(size)), { finalize: finalizeWithMd5 });
+    await testSet.idle();
+    const held = (): Map<string, Buffer> =>
+      new Map([...filesBelow(testSet.paths[SLOT]!)].filter(([name]) => /xl\.meta$|part\.\d/.test(name)));
+    const before = held();
+    await replaceDrive(testSet);
+    // As if another server had passed over this bucket.
+    const tracker = { ...trackerOf(testSet), queuedBuckets: ['older'], healedBuckets: [BUCKET] };
+    await testSet.drives[SLOT]!.writeFile('.minio.sys', 'buckets/.healing.bin', encodeHealingTracker(tracker));
+    store.healing.start();
+    await until(() => store.healing.driveHeals()[0]?.isFinished === true);
+    await store.healing.close();
+    const after = held();
+    expect([...before].flatMap(([name, bytes]) => (after.get(name)?.equals(bytes) === true ? [] : name))).toEqual([]);
+    expect(store.healing.driveHeals()[0]).toMatchObject({ itemsFailed: 0 });
+  });
+
   it('is marked as healed on all other servers before its own reports it', async () => {
     await using testSet = await TestSet.begin(4);
     await populated(testSet);

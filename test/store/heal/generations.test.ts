@@ -39,7 +39,8 @@ describe('a drive that is older than it looks', () => {
     const later = storeOver(testSet);
     await later.recover();
     later.healing.start();
-    await put(later, 'after');
+    // Through another node: this store counts no change.
+    await testSet.put('after', content(3000));
     await until(
       async () =>
         Buffer.from(await testSet.drives[0]!.readFile('.minio.sys', `mts/generation/${SLOT}`)).toString() !==
