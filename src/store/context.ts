@@ -17,7 +17,7 @@ import type { LockTime } from './lock-time.js';
 import type { DriveQueues } from './write/drive-queues.js';
 import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
 import type { Latency } from './read/latency.js';
-import { SYSTEM_VOLUME, encodeObjectPath, isPurged } from '../format/index.js';
+import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../format/index.js';
 import { checkObjectName } from './object-name.js';
 import { notFoundError } from './quorum.js';
 import { findVersion, type FoundVersion } from './read/read-version.js';
@@ -202,7 +202,7 @@ export async function locate(
   let newest: FoundVersion | undefined;
   for (const result of results) {
     if (result.status !== 'fulfilled' || result.value === undefined) continue;
-    if (newest === undefined || result.value.version.modTimeNs > newest.version.modTimeNs) newest = result.value;
+    if (newest === undefined || isLater(result.value.version, newest.version)) newest = result.value;
   }
   const failure = results.find((result) => result.status === 'rejected');
   // A pool that did not respond can have newer versions than a source pool, or the copy that a change has to reach.
@@ -212,6 +212,12 @@ export async function locate(
     (moving.length > 0 && options.isForChange === true);
   if (failure !== undefined && isInDoubt) throw failure.reason;
   return newest;
+}
+
+/** An interrupted move leaves two copies with the same time, and a change in place may reach only one. */
+function isLater(one: Version, other: Version): boolean {
+  if (one.modTimeNs !== other.modTimeNs) return one.modTimeNs > other.modTimeNs;
+  return one.versionId === other.versionId && revisionOf(one).number > revisionOf(other).number;
 }
 
 /**

@@ -1,19 +1,11 @@
 /**
  * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
  */
-import {
-  getOrInsert,
-  groupBy,
-  isStorageError,
-  StorageError,
-  unlessStorageError,
-  type StorageErrorCode,
-} from '../base/index.js';
+import { getOrInsert, isStorageError, StorageError, unlessStorageError, type StorageErrorCode } from '../base/index.js';
 import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../cluster/index.js';
 import {
   NULL_VERSION_ID,
   decodeVersion,
-  entryIdentity,
   isHidden,
   isPurged,
   tierOf,
@@ -21,6 +13,7 @@ import {
   type Version,
   type XlVersionEntry,
 } from '../format/index.js';
+import { latestRecord, type ChosenRecord } from './record-order.js';
 import { identityOf, sameBytes } from './same-version.js';
 
 /** The outcome of one drive's call. */
@@ -91,9 +84,7 @@ export function versionsOfError(error: unknown): 'absent' | 'unknown' {
 }
 
 /** One version on the drives of a set that agree on it. */
-export interface AgreedVersion {
-  readonly entry: XlVersionEntry;
-  readonly version: Version;
+export interface AgreedVersion extends ChosenRecord {
   /** Slots of the drives that hold it. */
   readonly slots: readonly number[];
 }
@@ -119,7 +110,7 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
     const count = group.holders.length;
     const needs = quorumsOf(group.entry, size, count);
     if (needs !== undefined && count >= needs.read) {
-      const agreed = agreeOnRecord(group.holders, needs.read);
+      const agreed = agreeOnRecord(group.holders, needs.read, size);
       if (agreed !== undefined) return { kind: 'found', agreed };
     }
     // A version whose deletion awaits replication is gone for clients, however few drives have it. MinIO never heals it.
@@ -278,15 +269,15 @@ function quorumsOf(
 
 /**
  * Signatures differ if a drive missed a metadata update or an old release wrote the version. A quorum must then agree
- * on the fields that reads depend on, and the most frequent metadata wins.
+ * on the fields that reads depend on, and the latest metadata wins.
  */
-function agreeOnRecord(holders: readonly Holder[], quorum: number): AgreedVersion | undefined {
+function agreeOnRecord(holders: readonly Holder[], quorum: number, setSize: number): AgreedVersion | undefined {
   if (haveOneSignature(holders)) return representative(holders);
   const group = sameContent(holders).find(({ length }) => length >= quorum);
-  return group && mostFrequentRecord(group);
+  return group && withLatestRecord(group, setSize);
 }
 
-function haveOneSignature(holders: readonly Pick<Holder, 'entry'>[]): boolean {
+export function haveOneSignature(holders: readonly Pick<Holder, 'entry'>[]): boolean {
   const first = holders[0]?.entry.header.signature;
   return first === undefined || holders.every(({ entry }) => sameBytes(entry.header.signature, first));
 }
@@ -301,19 +292,12 @@ function sameContent(holders: readonly Holder[]): Holder[][] {
   return [...byContent.values()];
 }
 
-function mostFrequentRecord(group: readonly Holder[]): AgreedVersion | undefined {
-  const agreed = representative(mostAlike(group));
-  return agreed && { ...agreed, slots: group.map(({ slot }) => slot) };
-}
-
-/**
- * The largest group of a version's holders with identical records: metadata can be stale, and xl.json has no checksum.
- */
-export function mostAlike<T extends { readonly entry: XlVersionEntry }>(holders: readonly T[]): readonly T[] {
-  if (haveOneSignature(holders)) return holders;
-  const byIdentity = groupBy(holders, ({ entry }) => entryIdentity(entry).join());
-  const [most = holders] = [...byIdentity.values()].sort((a, b) => b.length - a.length);
-  return most;
+function withLatestRecord(group: readonly Holder[], setSize: number): AgreedVersion | undefined {
+  const chosen = latestRecord(
+    group.map(({ entry }) => entry),
+    setSize,
+  );
+  return chosen && { ...chosen, slots: group.map(({ slot }) => slot) };
 }
 
 /**
@@ -324,7 +308,7 @@ export function heldVersions(responses: readonly DriveVersions[]): AgreedVersion
   return [...groupVersions(responses, undefined)].flatMap(({ holders }) => {
     if (haveOneSignature(holders)) return representative(holders) ?? [];
     const groups = sameContent(holders).sort((a, b) => b.length - a.length);
-    return groups.flatMap((group) => mostFrequentRecord(group) ?? []);
+    return groups.flatMap((group) => withLatestRecord(group, responses.length) ?? []);
   });
 }
 

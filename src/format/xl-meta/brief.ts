@@ -18,6 +18,7 @@ import { decodeVersion } from './decode-record.js';
 import { parseXlMetaIndex } from './file.js';
 import { parseHeader } from './header.js';
 import { findName, INLINE_DATA_KEY } from './meta-sys.js';
+import { REVISION_KEY } from './revision.js';
 import type { XlVersionEntry, XlVersionHeader } from './types.js';
 
 const MARK = 1;
@@ -41,7 +42,7 @@ export function briefOf(xlMeta: Uint8Array): Uint8Array | undefined {
   const version = decodeVersion(entry);
   if (version.kind !== 'object') return undefined;
   for (const name of version.metaSys.keys())
-    if (name !== INLINE_DATA_KEY && name !== CHECKSUM_RECORD_KEY) return undefined;
+    if (name !== INLINE_DATA_KEY && name !== CHECKSUM_RECORD_KEY && name !== REVISION_KEY) return undefined;
   if (findName(version.metaUser, 'x-amz-storage-class') !== undefined) return undefined;
   const etag = Buffer.from(findName(version.metaUser, 'etag') ?? '');
   const checksum = version.metaSys.get(CHECKSUM_RECORD_KEY) ?? new Uint8Array(0);

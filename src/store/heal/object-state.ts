@@ -30,6 +30,8 @@ export type VersionState = {
   | { readonly kind: 'undecided'; readonly entry: XlVersionEntry; readonly why: string }
 );
 
+const DISPUTED = 'the drives hold different metadata for it, and the offline drives are needed to choose';
+
 /** Every version that some drive holds, newest first. */
 export function versionStates(answers: readonly MetaResponse[]): VersionState[] {
   const says = answers.map(sayOf);
@@ -48,14 +50,20 @@ export function versionStates(answers: readonly MetaResponse[]): VersionState[] 
       return agreed === undefined ? [] : agreedState(agreed);
     }
     const decision = decideVersion(says, versionId);
-    if (decision.kind === 'found') return agreedState(decision.agreed);
+    // A heal would spread the guess, and destroy the evidence that the other drives can add.
+    const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && answers.some(isSilent);
+    if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
     const metas = answers.map((answer, slot): HealDriveState =>
       holders[slot] !== undefined ? 'ok' : answer.kind === 'meta' || answer.kind === 'absent' ? 'missing' : answer.kind,
     );
     return decision.kind === 'absent'
       ? { kind: 'stray', versionId, entry, metas }
-      : { kind: 'undecided', versionId, entry, metas, why: decision.why };
+      : { kind: 'undecided', versionId, entry, metas, why: decision.kind === 'found' ? DISPUTED : decision.why };
   });
+}
+
+function isSilent({ kind }: MetaResponse): boolean {
+  return kind === 'offline' || kind === 'unknown';
 }
 
 function sayOf(answer: MetaResponse): DriveVersions {

@@ -14,8 +14,10 @@ import {
   type XlVersionEntry,
 } from '../../format/index.js';
 import { SHORT_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
-import { mostAlike, splitOf, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
+import { haveOneSignature, splitOf, versionsOfError, type DriveVersions, type Outcome } from '../quorum.js';
+import { latestRecord } from '../record-order.js';
 import { identityOf } from '../same-version.js';
+import { completeInterrupted } from '../write/interrupted.js';
 import { acrossCommits, type Reading } from './during-commit.js';
 import { withoutUnhealed } from './missed-by.js';
 
@@ -45,11 +47,16 @@ export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersio
   const taken = new Set<string>();
   const holders = new Map<string, number>();
   const merged: XlVersionEntry[] = [];
-  const versions = [...groups.values()].flatMap((holders) =>
-    mostAlike(holders)
-      .slice(0, 1)
-      .map(({ entry }) => ({ entry, count: holders.length, group: holders })),
-  );
+  const versions = [...groups.values()].flatMap((group) => {
+    const latest = haveOneSignature(group)
+      ? undefined
+      : latestRecord(
+          group.map(({ entry }) => entry),
+          says.length,
+        );
+    const entry = (latest ?? group[0])?.entry;
+    return entry === undefined ? [] : [{ entry, count: group.length, group }];
+  });
   for (const { entry, count, group } of versions.sort((a, b) => compareHeaders(a.entry.header, b.entry.header))) {
     const { versionId } = entry.header;
     if (taken.has(versionId)) continue;
@@ -82,7 +89,10 @@ export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersio
 
 /** Queries every drive of the set for a key's versions and merges the responses. Throws read-quorum. */
 export function agreedVersions(set: ErasureSet, bucket: string, key: string): Promise<readonly XlVersionEntry[]> {
-  return acrossCommits(() => readVersions(set, bucket, key));
+  return acrossCommits(
+    () => readVersions(set, bucket, key),
+    () => completeInterrupted(set, { volume: bucket, path: encodeObjectPath(key) }),
+  );
 }
 
 async function readVersions(set: ErasureSet, bucket: string, key: string): Promise<Reading<readonly XlVersionEntry[]>> {

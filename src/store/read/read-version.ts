@@ -19,6 +19,7 @@ import {
   type Named,
 } from '../quorum.js';
 import { sameHeader, sameVersions } from '../same-version.js';
+import { completeInterrupted } from '../write/interrupted.js';
 import { acrossCommits, type Reading } from './during-commit.js';
 import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';
@@ -60,7 +61,7 @@ type Answer = XlMeta | 'absent' | { readonly failure: unknown };
 
 /** The version, or undefined where it is proven absent. Throws read-quorum. */
 export function findVersion(query: VersionQuery, latency: Latency): Promise<FoundVersion | undefined> {
-  return acrossCommits(async () => {
+  const read = async (): Promise<Reading<FoundVersion | undefined>> => {
     const poll = new Poll(query, latency);
     try {
       const quick = query.queryAll === true || query.isForChange === true ? 'undecided' : await poll.queryFew();
@@ -68,7 +69,8 @@ export function findVersion(query: VersionQuery, latency: Latency): Promise<Foun
     } finally {
       poll.isOver = true;
     }
-  });
+  };
+  return acrossCommits(read, () => completeInterrupted(query.set, query));
 }
 
 /**
@@ -200,8 +202,8 @@ class Poll {
       : decided;
     const decision = careful.kind === 'unknown' ? careful : decided;
     const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(says, versionId, decision));
-    // A change holds the key's lock, so no commit is in progress.
-    const split = isOpen && isForChange !== true ? splitOf(says, versionId) : undefined;
+    // A change holds the key's lock, so no commit is in progress. One may have been interrupted.
+    const split = (isForChange === true ? decision.kind === 'unknown' : isOpen) ? splitOf(says, versionId) : undefined;
     return { split, conclude: () => this.#conclude(decision) };
   }
 

@@ -1,7 +1,7 @@
 /** Access to the records of versions for replication, including deleted versions that clients no longer see. */
 import { assert } from '../../base/index.js';
 import type { XlVersionEntry, Version } from '../../format/index.js';
-import { poolsToList, locate, lockName, objectRef, setForMarker, withLock, type StoreContext } from '../context.js';
+import { poolsToList, locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { listKeys, type KeyPage } from '../list/list.js';
 import { keyVersions } from '../write/key-versions.js';
 import { removeFrom, replaceWithMarker } from '../write/remove-from.js';
@@ -40,7 +40,7 @@ export function versionRecords(context: StoreContext): VersionRecords {
         if (next === 'remove') {
           if (found !== undefined) await removeFrom(context, ref, found.asked, versionId, lock);
         } else if (next.kind === 'delete-marker') {
-          await replaceWithMarker(context, ref, found?.asked ?? (await setForMarker(context, ref)), next, lock);
+          await replaceWithMarker(context, ref, found, next, lock);
         } else {
           assert(found?.version.kind === 'object', 'only an object version takes the metadata of one');
           await rewriteVersion(context, { ref, found, lock }, found.version, next);

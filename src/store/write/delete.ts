@@ -99,14 +99,15 @@ async function removeVersion(
   let found: FoundVersion | undefined;
   const cleared = new Set<number>();
   for (;;) {
-    const next = await locate(context, ref, { inline: false });
+    // A lock counts even if only some drives record it.
+    const next = await locate(context, ref, { inline: false, queryAll: true });
     refuseLocked(context, ref, next, mayBypass);
     const outcome = next && found === undefined ? await recorder?.deleted(next.version, options) : undefined;
     found ??= next;
     if (outcome === 'keep') break;
     if (next !== undefined && typeof outcome === 'object') {
       await writeOnlyCopy(context, { ref, set: next.asked, lock, versionId, staysInPool: true }, () =>
-        replaceWithMarker(context, ref, next.asked, outcome, lock),
+        replaceWithMarker(context, ref, next, outcome, lock),
       );
       break;
     }
@@ -119,8 +120,7 @@ async function removeVersion(
   if (found === undefined) {
     options.onAbsent?.();
     const tombstone = options.replicatesIfAbsent === true ? await recorder?.deletedAbsent(versionId) : undefined;
-    if (tombstone !== undefined)
-      await replaceWithMarker(context, ref, await setForMarker(context, ref), tombstone, lock);
+    if (tombstone !== undefined) await replaceWithMarker(context, ref, undefined, tombstone, lock);
   }
   if (found === undefined || isPurged(found.version.metaSys))
     return { isDeleteMarker: false, versionId, ...WAS_MISSING };

@@ -8,12 +8,11 @@
  * was not acknowledged.
  */
 import { errorMessage, isStorageError, StorageError } from '../../base/index.js';
-import { allSets, majorityOf, type ErasureSet } from '../../cluster/index.js';
-import type { Drive, StagedTransaction } from '../../drive/index.js';
-import { parseXlMeta, type XlVersionEntry } from '../../format/index.js';
+import { allSets, type ErasureSet } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
 import { withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { sameBytes, sameVersions } from '../same-version.js';
+import { decideOutcome, isStillNext, type Leftover, type Leftovers } from './interrupted.js';
 
 export interface RecoveryReport {
   /** Transactions carried to their end. */
@@ -21,11 +20,6 @@ export interface RecoveryReport {
   readonly dropped: number;
   /** Drives whose leftovers could not be read; they are retried at the next start. */
   readonly unread: readonly string[];
-}
-
-interface Leftover {
-  readonly drive: Drive;
-  readonly transaction: StagedTransaction;
 }
 
 /** How long recovery waits for the lock of a change in progress; the next round retries. */
@@ -71,8 +65,6 @@ export async function recover(context: StoreContext, options: RecoverOptions = {
   return { completed, dropped, unread };
 }
 
-type Leftovers = readonly [Leftover, ...Leftover[]];
-
 /** A set's transactions with leftovers on this server's drives, by ID, each with its leftovers on all drives. */
 async function leftoversOf(
   set: ErasureSet,
@@ -113,8 +105,7 @@ async function recoverOne(
   const mayHaveChanged = options.abandonedMs !== undefined || set.drives.some((drive) => drive?.isLocal === false);
   const leftovers = mayHaveChanged ? (await leftoversOf(set, options, [])).get(id) : before;
   if (leftovers === undefined) return undefined;
-  const isCommitted = leftovers.some(({ transaction }) => transaction.state === 'committed');
-  const decision = isCommitted ? 'done' : await decideOutcome(set, leftovers);
+  const decision = await decideOutcome(set, leftovers);
   if (decision === 'open') return undefined;
   const isDone = decision === 'done';
   // Drives without leftovers either settled the transaction or missed it; healing checks which.
@@ -159,80 +150,4 @@ async function giveUp(set: ErasureSet, { drive, transaction }: Leftover): Promis
   const others = set.drives.filter((other): other is Drive => other !== drive && other?.state === 'online');
   const notes = await Promise.all(others.map((other) => outcomeOf(other.noteMissed([slot], { volume, path }))));
   if (notes.some(({ ok }) => ok)) await outcomeOf(drive.settle(transaction.id));
-}
-
-/**
- * Decides a change that no drive is known to have committed. It is done if drives without leftovers show its result.
- * One drive with the new version is enough, because the version it replaced may exist nowhere else. Absence has other
- * causes too, so for a removal those drives and the ones that staged it must form a majority.
- *
- * It is dropped if no offline drive can have committed it, or if a majority of the set agrees on a state without it.
- * Otherwise it stays open: it may have replaced the previous version on an offline drive, leaving too few shards of
- * either version.
- */
-async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
-  const [{ drive: first, transaction }] = leftovers;
-  const target = versionsOf(transaction.xlMeta);
-  if (target === undefined) return 'dropped';
-  const looks = await Promise.all(
-    set.drives.map(async (drive) =>
-      drive?.state === 'online' ? currentVersions(drive, transaction.volume, transaction.path) : undefined,
-    ),
-  );
-  const before = looks[set.drives.indexOf(first)] ?? [];
-  const added = target.filter((entry) => !contains(before, entry));
-  const isShownBy = (current: readonly XlVersionEntry[]): boolean =>
-    added.length > 0 ? added.every((entry) => contains(current, entry)) : sameVersions(current, target);
-  const showing = looks.filter(
-    (current, slot) =>
-      current !== undefined && isShownBy(current) && !leftovers.some(({ drive }) => drive === set.drives[slot]),
-  ).length;
-  if (showing > 0 && (added.length > 0 || showing + leftovers.length >= majorityOf(set.size))) return 'done';
-  const known = looks.filter((current) => current !== undefined);
-  const isSettled =
-    known.length === set.size ||
-    known.some((one) => known.filter((other) => sameVersions(one, other)).length >= majorityOf(set.size));
-  return isSettled ? 'dropped' : 'open';
-}
-
-/**
- * False if the object has changed on the drive since staging, so that committing would undo a later change. A
- * transaction adds, replaces or removes one version; apart from that, only free versions may differ.
- */
-async function isStillNext(drive: Drive, transaction: StagedTransaction): Promise<boolean> {
-  const next = versionsOf(transaction.xlMeta);
-  const current = await currentVersions(drive, transaction.volume, transaction.path);
-  if (next === undefined || current === undefined) return false;
-  const added = next.filter((entry) => !entry.header.isFreeVersion && !contains(current, entry));
-  const gone = current.filter((entry) => !entry.header.isFreeVersion && !contains(next, entry));
-  if (added.length > 1 || gone.length > 1) return false;
-  const [newer] = added;
-  const [older] = gone;
-  if (newer === undefined || older === undefined) return true;
-  return newer.header.versionId === older.header.versionId && newer.header.modTimeNs >= older.header.modTimeNs;
-}
-
-function contains(entries: readonly XlVersionEntry[], wanted: XlVersionEntry): boolean {
-  return entries.some((entry) => sameBytes(entry.headerBytes, wanted.headerBytes));
-}
-
-/** The versions of a staged xl.meta: empty if the object is being removed, undefined if it is unreadable. */
-function versionsOf(xlMeta: Uint8Array | undefined): readonly XlVersionEntry[] | undefined {
-  if (xlMeta === undefined) return undefined;
-  if (xlMeta.length === 0) return [];
-  try {
-    return parseXlMeta(xlMeta).versions;
-  } catch {
-    return undefined;
-  }
-}
-
-async function currentVersions(
-  drive: Drive,
-  volume: string,
-  path: string,
-): Promise<readonly XlVersionEntry[] | undefined> {
-  const read = await outcomeOf(drive.readXlMeta(volume, path, { inline: false }));
-  if (read.ok) return versionsOf(read.value);
-  return isStorageError(read.error, 'file-not-found') ? [] : undefined;
 }

@@ -2,8 +2,10 @@
 import { StorageError, isStorageError } from '../../base/index.js';
 import { deleteQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
 import type { VersionChange } from '../../drive/index.js';
-import { encodeVersion, type DeleteMarker } from '../../format/index.js';
-import { isEmptiedPool, locate, type ObjectRef, type StoreContext } from '../context.js';
+import { encodeVersion, withRevision, type DeleteMarker, type Version } from '../../format/index.js';
+import { isEmptiedPool, locate, setForMarker, type ObjectRef, type StoreContext } from '../context.js';
+import type { FoundVersion } from '../read/read-version.js';
+import { revisionSteps } from './revisions.js';
 import { runTransaction, type TransactionRequest, type TransactionResult } from './transaction.js';
 
 const UNCHANGED: TransactionResult = { committed: [], missed: [], unreachable: [], changed: false };
@@ -26,16 +28,27 @@ export function removeFrom(
   );
 }
 
-/** Writes a marker with its own time in place of whatever has its ID in the set. Throws write-quorum. */
-export function replaceWithMarker(
+/**
+ * Writes a marker with its own time in place of whatever has its ID in the set. Throws write-quorum.
+ *
+ * @param found what has its ID, from a lookup on all drives
+ */
+export async function replaceWithMarker(
   context: StoreContext,
   ref: ObjectRef,
-  set: ErasureSet,
+  found: FoundVersion | undefined,
   marker: DeleteMarker,
   lock: LockHandle,
-): Promise<TransactionResult> {
-  const entry = encodeVersion(marker, { shardIndex: 1 });
-  return changeOnAll(context, ref, set, lock, () => ({ kind: 'put', entry }));
+): Promise<void> {
+  const set = found?.asked ?? (await setForMarker(context, ref));
+  const isInPlace = found?.version.kind === 'delete-marker';
+  const records = isInPlace
+    ? revisionSteps<Version>(found, found.version, marker).map((step) => withRevision(step.version, step))
+    : [marker];
+  for (const record of records) {
+    const entry = encodeVersion(record, { shardIndex: 1 });
+    await changeOnAll(context, ref, set, lock, () => ({ kind: 'put', entry }), { isInPlace });
+  }
 }
 
 /** Throws write-quorum, and what a transaction throws. */
@@ -45,7 +58,7 @@ export async function changeOnAll(
   set: ErasureSet,
   lock: LockHandle,
   change: (newestModTimeNs: bigint | undefined) => VersionChange,
-  more: Pick<TransactionRequest, 'modTimeNs' | 'isNeeded' | 'keepsTierData'> = {},
+  more: Pick<TransactionRequest, 'modTimeNs' | 'isNeeded' | 'isInPlace' | 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
   const request = {
     ...ref,

@@ -29,6 +29,8 @@ export interface TransactionRequest extends Named {
   readonly quorum: number;
   /** The object's lock, rechecked before anything becomes visible. Omitted if no other request can know the object. */
   readonly lock?: LockHandle;
+  /** True if the change keeps the version's mod time, so that a late drive cannot tell whether it is still the latest. */
+  readonly isInPlace?: boolean;
   /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
   readonly incomplete?: readonly number[];
   /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
@@ -196,6 +198,14 @@ function enter(
     const isLate = signals.finished.isResolved;
     const decision = await signals.decided;
     let refusal = outcome.ok ? refusalOf(outcome.value, decision, drive) : outcome.error;
+    if (isLate && request.isInPlace === true)
+      refusal ??= new StorageError(
+        'drive-timeout',
+        'The drive responded too late: the metadata may have changed again',
+        {
+          drive: drive.endpoint,
+        },
+      );
     if (isLate && refusal === undefined && outcome.ok && outcome.value.newestModTimeNs === undefined) {
       refusal = await removedSince(
         request,

@@ -5,6 +5,7 @@ import {
   LEGACY_DATA_DIR,
   encodeVersion,
   withLegacyMetadata,
+  withRevision,
   withShardIndex,
   type ObjectVersion,
 } from '../../format/index.js';
@@ -16,6 +17,7 @@ import type { FoundVersion } from '../read/read-version.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
 import type { ObjectInfo, ObjectStore } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
+import { revisionSteps, type RevisionStep } from './revisions.js';
 import { runTransaction, type DriveChange } from './transaction.js';
 
 /** Throws as `stat` does, and write-quorum. */
@@ -31,7 +33,9 @@ export async function updateMetadata(
     const found = await requireLocated(context, ref, { inline: true, isForChange: true });
     const current = objectInfo(ref, found);
     const { metaUser, metaSys, modTimeNs } = await change(current);
-    const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: modTimeNs ?? current.modTimeNs };
+    // A new time comes after the old one, whatever the clock of this node says.
+    const laterNs = modTimeNs !== undefined && modTimeNs <= current.modTimeNs ? current.modTimeNs + 1n : modTimeNs;
+    const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: laterNs ?? current.modTimeNs };
     const version = (await options.recorder?.updated(current, changed)) ?? changed;
     await rewriteVersion(context, { ref, found, lock }, current, version);
     return { ...current, ...version };
@@ -47,28 +51,37 @@ export async function rewriteVersion(
 ): Promise<void> {
   const { bucket, key } = ref;
   const { dataShards, parityShards } = current.erasure;
-  const changes = driveChanges(found, current, version, key);
   const copy = { ref, set: found.set, lock, versionId: version.versionId, record: version, staysInPool: true };
-  await writeOnlyCopy(context, copy, () =>
-    runTransaction(
-      context.driveQueues,
-      {
-        ...ref,
-        id: context.random.uuid(),
-        drives: found.asked.drives,
-        volume: bucket,
-        changes: () => changes,
-        quorum: writeQuorum(dataShards, parityShards),
-        lock,
-        what: `Changing the metadata of ${key}`,
-      },
-      context.log,
-    ),
-  );
+  await writeOnlyCopy(context, copy, async () => {
+    for (const step of revisionSteps(found, current, version)) {
+      const changes = driveChanges(found, current, step, key);
+      await runTransaction(
+        context.driveQueues,
+        {
+          ...ref,
+          id: context.random.uuid(),
+          drives: found.asked.drives,
+          volume: bucket,
+          changes: () => changes,
+          quorum: writeQuorum(dataShards, parityShards),
+          lock,
+          isInPlace: true,
+          what: `Changing the metadata of ${key}`,
+        },
+        context.log,
+      );
+    }
+  });
 }
 
 /** Each drive's new record keeps describing that drive's shard: its index, data directory, inline data and hashes. */
-function driveChanges(found: FoundVersion, current: ObjectVersion, next: ObjectVersion, key: string): DriveChange[] {
+function driveChanges(
+  found: FoundVersion,
+  current: ObjectVersion,
+  step: RevisionStep<ObjectVersion>,
+  key: string,
+): DriveChange[] {
+  const next = withRevision(step.version, step);
   const { drives } = found.asked;
   const holders = drives.map((drive, slot) =>
     drive !== undefined && found.slots.includes(slot) ? { drive, slot, meta: found.metas[slot] } : undefined,
@@ -88,7 +101,9 @@ function driveChanges(found: FoundVersion, current: ObjectVersion, next: ObjectV
     const { inline, own } = shard;
     const index = (isBySlot ? indexOfSlot(current, slot) : undefined) ?? shard.index;
     const entry =
-      own.dataDir === next.dataDir ? common : encodeVersion({ ...next, dataDir: own.dataDir }, { shardIndex: 1 });
+      own.dataDir === next.dataDir
+        ? common
+        : encodeVersion(withRevision({ ...next, dataDir: own.dataDir }, step), { shardIndex: 1 });
     return { kind: 'put', entry: withShardIndex(entry, index + 1), ...(inline && { inline }) };
   });
 }

@@ -220,6 +220,10 @@ describe('healing an object', () => {
       // As where two drives change places while something is written, or somebody copies folders.
       files.swap(a, b);
       expect((await testSet.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
+      expect(await heal(testSet, 'key', { scan: 'normal' })).toMatchObject([{ outcome: 'healed' }]);
+      expect(files.changed(), `drives ${a} and ${b}`).toEqual([]);
+
+      files.swap(a, b);
       await updateMetadata(testSet.context, BUCKET, 'key', {}, (current) => current).catch((error: unknown) =>
         expect(error).toMatchObject({ code: 'write-quorum' }),
       );
@@ -227,7 +231,8 @@ describe('healing an object', () => {
       expect((await testSet.get('key')).equals(bytes), `drives ${a} and ${b}`).toBe(true);
       const [item] = await heal(testSet, 'key', { scan: 'normal' });
       expect(item?.outcome, item?.reason).toBe('healed');
-      expect(files.changed(), `drives ${a} and ${b}`).toEqual([]);
+      expect(await heal(testSet, 'key', { scan: 'parity', isDryRun: true })).toMatchObject([{ outcome: 'ok' }]);
+      files.restore();
     }
   });
 

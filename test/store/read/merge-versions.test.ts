@@ -62,15 +62,6 @@ describe('merging the versions of a key from several drives', () => {
     expect(ids(mergeVersions([[young], [young], [old], [old]]))).toEqual(['null@2']);
   });
 
-  it('shows the metadata that most drives have, whichever responds first', () => {
-    const signed = (signature: number): XlVersionEntry => {
-      const one = entry('a', 1);
-      return { ...one, header: { ...one.header, signature: Uint8Array.of(signature, 0, 0, 0) } };
-    };
-    const [merged] = mergeVersions([[signed(1)], [signed(2)], [signed(3)], [signed(2)]]);
-    expect(merged?.header.signature[0]).toBe(2);
-  });
-
   it('shows what was acknowledged and nothing of what was acknowledged as removed, whichever minority of drives missed it', () => {
     const history = fc.record({
       size: fc.integer({ min: 2, max: 16 }),

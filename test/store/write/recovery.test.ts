@@ -52,6 +52,24 @@ async function interrupt(
   }
 }
 
+it.each([
+  [['committed', 'committed', 'staged', 'staged', 'offline', 'offline']],
+  [['settled', 'staged', 'staged', 'settled', 'offline', 'offline']],
+] as const)('reads a key whose overwrite lost its writer at %j, before any recovery', async (reached) => {
+  await using testSet = await TestSet.begin(6);
+  const before = await testSet.put('key', OLD);
+  await testSet.idle();
+  await interrupt(
+    testSet,
+    before,
+    reached.map((state) => (state === 'offline' ? 'staged' : state)),
+    false,
+  );
+  await testSet.restart();
+  for (const slot of [4, 5]) testSet.faulty[slot]!.pretend('offline');
+  expect(await testSet.get('key')).toEqual(NEW);
+});
+
 const cases: readonly (readonly [string, readonly Reached[], 'old' | 'new'])[] = [
   ['staged on all, committed nowhere', ['staged', 'staged', 'staged', 'staged'], 'old'],
   ['staged on some', ['nothing', 'staged', 'staged', 'nothing'], 'old'],
