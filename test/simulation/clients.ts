@@ -17,7 +17,7 @@ const ANSWER_LIMIT_MS = 90_000;
 
 export interface Workload {
   readonly clients: number;
-  readonly untilMs: number;
+  readonly isOver: () => boolean;
   readonly keys: readonly string[];
   readonly thinkMs: number;
   /** Only multipart uploads, with pauses between their parts. */
@@ -48,7 +48,8 @@ export class Clients {
   readonly #versions = new Map<string, { readonly versionId: string; readonly value: string }[]>();
   /** Set while no request may fail. */
   #situation: string | undefined;
-  #running = 0;
+  /** Set while nodes stop only if the maintenance probe allows it. */
+  keepsQuorum = false;
   #lastNumber = 0;
 
   constructor(
@@ -65,14 +66,8 @@ export class Clients {
     };
   }
 
-  get isIdle(): boolean {
-    return this.#running === 0;
-  }
-
   async run(workload: Workload): Promise<void> {
-    this.#running++;
     await Promise.all(Array.from({ length: workload.clients }, () => this.#run(workload)));
-    this.#running--;
   }
 
   /** Every request that fails during `work` is wrong. */
@@ -115,10 +110,10 @@ export class Clients {
     return new Promise((resolve) => void this.cluster.world.schedule(ms, 'a client wakes', resolve, 'nobody'));
   }
 
-  async #run({ untilMs, keys, thinkMs, onlyUploads }: Workload): Promise<void> {
+  async #run({ isOver, keys, thinkMs, onlyUploads }: Workload): Promise<void> {
     const { world } = this.cluster;
     const { chance } = world;
-    while (world.nowMs < untilMs) {
+    while (!isOver()) {
       await this.sleep(chance.between(0, 2 * thinkMs));
       const { serving } = this.cluster;
       if (serving.length === 0) {
@@ -155,10 +150,9 @@ export class Clients {
           await this.get(process, bucket, key);
           break;
         case 'stat':
-          await this.#read(
+          await this.read(
             process,
-            bucket,
-            key,
+            `${bucket.name}/${key}`,
             async (store) => (await store.stat(bucket.name, key, {})).metaUser.get('etag') ?? '',
           );
           break;
@@ -193,10 +187,9 @@ export class Clients {
     const refused: Effect | undefined = ifAbsent
       ? { kind: 'put-if-absent', value: etag, keepsOlder, isDone: false }
       : undefined;
-    const reply = await this.#change(
+    const reply = await this.change(
       process,
-      bucket,
-      key,
+      `${bucket.name}/${key}`,
       effect,
       async (store) => {
         const info = await store.put(bucket.name, key, body(bytes), await putOptions(store, bucket, etag, ifAbsent));
@@ -209,7 +202,7 @@ export class Clients {
   }
 
   async get(process: NodeProcess, bucket: BucketUnderTest, key: string): Promise<void> {
-    await this.#read(process, bucket, key, (store) => this.#bytesOf(store, bucket, key, {}));
+    await this.read(process, `${bucket.name}/${key}`, (store) => this.#bytesOf(store, bucket, key, {}));
   }
 
   /** Each key of a listing was read at some time between its start and its end. */
@@ -250,7 +243,7 @@ export class Clients {
 
   async remove(process: NodeProcess, bucket: BucketUnderTest, key: string): Promise<void> {
     const effect: Effect = { kind: 'delete', keepsOlder: bucket.keepsOlder, marker: `!${++this.#lastNumber}` };
-    await this.#change(process, bucket, key, effect, async (store) => {
+    await this.change(process, `${bucket.name}/${key}`, effect, async (store) => {
       await store.delete(bucket.name, key, {});
       return '';
     });
@@ -295,10 +288,9 @@ export class Clients {
     const etag = `${md5(Buffer.from(parts.map((part) => part.etag).join(''), 'hex'))}-${parts.length}`;
     this.contents.set(etag, Buffer.concat(parts.map(({ bytes }) => bytes)));
     const listed = parts.map((part, index) => ({ number: index + 1, etag: part.etag }));
-    const versionId = await this.#change(
+    const versionId = await this.change(
       anyNode(),
-      bucket,
-      key,
+      `${bucket.name}/${key}`,
       { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder },
       async (store) =>
         (await store.completeUpload(bucket.name, key, uploadId, listed, { finalize: () => ({ etag }) })).versionId,
@@ -312,13 +304,18 @@ export class Clients {
     if (known.length === 0) return;
     const { versionId, value } = this.cluster.world.chance.pick(known);
     if (removes) {
-      await this.#change(process, bucket, key, { kind: 'remove-version', value }, async (store) => {
+      await this.change(process, `${bucket.name}/${key}`, { kind: 'remove-version', value }, async (store) => {
         await store.delete(bucket.name, key, { versionId });
         return '';
       });
       return;
     }
-    await this.#read(process, bucket, key, (store) => this.#bytesOf(store, bucket, key, { versionId }), value);
+    await this.read(
+      process,
+      `${bucket.name}/${key}`,
+      (store) => this.#bytesOf(store, bucket, key, { versionId }),
+      value,
+    );
   }
 
   /** Changes metadata, which must leave the bytes as they are. */
@@ -335,16 +332,14 @@ export class Clients {
   }
 
   /** Gives what the work gave, undefined where the outcome is open or it was refused. */
-  async #change(
+  async change(
     process: NodeProcess,
-    bucket: BucketUnderTest,
-    key: string,
+    name: string,
     effect: Effect,
     work: (store: Store) => Promise<string>,
     refused?: Effect,
   ): Promise<string | undefined> {
     const { world } = this.cluster;
-    const name = `${bucket.name}/${key}`;
     const startMs = world.nowMs;
     const through = process.incarnation.name;
     const reply = await this.ask(process, work);
@@ -370,15 +365,13 @@ export class Clients {
   }
 
   /** `version`: the value of the version that was asked for; else the latest was. */
-  async #read(
+  async read(
     process: NodeProcess,
-    bucket: BucketUnderTest,
-    key: string,
-    work: (store: Store) => Promise<string>,
+    name: string,
+    work: (store: Store) => Promise<string | undefined>,
     version?: string,
   ): Promise<void> {
     const { world } = this.cluster;
-    const name = `${bucket.name}/${key}`;
     const startMs = world.nowMs;
     const reply = await this.ask(process, work);
     this.#count('read', reply);
@@ -409,6 +402,14 @@ export class Clients {
   /** Errors that a client may get while things are broken; any other is a mistake of the server's. */
   #finalize(what: string, name: string, error: unknown, process: NodeProcess): void {
     if (error instanceof Error && error.message === 'not serving') return;
+    // A server finishes its requests before it stops, which a simulated node does not.
+    const isServed = this.keepsQuorum && process.store !== undefined;
+    if (isServed && isStorageError(error, 'read-quorum', 'write-quorum', 'timed-out')) {
+      this.violations.push(
+        `the maintenance probe allowed every stop, but ${what} of ${name} through ${process.incarnation.name} at ${this.cluster.world.nowMs.toFixed(0)} ms failed: ${error.message}`,
+      );
+      return;
+    }
     if (
       this.#situation === undefined &&
       isStorageError(

@@ -24,6 +24,8 @@ export class Cluster {
   /** Folders that disks are mounted at. */
   readonly paths: readonly string[];
   readonly processes = new Map<string, NodeProcess>();
+  /** By node: how far its clock has jumped. */
+  readonly clockJumpsMs = new Map<string, number>();
   /** What must never be logged. */
   readonly forbiddenLogs: string[] = [];
   /** Told when a process ends, for whatever waits for its answers. */

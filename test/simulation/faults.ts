@@ -27,10 +27,12 @@ const KINDS = [
   'rot',
   'stop',
   'rolling-restart',
+  'successive-outages',
   'rolling-drives',
   'all-full',
-  // Chosen if all weights are 0.
   'slow-network',
+  // Chosen if all weights are 0.
+  'clock-jump',
 ] as const;
 const DESTRUCTIVE: readonly FaultKind[] = ['wipe', 'rot'];
 type FaultKind = (typeof KINDS)[number] | 'decommission';
@@ -46,21 +48,26 @@ export class Faults {
     readonly cluster: Cluster,
     private readonly meanPauseMs: number,
     /** Only with two pools. */
-    readonly decommission?: Decommission,
+    readonly decommission: Decommission | undefined,
+    /** True if only clocks go wrong, so that every outage is the operator's. */
+    isMaintenance: boolean,
   ) {
     const { chance } = cluster.world;
     this.victim = chance.pick(cluster.disks);
     const setSize = cluster.shape.nodes * cluster.shape.drivesPerNode;
     const destroys = chance.is(0.25);
     const isAllowed = (kind: FaultKind): boolean =>
-      2 * defaultParity(setSize) === setSize || DESTRUCTIVE.includes(kind) === destroys || kind === 'slow-network';
+      kind === 'clock-jump' ||
+      (!isMaintenance &&
+        (2 * defaultParity(setSize) === setSize || DESTRUCTIVE.includes(kind) === destroys || kind === 'slow-network'));
     // Each seed has its own mixture.
     const weights = KINDS.map((kind) => [kind, !isAllowed(kind) || chance.is(0.4) ? 0 : chance.fraction()]);
     this.#weights = Object.fromEntries(weights) as Record<(typeof KINDS)[number], number>;
   }
 
+  /** A decommission begins before `untilMs`. */
   start(untilMs: number): void {
-    this.#plan(untilMs);
+    this.#plan();
     if (this.decommission === undefined) return;
     const { world } = this.cluster;
     const delayMs = world.chance.between(0.2, 0.8) * (untilMs - world.nowMs);
@@ -73,6 +80,7 @@ export class Faults {
     const { cluster } = this;
     cluster.network.slowMs = 0;
     cluster.network.heal();
+    cluster.clockJumpsMs.clear();
     for (const disk of cluster.disks) this.#mend(disk);
     for (const name of cluster.names) {
       const process = cluster.process(name);
@@ -81,15 +89,15 @@ export class Faults {
     }
   }
 
-  #plan(untilMs: number): void {
+  #plan(): void {
     const { world } = this.cluster;
     world.schedule(
       world.chance.between(0, 2 * this.meanPauseMs),
       'a fault',
       () => {
-        if (this.#isOver || world.nowMs > untilMs) return;
+        if (this.#isOver) return;
         this.#strike(world.chance.weighted(this.#weights));
-        this.#plan(untilMs);
+        this.#plan();
       },
       'nobody',
     );
@@ -143,6 +151,23 @@ export class Faults {
         restart(cluster.names);
         break;
       }
+      case 'successive-outages': {
+        // Each node returns only when the next is down, so that it is healed from the fewest drives.
+        const outage = (at: number, left: number): void => {
+          const down = cluster.names[at % cluster.names.length]!;
+          cluster.kill(down);
+          later(chance.between(400, 1500), () => {
+            if (left > 0) outage(at + 1, left - 1);
+            cluster.start(down);
+          });
+        };
+        outage(cluster.names.indexOf(name), chance.integer(1, 2));
+        break;
+      }
+      case 'clock-jump':
+        cluster.clockJumpsMs.set(name, chance.pick([-1, 1]) * chance.pick([2000, 60_000, 7_200_000]));
+        if (chance.is(0.5)) later(downMs, () => cluster.clockJumpsMs.delete(name));
+        break;
       case 'rolling-drives': {
         // One quarter of the drives after another rejects writes, so that each write misses other drives.
         const { disks } = cluster;

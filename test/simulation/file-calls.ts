@@ -402,7 +402,7 @@ class SimulatedCalls {
     if (found === undefined || found.disk.fault === 'gone') throw failure('ENOENT');
     const { disk, names } = found;
     if (disk.fault === 'failing') throw failure('EIO');
-    if (names.some((name) => Buffer.byteLength(name) > 255)) throw failure('ENAMETOOLONG');
+    if (names.some((name) => name.length > 85 && Buffer.byteLength(name) > 255)) throw failure('ENAMETOOLONG');
     const last = names.pop();
     if (last === undefined) return { disk, folder: disk.root, name: '', inode: disk.root };
     let folder = disk.root;
@@ -423,37 +423,51 @@ function statsOf(disk: Disk, { kind, number, size, modifiedMs, changed, entries 
     links = 2;
     for (const entry of entries.values()) if (entry.entries !== undefined) links++;
   }
-  const kinds = {
-    isDirectory: () => kind === 'folder',
-    isFile: () => kind === 'file',
-    isSymbolicLink: () => kind === 'link',
-  };
   const device = deviceOf(disk.path);
+  if (!isBig) return new Stats(kind, device, number, links, size, modifiedMs);
   const ns = BigInt(Math.floor(modifiedMs)) * 1_000_000n + BigInt(changed % 1_000_000);
-  if (isBig)
-    return {
-      ...kinds,
-      dev: BigInt(device),
-      ino: BigInt(number),
-      nlink: BigInt(links),
-      size: BigInt(size),
-      mtimeNs: ns,
-      ctimeNs: ns,
-    };
-  return {
-    ...kinds,
-    dev: device,
-    ino: number,
-    nlink: links,
-    size,
-    mtimeMs: modifiedMs,
-    ctimeMs: modifiedMs,
-    birthtimeMs: modifiedMs,
-  };
+  return new Stats(kind, BigInt(device), BigInt(number), BigInt(links), BigInt(size), ns);
+}
+
+/** With the times in milliseconds as numbers, or in nanoseconds as bigints. */
+class Stats<T extends number | bigint> {
+  constructor(
+    private readonly kind: Inode['kind'],
+    readonly dev: T,
+    readonly ino: T,
+    readonly nlink: T,
+    readonly size: T,
+    private readonly time: T,
+  ) {}
+
+  get mtimeMs(): T {
+    return this.time;
+  }
+  get ctimeMs(): T {
+    return this.time;
+  }
+  get birthtimeMs(): T {
+    return this.time;
+  }
+  get mtimeNs(): T {
+    return this.time;
+  }
+  get ctimeNs(): T {
+    return this.time;
+  }
+  isDirectory(): boolean {
+    return this.kind === 'folder';
+  }
+  isFile(): boolean {
+    return this.kind === 'file';
+  }
+  isSymbolicLink(): boolean {
+    return this.kind === 'link';
+  }
 }
 
 function deviceOf(path: string): number {
   let hash = 7;
-  for (const letter of path) hash = (hash * 31 + letter.charCodeAt(0)) | 0;
+  for (let i = 0; i < path.length; i++) hash = (hash * 31 + path.charCodeAt(i)) | 0;
   return 1_000_000 + (hash >>> 1);
 }

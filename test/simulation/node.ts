@@ -1,5 +1,6 @@
 /** A node of the simulated cluster: what src/server puts together, over simulated drives and peers. */
-import type { Clock, Log, Random } from '../../src/base/index.js';
+import { NodeHealth } from '../../src/admin/node-health.js';
+import { SystemClock, type Clock, type Log, type Random } from '../../src/base/index.js';
 import {
   LockGroup,
   LockTable,
@@ -15,6 +16,7 @@ import {
   type OpenedDeployment,
 } from '../../src/cluster/index.js';
 import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/drive/index.js';
+import { clusterHealth, stopVerdict } from '../../src/health/index.js';
 import { startHousekeeping } from '../../src/server/upkeep/housekeeping.js';
 import { createStore, type Store } from '../../src/store/index.js';
 import type { Cluster } from './cluster.js';
@@ -29,24 +31,16 @@ const DRIVE_CHECK_MS = 2000;
 const PEERS_WAIT_MS = 5000;
 
 /** The world's time, as far off as the clock of this node is. */
-class SimulatedClock implements Clock {
-  #lastNs = 0n;
-
+class SimulatedClock extends SystemClock {
   constructor(
     private readonly world: World,
-    private readonly skewMs: number,
-  ) {}
+    private readonly skewMs: () => number,
+  ) {
+    super();
+  }
 
-  now(): number {
-    return Math.floor(EPOCH_MS + this.world.nowMs + this.skewMs);
-  }
-  nextModTimeNs(): bigint {
-    const nowNs = BigInt(this.now()) * 1_000_000n;
-    this.#lastNs = nowNs > this.#lastNs ? nowNs : this.#lastNs + 1n;
-    return this.#lastNs;
-  }
-  monotonicMs(): number {
-    return this.world.nowMs;
+  override now(): number {
+    return Math.floor(EPOCH_MS + this.world.nowMs + this.skewMs());
   }
 }
 
@@ -57,6 +51,7 @@ export class NodeProcess {
   locks: LockGroup | undefined;
   table: LockTable | undefined;
   identities: NodeIdentities | undefined;
+  #health: NodeHealth | undefined;
   #stopHousekeeping: (() => Promise<void>) | undefined;
   readonly #peers = new Map<string, SimulatedPeer>();
   readonly #own = new Map<string, LocalDrive>();
@@ -85,7 +80,8 @@ export class NodeProcess {
       bytes: (count) => chance.bytes(count),
       fraction: () => chance.fraction(),
     };
-    const clock = new SimulatedClock(world, chance.between(-300, 300));
+    const driftMs = chance.between(-300, 300);
+    const clock = new SimulatedClock(world, () => driftMs + (this.cluster.clockJumpsMs.get(this.name) ?? 0));
     const log = this.#log();
     const hosts = {
       addressesOf: (name: string) => Promise.resolve([name]),
@@ -157,16 +153,25 @@ export class NodeProcess {
     this.#stopHousekeeping = startHousekeeping(store, { staleUploadMs: () => 86_400_000, random, log });
     const announce = (what: string, payload: unknown): Promise<void> => this.#broadcast(what, payload);
     this.identities = await openIdentities({ store, service, isAlone, announce, locker, clock, random, log });
+    const cluster = isAlone ? undefined : { peers: [...this.#peers.values()], service };
+    this.#health = new NodeHealth({ self, deployment, statuses: this.opened.statuses, store, cluster });
     this.store = store;
     world.note('serves');
   }
 
+  /** The maintenance probe. Runs in this process. */
+  async mayStop(): Promise<boolean> {
+    const health = this.#health!;
+    return clusterHealth(await health.ownView()).canWrite && stopVerdict(await health.gather(), health.self).canStop;
+  }
+
   /** As SIGTERM does, with nothing in flight to wait for. */
-  stop(): void {
+  stop({ staysDown = false } = {}): void {
     const { world } = this.cluster;
     if (this.store === undefined || this.incarnation.isDead) return;
     const { store } = this;
     this.store = undefined;
+    this.#health?.leave();
     world.schedule(
       0,
       `${this.incarnation.name} stops`,
@@ -184,6 +189,7 @@ export class NodeProcess {
         };
         void close().finally(() => {
           this.cluster.kill(this.name);
+          if (staysDown) return;
           world.schedule(
             world.chance.between(50, 3000),
             'start after a stop',

@@ -5,6 +5,8 @@
 import { simulate } from './simulation.js';
 
 const [first = 1, count = 1, step = 1] = process.argv.slice(2).map(Number);
+// Stack traces take a tenth of the time. A run of the failed seed alone has them.
+if (count > 1) Error.stackTraceLimit = 0;
 const totals = new Map<string, number>();
 const failed: number[] = [];
 let events = 0;

@@ -8,6 +8,8 @@ import { installGlobals } from './globals.js';
 import { History } from './history.js';
 import { inspect } from './inspection.js';
 import { layoutOf } from './layouts.js';
+import { LOCKED_BUCKET, LOCKED_KEYS, MetadataClients } from './metadata.js';
+import { Operator } from './operator.js';
 import {
   expireAcrossPools,
   readDuringChanges,
@@ -37,6 +39,16 @@ const BUCKETS: readonly BucketUnderTest[] = [
 const KEYS = ['a', 'a/b', 'c'] as const;
 const START_LIMIT_MS = 120_000;
 const HEAL_LIMIT_MS = 240_000;
+/** For the operator to get past a few restarts, each of which waits for healing. */
+const MAINTENANCE_LIMIT_MS = 120_000;
+
+/** Everyone who acts on the cluster. */
+interface Actors {
+  readonly clients: Clients;
+  readonly metadata: MetadataClients;
+  readonly faults: Faults;
+  readonly operator: Operator | undefined;
+}
 
 export async function simulate(seed: number, options: { readonly linesMax?: number } = {}): Promise<Outcome> {
   // Loading a module takes real time.
@@ -53,13 +65,18 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
   const findings: string[] = [];
   const history = new History();
   const clients = new Clients(cluster, history, BUCKETS);
+  // With fewer than three nodes, none can be stopped.
+  const hasOperator = shape.nodes > 2 && chance.is(0.6);
+  clients.keepsQuorum = hasOperator && chance.is(0.6);
+  const operator = hasOperator ? new Operator(clients, clients.keepsQuorum) : undefined;
   const faults = new Faults(
     cluster,
     chance.between(150, 1500),
     shape.decommissions ? new Decommission(cluster, clients) : undefined,
+    clients.keepsQuorum,
   );
   try {
-    findings.push(...(await live(cluster, clients, faults)));
+    findings.push(...(await live(cluster, { clients, metadata: new MetadataClients(clients), faults, operator })));
     findings.push(...clients.violations, ...history.contradictions());
   } finally {
     process.off('unhandledRejection', onDangling);
@@ -73,12 +90,17 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
     virtualMs: world.nowMs,
     events: world.eventCount,
     counts: clients.counts,
-    faults: faults.counts,
+    faults: new Map([
+      ...faults.counts,
+      ['operator restart', operator?.restarts ?? 0],
+      ['operator replacement', operator?.replacements ?? 0],
+    ]),
     lines: world.lines,
   };
 }
 
-async function live(cluster: Cluster, clients: Clients, faults: Faults): Promise<string[]> {
+async function live(cluster: Cluster, actors: Actors): Promise<string[]> {
+  const { clients, metadata, faults, operator } = actors;
   const { world } = cluster;
   const { chance } = world;
   for (const name of cluster.names) cluster.start(name);
@@ -86,7 +108,7 @@ async function live(cluster: Cluster, clients: Clients, faults: Faults): Promise
   if (!(await world.run(isUp, START_LIMIT_MS))) return ['the nodes do not start'];
   let isReady = false;
   let failure: unknown;
-  void prepare(cluster, clients).then(
+  void prepare(cluster, actors).then(
     () => (isReady = true),
     (error: unknown) => (failure = error),
   );
@@ -95,18 +117,36 @@ async function live(cluster: Cluster, clients: Clients, faults: Faults): Promise
 
   // Most lives are short: many of them find more than a long one.
   const untilMs = world.nowMs + (chance.is(0.05) ? chance.between(6000, 25_000) : chance.between(1000, 4000));
-  void clients.run({ clients: chance.integer(2, 5), untilMs, keys: KEYS, thinkMs: chance.between(20, 400) });
-  void clients.run({ clients: 2, untilMs, keys: KEYS, thinkMs: chance.between(100, 400), onlyUploads: true });
+  const restartsMin = clients.keepsQuorum ? chance.integer(2, 3) : 0;
+  let hasEnded = false;
+  const isOver = (): boolean => hasEnded;
+  // Maintenance lasts longer, so its clients are slower.
+  const slowness = clients.keepsQuorum ? 2 : 1;
+  let isIdle = false;
+  void Promise.all([
+    clients.run({ clients: chance.integer(2, 5), isOver, keys: KEYS, thinkMs: slowness * chance.between(20, 400) }),
+    clients.run({ clients: 2, isOver, keys: KEYS, thinkMs: slowness * chance.between(100, 400), onlyUploads: true }),
+    ...[1, 2].map(() => metadata.run(isOver, slowness * chance.between(30, 200))),
+    operator?.run(isOver),
+  ]).then(() => (isIdle = true));
   faults.start(untilMs);
   await world.run(() => world.nowMs >= untilMs, untilMs);
+  if (!(await world.run(() => (operator?.restarts ?? 0) >= restartsMin, world.nowMs + MAINTENANCE_LIMIT_MS)))
+    return ['the maintenance probe does not allow the next restart'];
+  // The last outage is felt too.
+  if (restartsMin > 0) await world.run(() => false, world.nowMs + 700);
+  hasEnded = true;
   faults.end();
-  if (!(await world.run(() => clients.isIdle, world.nowMs + 200_000))) return ['clients wait for ever'];
+  if (!(await world.run(() => isIdle, world.nowMs + 200_000))) return ['clients wait for ever'];
+  clients.keepsQuorum = false;
+  // A node that was stopping is down now.
+  for (const name of cluster.names) cluster.start(name);
   if (!(await world.run(isUp, world.nowMs + START_LIMIT_MS)))
     return [`a node does not come back: ${cluster.startFailure}`];
 
   const problems: string[] = [];
   let isDone = false;
-  void conclude(cluster, clients, faults)
+  void conclude(cluster, actors)
     .then(
       (found) => problems.push(...found),
       (error: unknown) =>
@@ -117,13 +157,14 @@ async function live(cluster: Cluster, clients: Clients, faults: Faults): Promise
   return problems;
 }
 
-async function prepare(cluster: Cluster, clients: Clients): Promise<void> {
+async function prepare(cluster: Cluster, { clients, metadata }: Actors): Promise<void> {
   for (const { name, keepsOlder } of BUCKETS) {
     const reply = await clients.ask(cluster.serving[0]!, (store) =>
       store.makeBucket(name, { versioning: keepsOlder ? 'enabled' : 'unversioned' }),
     );
     if (reply === 'lost' || 'error' in reply) throw reply === 'lost' ? new Error('lost') : reply.error;
   }
+  await metadata.prepare(cluster.serving[0]!);
   await readDuringChanges({ clients, keys: KEYS });
 }
 
@@ -150,7 +191,7 @@ function emptyDoubledDisks(cluster: Cluster): void {
 }
 
 /** The faults are over: everything can be read, everything is healed, and the disks agree. */
-async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Promise<string[]> {
+async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors): Promise<string[]> {
   const { world } = cluster;
   const found: string[] = [];
   // Everything is found again by each node, as soon as its drives are known to be back.
@@ -209,8 +250,12 @@ async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Pro
   await clients.sleep(500);
   // Whatever was open is decided now: every node sees the same, and goes on to.
   const last = clients.history.operations.length;
-  for (const process of cluster.serving)
-    for (const bucket of BUCKETS) for (const key of KEYS) await clients.get(process, bucket, key);
+  await clients.withoutFailures('after the heal', async () => {
+    for (const process of cluster.serving) {
+      for (const bucket of BUCKETS) for (const key of KEYS) await clients.get(process, bucket, key);
+      await metadata.readAll(process);
+    }
+  });
   const seen = new Map<string, Set<string>>();
   for (const { key, effect } of clients.history.operations.slice(last)) {
     if (effect.kind === 'read') seen.set(key, (seen.get(key) ?? new Set()).add(effect.value ?? 'nothing'));
@@ -219,7 +264,9 @@ async function conclude(cluster: Cluster, clients: Clients, faults: Faults): Pro
     if (values.size > 1) found.push(`nodes see different objects ${key} after the heal: ${[...values].join(', ')}`);
   for (const [pool, paths] of cluster.poolPaths.entries()) {
     const disks = cluster.disks.filter(({ path }) => paths.includes(path));
-    found.push(...inspect({ disks, contents: clients.contents, buckets: BUCKETS, keys: KEYS, victim: faults.victim }));
+    const inspected = { disks, contents: clients.contents, victim: faults.victim };
+    const locked = inspect({ ...inspected, buckets: [LOCKED_BUCKET], keys: LOCKED_KEYS });
+    found.push(...new Set([...inspect({ ...inspected, buckets: BUCKETS, keys: KEYS }), ...locked]));
     for (const disk of pool === faults.decommission?.pool ? disks : [])
       for (const [path] of disk.files())
         if (path.endsWith('/xl.meta') && !path.startsWith('/.minio.sys/'))
