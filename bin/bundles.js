@@ -10,8 +10,8 @@ const ROOT = join(__dirname, '..');
 
 /** Commands that scripts call many times, by the small bundle that has them. The `main` bundle has all commands. */
 const COMMANDS = {
-  transfer: ['cp', 'get', 'mirror', 'mv', 'pipe', 'put', 'rm'],
-  listing: ['cat', 'du', 'find', 'ls', 'mb', 'stat'],
+  transfer: ['cat', 'cp', 'get', 'mirror', 'mv', 'pipe', 'put', 'rm'],
+  listing: ['du', 'find', 'ls', 'mb', 'stat'],
 };
 
 const CACHED = ['main', ...Object.keys(COMMANDS)];

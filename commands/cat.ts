@@ -1,11 +1,9 @@
-import { once } from 'node:events';
-import type { Readable } from 'node:stream';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { openObject, parseRewind } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKeyFlags } from '../src/view/index.js';
+import { loadTransfers } from '../src/operations/index.js';
+import { EXIT_HELP, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
 
-export default class Cat extends MtsCommand<typeof Cat> {
+export default class Cat extends TransferCommand<typeof Cat> {
   static override summary = 'Write the contents of objects and files to standard output.';
   static override description = `Use \`-\` to copy standard input. ${EXIT_HELP}`;
   static override args = targetArguments();
@@ -25,42 +23,13 @@ export default class Cat extends MtsCommand<typeof Cat> {
     },
   ];
 
-  protected override encryption(paths: readonly string[]) {
-    return encryptionFrom(this.flags, paths);
-  }
-
   async run(): Promise<void> {
-    const { rewind, offset, tail, 'version-id': versionId, 'part-number': partNumber } = this.flags;
+    const { offset, tail } = this.flags;
     const targets = await this.given();
     if (offset !== undefined && tail !== undefined)
       throw new UsageError('You cannot specify both --tail and --offset.');
-    const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
-    for (const target of targets) {
-      try {
-        const body =
-          target === '-'
-            ? process.stdin
-            : (
-                await openObject(this.location(target), {
-                  rewindTo,
-                  versionId,
-                  offset,
-                  tail,
-                  partNumber,
-                  signal: this.signal,
-                })
-              ).body;
-        await copyOut(body);
-      } catch (error) {
-        throw new Failure(`Unable to read from \`${target}\`.`, error);
-      }
-    }
-  }
-}
-
-/** Respects backpressure from the reader. */
-async function copyOut(body: Readable): Promise<void> {
-  for await (const piece of body as AsyncIterable<Buffer>) {
-    if (!process.stdout.write(piece)) await once(process.stdout, 'drain');
+    const { writerOf } = await loadTransfers();
+    const read = await this.reader(this.flags, { offset, tail, partNumber: this.flags['part-number'] });
+    for (const target of targets) await read(target, writerOf(process.stdout));
   }
 }

@@ -23,7 +23,9 @@ export default class Diff extends MtsCommand<typeof Diff> {
     const [first = '', second = ''] = await this.given();
     const locations = [await this.#folder(first), await this.#folder(second)] as const;
     const { compareFolders, DIFFERENCE } = await loadMirror();
-    const { childLocation } = await loadTransfers();
+    const { childLocation, parseRateLimit, transferContext } = await loadTransfers();
+    const { dir } = this.session.aliases;
+    const downloadLimit = parseRateLimit(this.flags['limit-download'], '--limit-download');
     const urlOf = (folder: Location, name: string | undefined): string => {
       if (name === undefined) return '';
       const location = childLocation(folder, name);
@@ -32,8 +34,8 @@ export default class Diff extends MtsCommand<typeof Diff> {
     try {
       for await (const { first: a, second: b, code } of compareFolders(
         ...locations,
-        this.session.aliases.dir,
-        this.signal,
+        dir,
+        transferContext(dir, this.signal, { downloadLimit }),
         (error) => this.itemFailed('Unable to compare.', error),
       )) {
         const [firstUrl, secondUrl] = [urlOf(locations[0], a?.name), urlOf(locations[1], b?.name)];

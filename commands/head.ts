@@ -1,10 +1,12 @@
-import type { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { Flags } from '@oclif/core';
-import { FirstLines, openObject, parseRewind } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments, encryptionFrom, readKeyFlags } from '../src/view/index.js';
+import { FirstLines, loadTransfers } from '../src/operations/index.js';
+import { EXIT_HELP, Failure, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
 
-export default class Head extends MtsCommand<typeof Head> {
+/** Ends a transfer, so that the rest of its source is not read. */
+const ENOUGH = new Error('All lines were shown.');
+
+export default class Head extends TransferCommand<typeof Head> {
   static override summary = 'Show the first lines of objects and files.';
   static override description = `gzip-compressed content is decompressed automatically. Without a target, reads standard input. ${EXIT_HELP}`;
   static override args = targetArguments('optional list');
@@ -22,34 +24,41 @@ export default class Head extends MtsCommand<typeof Head> {
     },
   ];
 
-  protected override encryption(paths: readonly string[]) {
-    return encryptionFrom(this.flags, paths);
-  }
-
   async run(): Promise<void> {
-    const { lines, rewind, 'version-id': versionId } = this.flags;
     const targets = await this.given();
-    const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
+    const { writerOf } = await loadTransfers();
+    const read = await this.reader(this.flags);
+    const output = writerOf(process.stdout);
     for (const target of targets.length === 0 ? ['-'] : targets) {
+      const lines = new FirstLines(this.flags.lines);
+      const show = async (chunk: Uint8Array): Promise<void> => {
+        await output(lines.take(chunk));
+        if (lines.isDone) throw ENOUGH;
+      };
       try {
-        const body =
-          target === '-'
-            ? process.stdin
-            : (await openObject(this.location(target), { rewindTo, versionId, signal: this.signal })).body;
-        await showLines(/\.gz$/.test(target) ? body.pipe(createGunzip()) : body, lines);
-        body.destroy();
+        await (target.endsWith('.gz')
+          ? decompressed(target, (write) => read(target, write), show)
+          : read(target, show));
       } catch (error) {
-        throw new Failure(`Unable to read from \`${target}\`.`, error);
+        if (!lines.isDone) throw error;
       }
     }
   }
 }
 
-/** Returns after `count` lines; the rest of the source is left unread. */
-async function showLines(source: Readable, count: number): Promise<void> {
-  const lines = new FirstLines(count);
-  for await (const piece of source as AsyncIterable<Buffer>) {
-    process.stdout.write(lines.take(piece));
-    if (lines.isDone) return;
-  }
+type Write = (chunk: Uint8Array) => Promise<void>;
+
+/** Passes what `read` delivers through gunzip to `show`. */
+async function decompressed(target: string, read: (write: Write) => Promise<void>, show: Write): Promise<void> {
+  const { writerOf } = await loadTransfers();
+  const gunzip = createGunzip();
+  const showing = (async (): Promise<void> => {
+    for await (const chunk of gunzip as AsyncIterable<Buffer>) await show(chunk);
+  })();
+  // A write is never confirmed if decompression fails.
+  const reading = read((chunk) => Promise.race([writerOf(gunzip)(chunk), showing]));
+  await Promise.all([
+    showing.catch((error: unknown) => Promise.reject(new Failure(`Unable to read from \`${target}\`.`, error))),
+    reading.then(() => gunzip.end()),
+  ]);
 }

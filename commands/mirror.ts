@@ -33,7 +33,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     'Entries of equal size are compared by content, not by modification time. Objects whose ETag is not an MD5, as ' +
     'with SSE-KMS, are read. Results are cached in the configuration directory until an entry changes.\n' +
     'With --watch, changes are copied as they are reported. Everything is compared again after an error and every ' +
-    '30 seconds, or less often if that takes long. --max-delete then limits the removals between two comparisons.\n' +
+    '30 seconds, or less often if that takes long. --max-delete then limits the removals between two comparisons. ' +
+    'A file that is still being written is copied again even without --overwrite.\n' +
     'If the target is an alias, missing buckets are created, and each subdirectory of a local source becomes a ' +
     `bucket. With --preserve, new buckets get the policy and object lock configuration of their source. ${EXIT_HELP}`;
   static override usage = 'mirror [FLAGS] SOURCE TARGET';
@@ -172,7 +173,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     source: Location,
     target: Location,
     options: MirrorRunOptions,
-    context: Omit<TransferContext, 'onBytes'>,
+    context: TransferContext,
   ): Promise<void> {
     const { runMirror } = await loadMirror();
     const display = await this.openDisplay({
@@ -209,7 +210,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     };
     return {
       ...listener,
-      onStart: ({ source, target, sizeBytes }) => {
+      onStart: ({ source, target, sizeBytes = 0 }) => {
         const [from, to] = [sourceName(source), locationName(target)];
         report(from, to, sizeBytes, transferLine(from, to));
       },
@@ -257,12 +258,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     return isWatching ? { eventTime: new Date().toISOString(), eventType: type } : { eventTime: '', eventType: '' };
   }
 
-  async #watch(
-    source: Location,
-    target: Location,
-    options: MirrorRunOptions,
-    context: Omit<TransferContext, 'onBytes'>,
-  ): Promise<void> {
+  async #watch(source: Location, target: Location, options: MirrorRunOptions, context: TransferContext): Promise<void> {
     const { watchMirror } = await loadMirror();
     const { locationName, sourceName } = await loadTransfers();
     const listener: MirrorListener = {
@@ -273,12 +269,12 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
             status: 'success',
             source: name,
             target: to,
-            size: item.sizeBytes,
+            size: item.sizeBytes ?? 0,
             totalCount: totals.itemCount,
             totalSize: totals.sizeBytes,
             ...this.#event(true, 's3:ObjectCreated:Put'),
           },
-          `${stamp()} ${formatSize(item.sizeBytes).padStart(6)} ${transferLine(name, to)}`,
+          `${stamp()} ${formatSize(item.sizeBytes ?? 0).padStart(6)} ${transferLine(name, to)}`,
         );
         this.flushOutput();
       },

@@ -3,9 +3,6 @@ import { contentTypeOf, UsageError } from '../src/base/index.js';
 import { loadTransfers, type Location } from '../src/operations/index.js';
 import { argument, copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
 
-/** The default initial part size. Parts grow with the input. */
-const PART_SIZE = 16 * 1024 * 1024;
-
 export default class Pipe extends TransferCommand<typeof Pipe> {
   static override summary = 'Upload standard input as an object.';
   static override description =
@@ -26,7 +23,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
       max: 64,
       description: 'number of parts to buffer in memory and upload concurrently',
     }),
-    'part-size': Flags.string({ description: 'size of each part [default: 16MiB, increasing with the input size]' }),
+    'part-size': Flags.string({ description: 'size of each part [default: 16MiB, increasing after 78 GiB of input]' }),
   };
 
   async run(): Promise<void> {
@@ -39,33 +36,20 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
   }
 
   async #store(target: Location): Promise<number> {
-    const { parseAttributes, parseSize, parseTags, pipeToFile, pipeToObject } = await loadTransfers();
-    const { flags } = this;
-    const context = { ...(await this.context(flags)), onBytes: () => {} };
-    this.signal.addEventListener('abort', () => void process.stdin.destroy());
-    if (target.kind === 'local') return pipeToFile(process.stdin, target.text, context);
-    if (target.bucket === '' || target.key === '') throw new UsageError('Object name cannot be empty.');
-    if (target.key.endsWith('/'))
+    const { changedHeaders, copyFromInput, PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } = await loadTransfers();
+    const { 'part-size': partSize, concurrent } = this.flags;
+    if (target.kind === 'remote' && (target.bucket === '' || target.key === ''))
+      throw new UsageError('Object name cannot be empty.');
+    if (target.kind === 'remote' && target.key.endsWith('/'))
       throw new UsageError('Object name contains unsupported characters: it ends with a slash.');
-    const tags = parseTags(flags.tags);
-    const partSizeBytes = flags['part-size'] === undefined ? PART_SIZE : parseSize(flags['part-size'], '--part-size');
-    if (partSizeBytes < 5 * 1024 * 1024)
+    const partSizeBytes = partSize === undefined ? PART_SIZE_DEFAULT : parseSize(partSize, '--part-size');
+    if (partSizeBytes < PART_SIZE_MIN)
       throw new UsageError('A part cannot be smaller than 5 MiB.', 'Use a larger --part-size.');
-    return pipeToObject(
-      process.stdin,
-      target,
-      {
-        partSizeBytes,
-        isGrowing: flags['part-size'] === undefined,
-        parallel: flags.concurrent,
-        headers: {
-          'content-type': contentTypeOf(target.key),
-          ...(tags === undefined ? {} : { 'x-amz-tagging': tags }),
-          ...(flags['storage-class'] === undefined ? {} : { 'x-amz-storage-class': flags['storage-class'] }),
-          ...parseAttributes(flags.attr),
-        },
-      },
-      context,
-    );
+    const headers = {
+      'content-type': contentTypeOf(target.text),
+      ...changedHeaders(await this.runOptions(this.flags, false)),
+    };
+    const options = { headers, bufferCount: concurrent, hasFixedParts: partSize !== undefined };
+    return copyFromInput(target, options, await this.context(this.flags, { partSizeBytes }));
   }
 }

@@ -29,14 +29,14 @@ export default class Put extends TransferCommand<typeof Put> {
 
   async run(): Promise<void> {
     const [file = '', to = ''] = await this.given();
-    const { parseSize, planCopies } = await loadTransfers();
+    const { PART_SIZE_MIN, parseSize, planCopies } = await loadTransfers();
     const { flags } = this;
     const [source, target] = [this.location(file, 'source'), this.location(to, 'target')];
     if (source.kind !== 'local')
       throw new Failure('Unable to upload.', new UsageError(`The source \`${file}\` is not a local file.`));
     if (target.kind !== 'remote') throw new Failure('Unable to upload.', new UsageError('Target is not s3.'));
     const partSizeBytes = parseSize(flags['part-size'], '--part-size');
-    if (partSizeBytes < 5 * 1024 * 1024)
+    if (partSizeBytes < PART_SIZE_MIN)
       throw new UsageError('A part cannot be smaller than 5 MiB.', 'Use a larger --part-size.');
     const plan = planCopies([source], target, { isRecursive: false, signal: this.signal });
     const context = await this.context(flags, { partSizeBytes, partParallel: flags.parallel });

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { list, loadSelect, type RemoteLocation } from '../src/operations/index.js';
+import { list, loadSelect, loadTransfers, type RemoteLocation } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Sql extends MtsCommand<typeof Sql> {
@@ -39,6 +39,8 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     const { flags } = this;
     const targets = await this.given();
     const { hasOwnHeader, selectRows } = await loadSelect();
+    const { parseRateLimit, throttled, writerOf } = await loadTransfers();
+    const limit = parseRateLimit(flags['limit-download'], '--limit-download');
     let header = flags['csv-output-header'];
     if (header !== undefined && (flags['json-output'] !== undefined || flags.json))
       throw new UsageError('--csv-output-header cannot be used with JSON output.');
@@ -61,8 +63,8 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
             this.#warn('No header is printed: an empty --csv-output-header needs "select *" on a CSV file.');
             header = undefined;
           }
-          for await (const piece of selectRows(location, { ...options, header }))
-            if (!process.stdout.write(piece)) await new Promise((resolve) => process.stdout.once('drain', resolve));
+          for await (const piece of throttled(selectRows(location, { ...options, header }), limit, this.signal))
+            await writerOf(process.stdout)(piece);
           header = undefined;
           name = target;
         }

@@ -341,9 +341,15 @@ export class S3 extends S3Listings {
     await this.finish({ method: 'DELETE', bucket, key, query: { uploadId }, signal }, ['NoSuchUpload']);
   }
 
-  /** Aborts an upload after a failure. Ignores errors so that they do not mask the original one. */
-  async dropUpload(bucket: string, key: string, uploadId: string): Promise<void> {
-    await this.abortUpload(bucket, key, uploadId, AbortSignal.timeout(CLEANUP_MS)).catch(() => undefined);
+  /**
+   * Aborts an upload after a failure. Ignores errors so that they do not mask the original one, and resolves to false if
+   * a later attempt may succeed.
+   */
+  dropUpload(bucket: string, key: string, uploadId: string): Promise<boolean> {
+    return this.abortUpload(bucket, key, uploadId, AbortSignal.timeout(CLEANUP_MS)).then(
+      () => true,
+      (error: unknown) => isS3Error(error) && error.status < 500,
+    );
   }
 
   /** GetObjectTagging. */

@@ -7,7 +7,7 @@ export { AliasConfig, defaultConfigDir } from './session/alias-config.js';
 export { emptyBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
-export { chooseVersion, openObject } from './objects/open-object.js';
+export { chooseVersion } from './objects/choose-version.js';
 export type { LocationUse } from './session/location-guard.js';
 export { Session } from './session/session.js';
 export { readSettings } from './input/settings-file.js';
@@ -15,6 +15,7 @@ export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-argum
 export type { LocalLocation, Location, RemoteLocation } from './transfer/location.js';
 export type {
   CopyItem,
+  ReadChoice,
   RemovalOptions,
   RemovalResult,
   RunOptions,
@@ -33,7 +34,7 @@ export type { Usage } from './objects/disk-usage.js';
 export const loadProbe = () => import('./session/probe.js');
 export const loadFind = () => import('./objects/find.js');
 export type { Found } from './objects/find.js';
-export { refuseCaseCollision } from './transfer/case-collisions.js';
+export { refuseCaseCollision } from './transfer/sink/case-collisions.js';
 export { parseSize } from './transfer/parts.js';
 export const loadShare = () => import('./objects/share.js');
 export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js';

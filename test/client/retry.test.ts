@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { backoffMs, isRejectionStatus, withJitter } from '../../src/base/index.js';
 import { ConnectionError, isTransient, withRetry, type RetryPolicy } from '../../src/client/index.js';
-import { ShortBody } from '../../src/operations/transfer/short-body.js';
 import { answer, withServer } from './fake-server.js';
 
 const quick: RetryPolicy = { attempts: 4, firstMs: 1, maxMs: 2 };
@@ -61,7 +60,9 @@ describe('withRetry', () => {
 it('recognizes transient errors, also as causes', () => {
   expect(isTransient(Object.assign(new Error(''), { status: 503 }))).toBe(true);
   expect(isTransient(Object.assign(new Error(''), { status: 400, code: 'RequestTimeout' }))).toBe(true);
-  expect(isTransient(new ConnectionError('', 'EUNKNOWN', new ShortBody('short')))).toBe(true);
+  expect(
+    isTransient(new ConnectionError('', 'EUNKNOWN', Object.assign(new Error('short'), { code: 'IncompleteBody' }))),
+  ).toBe(true);
   expect(isTransient(Object.assign(new Error(''), { status: 507 }))).toBe(false);
   expect(isTransient(Object.assign(new Error(''), { code: 'ENOSPC' }))).toBe(false);
   expect(isTransient('text')).toBe(false);

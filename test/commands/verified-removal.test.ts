@@ -5,10 +5,10 @@ import { inVersionOrder } from '../../src/client/s3-entries.js';
 import type { VersionEntry } from '../../src/client/index.js';
 import { undo } from '../../src/operations/objects/undo.js';
 import { planCopies } from '../../src/operations/transfer/copy-plan.js';
-import { moveItem } from '../../src/operations/transfer/move.js';
 import type { RemoteLocation } from '../../src/operations/transfer/location.js';
 import { removeLocation, type RemovalOptions } from '../../src/operations/transfer/removal.js';
 import { answer, withServer } from '../client/fake-server.js';
+import { contextIn, copy } from '../operations/transfer/copy.js';
 import { Harness } from './cp-harness.js';
 
 let h: Harness;
@@ -30,17 +30,33 @@ const at = (key: string): RemoteLocation => ({
 
 test.each(['during the copy', 'after the last check'])('mv keeps an object that is replaced %s', async (when) => {
   await h.put('source', 'old');
-  const head = h.s3.head.bind(h.s3);
-  for await (const item of planCopies([at('source')], at('target'), { isRecursive: false, isMove: true, signal })) {
-    const copy = async (): Promise<string> => {
-      if (when === 'during the copy') await h.put('source', 'new');
-      else
-        vi.spyOn(h.s3, 'head').mockImplementationOnce((...args) => head(...args).finally(() => h.put('source', 'new')));
-      return '';
-    };
-    await expect(moveItem(item, signal, copy)).rejects.toThrow('changed while it was copied');
+  const method = when === 'during the copy' ? 'head' : 'delete';
+  const call = h.s3[method].bind(h.s3);
+  vi.spyOn(h.s3, method).mockImplementationOnce(async (...args) => {
+    await h.put('source', 'new');
+    return (await call(...args)) as never;
+  });
+  for await (const planned of planCopies([at('source')], at('target'), { isRecursive: true, isMove: true, signal })) {
+    const move = copy(planned.source, planned.target, contextIn(h.configDir), { isMove: true, planned });
+    await expect(move).rejects.toThrow('changed while it was copied');
   }
   expect(String(await h.bytes('source'))).toBe('new');
+});
+
+test.each([
+  ['removes the source if the target is its own copy', 'same', []],
+  ['keeps the source if another client has created the target', 'else', ['lost/source']],
+])('mv --no-overwrite %s', async (_title, stored, remaining) => {
+  await h.put('lost/source', 'same');
+  const put = h.s3.put.bind(h.s3);
+  // As if the first request had succeeded without a response.
+  vi.spyOn(h.s3, 'put').mockImplementationOnce(async (...args) => {
+    await put('bkt', `found/${stored}`, Buffer.from(stored));
+    return put(...args);
+  });
+  const target = { ...at(`found/${stored}`), alias: 'other' };
+  await copy(at('lost/source'), target, contextIn(h.configDir), { isMove: true, keepsExisting: true });
+  expect([await h.keys('bkt', 'lost/'), String(await h.bytes(`found/${stored}`))]).toEqual([remaining, stored]);
 });
 
 test('mv plans nothing if two sources have one target', async () => {

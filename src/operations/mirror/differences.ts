@@ -1,5 +1,6 @@
 /** Implements `diff`: finds the names and contents that differ between two directories or prefixes. */
 import { mapInOrder } from '../../base/index.js';
+import type { ReadContext } from '../transfer/context.js';
 import type { Location } from '../transfer/location.js';
 import { InvalidName, NoFile } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';
@@ -26,11 +27,12 @@ export async function* compareFolders(
   first: Location,
   second: Location,
   memoryDir: string,
-  signal: AbortSignal,
+  context: ReadContext,
   onUnreadable: (error: Error) => void,
 ): AsyncGenerator<Difference> {
+  const { signal } = context;
   const known = await KnownPairs.open(memoryDir, first, second);
-  const comparison = new ContentComparison(first, second, known, signal);
+  const comparison = new ContentComparison(first, second, known, context);
   const reported = new WeakSet<Error>();
   const decide = async ({ source: a, target: b }: Pair): Promise<Difference | undefined> => {
     const errors = [a?.obstacle, b?.obstacle].filter((each) => each !== undefined && !(each instanceof NoFile));

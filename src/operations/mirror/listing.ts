@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { compareKeys, mapInOrder } from '../../base/index.js';
-import { isS3Error, knownSize, knownTime, type ObjectEntry } from '../../client/index.js';
+import { isS3Error, type ObjectEntry } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
 import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
@@ -104,24 +104,22 @@ async function* listAt(
     yield* listPrefix(location, name, signal, filter);
     return;
   }
+  const { s3, bucket, key } = location;
   try {
-    const head = await location.s3.head(location.bucket, location.key, { signal });
-    yield objectEntry(name, {
-      ...head,
-      sizeBytes: knownSize(head),
-      modifiedAt: knownTime(head),
-      storageClass: head.storageClass || 'STANDARD',
-    });
+    const { sizeBytes, modifiedAt, etag, storageClass } = await s3.head(bucket, key, { signal });
+    if (sizeBytes !== undefined && modifiedAt !== undefined && etag !== '') {
+      yield objectEntry(name, { sizeBytes, modifiedAt, etag, storageClass: storageClass || 'STANDARD' });
+      return;
+    }
   } catch (error) {
     if (!isS3Error(error)) throw error;
     // HEAD returns 405 for a delete marker.
     if (error.status === 404 || error.status === 405) return;
     // A user who may only list and write cannot use HEAD.
     if (error.status !== 403) throw error;
-    const [entry] = (await location.s3.listObjects(location.bucket, { prefix: location.key, maxKeys: 1, signal }))
-      .entries;
-    if (entry?.key === location.key) yield objectEntry(name, entry);
   }
+  const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
+  if (entry?.key === key) yield objectEntry(name, entry);
 }
 
 const BARE = { sizeBytes: 0, modifiedMs: 0, etag: '', storageClass: '', state: '' } as const;

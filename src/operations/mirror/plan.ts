@@ -5,9 +5,9 @@
 import { realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { mapInOrder, UsageError } from '../../base/index.js';
-import { passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
+import { agesOf, passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, locationName, type Location } from '../transfer/location.js';
-import { LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
+import { InvalidName, LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
 import { isFolder, listFolder, listNames, type MirrorEntry } from './listing.js';
 import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
 import type { ContentComparison } from './same-content.js';
@@ -35,18 +35,45 @@ export interface MirrorOptions {
 export interface PlanScope {
   /** Only these names and everything below them are compared. Undefined: all. */
   readonly names: readonly string[] | undefined;
-  /** True if the entry may be overwritten whatever the options say. */
-  mayReplace(name: string): boolean;
+  /** True if the target is this watch's copy of the same file, which may have been incomplete. */
+  isOwnCopy(source: MirrorEntry, target: MirrorEntry): boolean;
 }
 
+/**
+ * The names that only the target has. Only `planMirror` creates one, after both listings have ended without a gap, so
+ * nothing can be removed because of a listing that failed or was not read to its end.
+ */
+class CompleteListing {
+  readonly #extras: readonly string[];
+
+  constructor(extras: readonly string[]) {
+    this.#extras = extras;
+  }
+
+  /** In key order. */
+  get extras(): readonly string[] {
+    return this.#extras;
+  }
+}
+
+export type { CompleteListing };
+
 export type MirrorAction =
-  | { readonly kind: 'copy'; readonly item: CopyItem; readonly entry: MirrorEntry }
-  /** The source does not have that name. */
-  | { readonly kind: 'remove'; readonly name: string }
+  | { readonly kind: 'copy'; readonly item: CopyItem; readonly name: string }
+  /** Comes last, if there is something to remove. `listing` is the reason if nothing may be. */
+  | { readonly kind: 'remove'; readonly listing: CompleteListing | Error }
+  /** The temporary files of downloads in the target. */
+  | { readonly kind: 'temporaries'; readonly paths: readonly string[] }
   /** Differs, but overwriting was not allowed. */
   | { readonly kind: 'conflict'; readonly target: Location; readonly reason: 'size' | 'content' }
   /** Cannot be read or listed. `reason` is a NoFile if the entry holds no data. */
   | { readonly kind: 'obstacle'; readonly location: Location; readonly reason: Error };
+
+/** The source does not have that name. */
+interface Extra {
+  readonly kind: 'extra';
+  readonly name: string;
+}
 
 /** Decides by name and storage class whether something takes part in the mirroring. */
 class MirrorFilter {
@@ -137,22 +164,35 @@ export async function* planMirror(
   const filter = new MirrorFilter(options);
   const isAdmitted = (entry: MirrorEntry | undefined, location: Location): boolean =>
     entry === undefined || filter.admits(entry, bucketOf(location, location === source ? target : source, entry.name));
-  const replacing = { ...options, isOverwriting: true, isKeepingExisting: false };
-  const decide = async (pair: Pair): Promise<MirrorAction | undefined> => {
+  const decide = async (pair: Pair): Promise<MirrorAction | Extra | undefined> => {
     if (!isAdmitted(pair.source, source)) return undefined;
     if (pair.source === undefined && !isAdmitted(pair.target && { ...pair.target, storageClass: '' }, target))
       return undefined;
-    const isReplaceable = pair.source !== undefined && scope?.mayReplace(pair.source.name) === true;
-    return actionFor(pair, source, target, isReplaceable ? replacing : options, comparison);
+    return actionFor(pair, source, target, options, comparison, scope);
   };
   const directories = directoryFilter(source, target, options);
-  const list = (side: Location): AsyncGenerator<MirrorEntry> =>
+  const list = (side: Location, onTemporary?: (path: string) => void): AsyncGenerator<MirrorEntry> =>
     scope?.names === undefined
-      ? listFolder(side, signal, directories)
+      ? listFolder(side, signal, { ...directories, onTemporary })
       : listNames(side, scope.names, signal, directories);
-  const pairs = sideBySide(list(source), list(target));
-  for await (const action of mapInOrder(pairs, COMPARE_PARALLEL, decide)) if (action !== undefined) yield action;
+  const [extras, paths]: [string[], string[]] = [[], []];
+  let gap: Error | undefined;
+  const pairs = sideBySide(
+    list(source),
+    list(target, (path) => paths.push(path)),
+  );
+  for await (const action of mapInOrder(pairs, COMPARE_PARALLEL, decide)) {
+    if (action?.kind === 'obstacle' && hidesEntries(action.reason))
+      gap ??= new Error(`The listing is incomplete, so nothing is removed: ${action.reason.message}`);
+    if (action?.kind === 'extra') extras.push(action.name);
+    else if (action !== undefined) yield action;
+  }
+  if (paths.length > 0) yield { kind: 'temporaries', paths };
+  if (extras.length > 0) yield { kind: 'remove', listing: gap ?? new CompleteListing(extras) };
 }
+
+/** True if the reason of an obstacle leaves unknown what is there. */
+export const hidesEntries = (reason: Error): boolean => !(reason instanceof NoFile || reason instanceof InvalidName);
 
 async function actionFor(
   { source: from, target: to }: Pair,
@@ -160,7 +200,8 @@ async function actionFor(
   target: Location,
   options: MirrorOptions,
   comparison: ContentComparison,
-): Promise<MirrorAction | undefined> {
+  scope: PlanScope | undefined,
+): Promise<MirrorAction | Extra | undefined> {
   if (from?.obstacle !== undefined) {
     const isAbove = to !== undefined && to.name !== from.name;
     return isAbove
@@ -172,22 +213,25 @@ async function actionFor(
     if (to.obstacle !== undefined)
       return { kind: 'obstacle', location: childLocation(target, to.name), reason: to.obstacle };
     const isReserved = target.kind === 'local' && to.name === LOST_AND_FOUND;
-    return options.isRemoving && !isReserved ? { kind: 'remove', name: to.name } : undefined;
+    return options.isRemoving && !isReserved ? { kind: 'extra', name: to.name } : undefined;
   }
   if (isFolder(from) && (to !== undefined || from.isImplied === true || isBucket(target, from.name))) return undefined;
   if (!passesAge(from.modifiedMs, options)) return undefined;
   const copy = (refusal?: Error): MirrorAction => ({
     kind: 'copy',
-    item: copyItemFor(source, target, from, refusal),
-    entry: from,
+    item: { ...copyItemFor(source, target, from), ages: agesOf(options), refusal },
+    name: from.name,
   });
   const invalid = nameError(source, target, from);
   if (to === undefined || invalid !== undefined) return copy(invalid);
-  if (options.isKeepingExisting === true && to.name === from.name) return undefined;
+  const isOwnCopy = scope?.isOwnCopy(from, to) === true;
+  if (options.isKeepingExisting === true && !isOwnCopy && to.name === from.name) return undefined;
   const refusal = to.obstacle === undefined && to.isLink !== true ? undefined : await overwriteError(target, to);
   if (refusal !== undefined) return copy(refusal);
   if (await comparison.areEqual(from, to)) return undefined;
-  if (options.isOverwriting) return copy();
+  if (options.isOverwriting || isOwnCopy) return copy();
+  // The file may have been incomplete when the watch began.
+  if (scope !== undefined && source.kind === 'local' && (await comparison.isPrefix(from, to))) return copy();
   const reason = from.sizeBytes === to.sizeBytes ? 'content' : 'size';
   return { kind: 'conflict', target: childLocation(target, from.name), reason };
 }
@@ -217,7 +261,7 @@ function nameError(source: Location, target: Location, { name, sizeBytes }: Mirr
   );
 }
 
-function copyItemFor(source: Location, target: Location, entry: MirrorEntry, refusal: Error | undefined): CopyItem {
+function copyItemFor(source: Location, target: Location, entry: MirrorEntry): CopyItem {
   const { name, sizeBytes, modifiedMs, etag } = entry;
   return {
     source: childLocation(source, name),
@@ -225,6 +269,5 @@ function copyItemFor(source: Location, target: Location, entry: MirrorEntry, ref
     modifiedMs,
     etag,
     target: childLocation(target, name),
-    refusal,
   };
 }

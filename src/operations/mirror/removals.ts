@@ -10,6 +10,7 @@ import { refusalOf } from '../transfer/copy-plan.js';
 import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import { listFolder } from './listing.js';
+import type { CompleteListing } from './plan.js';
 
 const ASK_PARALLEL = 16;
 
@@ -29,11 +30,11 @@ export interface RemovalScope {
 }
 
 /**
- * Removes `names` from the target, or only reports them if `isDryRun`. Stops and rejects if the source is empty, is
+ * Removes the extras from the target, or only reports them if `isDryRun`. Stops and rejects if the source is empty, is
  * unreachable or contains one of the names.
  */
 export async function removeExtras(
-  names: readonly string[],
+  { extras: names }: CompleteListing,
   source: Location,
   target: Location,
   isDryRun: boolean,
@@ -41,7 +42,6 @@ export async function removeExtras(
   listener: RemovalListener,
   scope?: RemovalScope,
 ): Promise<void> {
-  if (names.length === 0) return;
   if (scope?.mayBeEmpty() !== true) await refuseEmpty(source, signal);
   // In reverse order, so that directories come after their contents.
   for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {

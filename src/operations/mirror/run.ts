@@ -4,6 +4,7 @@
 import { Readable } from 'node:stream';
 import { errorCode } from '../../base/index.js';
 import { ConnectionError, isS3Error } from '../../client/index.js';
+import type { TransferContext } from '../transfer/context.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import type { Location } from '../transfer/location.js';
 import {
@@ -13,11 +14,10 @@ import {
   type TransferListener,
   type TransferTotals,
 } from '../transfer/run.js';
-import type { TransferContext } from '../transfer/send.js';
-import { InvalidName, NoFile } from '../transfer/walk.js';
+import { removeTemporaries } from '../transfer/sink/temporary-files.js';
+import type { Evidence } from '../transfer/transfer.js';
 import { KnownPairs } from './known-pairs.js';
-import type { MirrorEntry } from './listing.js';
-import { planMirror, type MirrorOptions, type PlanScope } from './plan.js';
+import { planMirror, type CompleteListing, type MirrorOptions, type PlanScope } from './plan.js';
 import { removeExtras, type RemovalScope } from './removals.js';
 import { ContentComparison } from './same-content.js';
 
@@ -47,7 +47,7 @@ interface WatchState extends PlanScope, RemovalScope {
   /** Earlier removals that count towards `deleteMax`. */
   readonly removedCount: number;
   onRemoved(): void;
-  onCopied(name: string): void;
+  onCopied(name: string, evidence: Evidence): void;
 }
 
 /**
@@ -57,18 +57,18 @@ export async function runMirror(
   source: Location,
   target: Location,
   options: MirrorRunOptions,
-  context: Omit<TransferContext, 'onBytes'>,
+  context: TransferContext,
   listener: MirrorListener,
   watch?: WatchState,
 ): Promise<TransferTotals> {
   const { signal, isDryRun, memoryDir, deleteMax = Infinity } = options;
   const totals = emptyTotals();
   const known = watch?.known ?? (await KnownPairs.open(memoryDir, source, target));
-  const comparison = new ContentComparison(source, target, known, signal);
-  const entries = new WeakMap<CopyItem, MirrorEntry>();
-  const extras: string[] = [];
+  const comparison = new ContentComparison(source, target, known, context);
+  const names = new WeakMap<CopyItem, string>();
   const blocked: CopyItem[] = [];
-  let doubt: Error | undefined;
+  let listing: CompleteListing | Error | undefined;
+  let temporaries: readonly string[] = [];
   let isStopped = false;
 
   /** Yields the planned copies and handles the other actions as a side effect. */
@@ -76,25 +76,23 @@ export async function runMirror(
     for await (const action of planMirror(source, target, options, comparison, watch)) {
       if (isStopped) return;
       if (action.kind === 'copy') {
-        entries.set(action.item, action.entry);
+        names.set(action.item, action.name);
         if (isDryRun) pretend(action.item, totals, listener);
         else yield action.item;
-      } else if (action.kind === 'remove') extras.push(action.name);
+      } else if (action.kind === 'remove') ({ listing } = action);
+      else if (action.kind === 'temporaries') temporaries = action.paths;
       else if (action.kind === 'conflict') listener.onConflict(action.target, action.reason);
-      else {
-        listener.onObstacle(action.location, action.reason);
-        if (!(action.reason instanceof NoFile || action.reason instanceof InvalidName)) doubt ??= action.reason;
-      }
+      else listener.onObstacle(action.location, action.reason);
     }
   }
   const watched: TransferListener = {
     onStart: (item, all) => listener.onStart(item, all),
     onBytes: (all) => listener.onBytes(all),
-    onDone: (item, state) => {
-      const entry = entries.get(item);
-      if (entry === undefined) return;
-      comparison.remember(entry, state);
-      watch?.onCopied(entry.name);
+    onDone: (item, evidence) => {
+      const name = names.get(item);
+      if (name === undefined) return;
+      comparison.remember(name, evidence.source.state, evidence.targetState);
+      watch?.onCopied(name, evidence);
     },
     onFailed: (item, error) => {
       if (options.isRemoving && IN_THE_WAY.has(errorCode(error))) {
@@ -114,14 +112,16 @@ export async function runMirror(
   } finally {
     if (!isDryRun && watch?.names === undefined) await known.save(isWhole);
   }
-  const remove = async (): Promise<void> => {
+  // After a failure, the next run may resume them.
+  if (!isDryRun && totals.failedCount === 0) await removeTemporaries(temporaries);
+  const remove = async (complete: CompleteListing | Error): Promise<void> => {
     const failed = (location: Location, error: unknown): void => {
       totals.failedCount += 1;
       listener.onRemoveFailed(location, error);
     };
     try {
-      if (doubt !== undefined) throw new Error(`The listing is incomplete, so nothing is removed: ${doubt.message}`);
-      const count = extras.filter((name) => target.kind === 'remote' || !name.endsWith('/')).length;
+      if (complete instanceof Error) throw complete;
+      const count = complete.extras.filter((name) => target.kind === 'remote' || !name.endsWith('/')).length;
       const total = count + (watch?.removedCount ?? 0);
       if (total > deleteMax)
         throw new Error(
@@ -132,13 +132,13 @@ export async function runMirror(
         if (location.kind === 'remote' || !location.text.endsWith('/')) watch?.onRemoved();
         listener.onRemove(location, totals);
       };
-      await removeExtras(extras, source, target, isDryRun, signal, { onRemove, onRemoveFailed: failed }, watch);
+      await removeExtras(complete, source, target, isDryRun, signal, { onRemove, onRemoveFailed: failed }, watch);
     } catch (error) {
       signal.throwIfAborted();
       failed(target, error);
     }
   };
-  if (extras.length > 0 && !isStopped) await remove();
+  if (listing !== undefined && !isStopped) await remove(listing);
   if (blocked.length > 0) {
     const { itemCount, sizeBytes } = totals;
     await runTransfers(Readable.from(blocked), options.transfer, context, listener, totals);
@@ -169,7 +169,7 @@ function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListe
     return;
   }
   totals.doneCount += 1;
-  totals.sizeBytes += item.sizeBytes;
-  totals.movedBytes += item.sizeBytes;
+  totals.sizeBytes += item.sizeBytes ?? 0;
+  totals.movedBytes += item.sizeBytes ?? 0;
   listener.onStart(item, totals);
 }

@@ -3,27 +3,31 @@
  * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from a file matches the object's.
  * If ETags cannot decide, as under SSE-KMS and SSE-C, both entries are read up to the first difference.
  */
-import { createHash, hash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { resolve } from 'node:path';
-import { compositeEtag, isS3Error, isTransient, withRetry } from '../../client/index.js';
-import { FileChanged, fileSource, objectSource, type ByteSource } from '../transfer/byte-source.js';
-import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX } from '../transfer/parts.js';
-import { childLocation, type Location, type RemoteLocation } from '../transfer/location.js';
-import { stat } from '../transfer/quick-files.js';
+import { UsageError } from '../../base/index.js';
+import { compositeEtag, isS3Error, isTransient } from '../../client/index.js';
+import { digestOf, type Segment } from '../transfer/body-digest.js';
+import type { ReadContext } from '../transfer/context.js';
+import { Repeatable } from '../transfer/errors.js';
+import { childLocation, type Location } from '../transfer/location.js';
+import { choosePartSize, PART_SIZE_DEFAULT, planParts, SMALL_BYTES_MAX, type ByteRange } from '../transfer/parts.js';
+import { FileSource, isSettled } from '../transfer/source/file-source.js';
+import { ObjectSource } from '../transfer/source/object-source.js';
+import { commonSegments } from '../transfer/verification.js';
 import type { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
 
 const MD5_ETAG = /^[0-9a-f]{32}(?:-(\d+))?$/;
-/** A file modified this recently can change again with the same timestamps; for longer if they have 1 s resolution. */
-const TICK_MS = 20;
-const COARSE_TICK_MS = 2_000;
+
+type Opened = FileSource | ObjectSource;
 
 export class ContentComparison {
   constructor(
     private readonly source: Location,
     private readonly target: Location,
     private readonly known: KnownPairs,
-    private readonly signal: AbortSignal,
+    private readonly context: ReadContext,
   ) {}
 
   /** Compares two entries with the same name. Returns false if equality cannot be proven, because copying is safe. */
@@ -33,94 +37,101 @@ export class ContentComparison {
     if (sizeBytes === 0 || (source.etag !== '' && source.etag === target.etag)) return true;
     if (this.known.has(name, source.state, target.state)) return true;
     if (this.known.has(name, source.state, differing(target))) return false;
+    const isEqual = await this.#compare(source, target, haveSameContent);
+    // Without --overwrite, a difference remains, and must not be read again by every run.
+    if (isEqual === true || (isEqual === false && isSettled(target.state)))
+      this.remember(name, source.state, isEqual ? target.state : differing(target));
+    return isEqual === true;
+  }
+
+  /** True if the target is the beginning of the source, so that replacing it loses nothing. */
+  async isPrefix(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
+    if (target.sizeBytes >= source.sizeBytes || this.known.has(source.name, source.state, differing(target)))
+      return false;
+    const ranges = planParts(target.sizeBytes, PART_SIZE_DEFAULT);
+    const compare = async (a: Opened, b: Opened): Promise<boolean> =>
+      (await commonSegments(a, b, ranges)) !== undefined;
+    const isPrefix = await this.#compare({ ...source, state: '' }, target, compare);
+    if (isPrefix === false && isSettled(target.state)) this.remember(source.name, source.state, differing(target));
+    return isPrefix === true;
+  }
+
+  /** Records that the target in `targetState` has the same content as the source in `sourceState`. */
+  remember(name: string, sourceState: string, targetState: string): void {
+    if (isSettled(sourceState)) this.known.add(name, sourceState, targetState);
+  }
+
+  /** Resolves to undefined if an entry cannot be read or has changed since it was listed. */
+  async #compare(
+    source: MirrorEntry,
+    target: MirrorEntry,
+    compare: (source: Opened, target: Opened) => Promise<boolean>,
+  ): Promise<boolean | undefined> {
+    let a: Opened | undefined;
+    let b: Opened | undefined;
     try {
-      const isEqual = await withRetry(() => this.#compare(source, target), this.signal);
-      // Without --overwrite, a difference remains, and must not be read again by every run.
-      if (isEqual || isSettled(target.state)) this.remember(source, isEqual ? target.state : differing(target));
-      return isEqual;
+      a = await this.#open(this.source, source);
+      b = await this.#open(this.target, target);
+      return b.state === target.state && [a.state, ''].includes(source.state) ? await compare(a, b) : undefined;
     } catch (error) {
-      this.signal.throwIfAborted();
-      if (isTransient(error)) throw error;
-      if (error instanceof FileChanged || isFileError(error) || isS3Error(error)) return false;
+      this.context.signal.throwIfAborted();
+      const isOfEntry = error instanceof Repeatable || error instanceof UsageError || isFileError(error);
+      if (isOfEntry || (isS3Error(error) && !isTransient(error))) return undefined;
       throw error;
+    } finally {
+      await Promise.all([a?.close(), b?.close()]);
     }
   }
 
-  /** Records that the target in `targetState` has the same content as `source`. */
-  remember(source: MirrorEntry, targetState: string): void {
-    if (isSettled(source.state)) this.known.add(source.name, source.state, targetState);
-  }
-
-  async #compare(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
-    const [from, to] = [childLocation(this.source, source.name), childLocation(this.target, target.name)];
-    const [a, b] = await Promise.all([open(from, source), open(to, target)]);
-    if (a.sizeBytes !== source.sizeBytes || b.sizeBytes !== source.sizeBytes) return false;
-    const [file, object, entry] = from.kind === 'local' ? ([a, to, target] as const) : ([b, from, source] as const);
-    if (file.isLocal && object.kind === 'remote' && MD5_ETAG.test(entry.etag)) {
-      const partSizeBytes = await this.#partSizeOf(object, entry);
-      if (partSizeBytes !== undefined && (await this.#etagOf(file, partSizeBytes)) === entry.etag) return true;
-    }
-    const objects = [a, b].filter(({ isLocal }) => !isLocal);
-    // Reading a small object costs no more than asking whether its ETag is an MD5.
-    if (objects.length > 0 && a.sizeBytes > SMALL_BYTES_MAX) {
-      const digests = await Promise.all(objects.map((each) => each.digests(this.signal)));
-      if (digests.every((all) => all.some(({ name, partCount }) => name === 'md5' && partCount === undefined)))
-        return false;
-    }
-    for (const { first, last } of planParts(a.sizeBytes, PART_SIZE_DEFAULT)) {
-      const [one, other] = await Promise.all([this.#md5Of(a, first, last), this.#md5Of(b, first, last)]);
-      if (one !== other) return false;
-    }
-    await Promise.all([a.confirmUnchanged(), b.confirmUnchanged()]);
-    return true;
-  }
-
-  /** Returns 0 for a single-part object, and undefined if the part sizes are unknown or unequal. */
-  async #partSizeOf(
-    { s3, bucket, key }: RemoteLocation,
-    { etag, sizeBytes }: MirrorEntry,
-  ): Promise<number | undefined> {
-    const count = Number(MD5_ETAG.exec(etag)?.[1] ?? 0);
-    if (count === 0) return 0;
-    const head = await s3.head(bucket, key, { partNumber: 1, signal: this.signal });
-    const first = Number(head.headers['content-length'] ?? 0);
-    // A server that does not support `partNumber` returns the full size.
-    return [first, choosePartSize(sizeBytes)].find((size) => size > 0 && Math.ceil(sizeBytes / size) === count);
-  }
-
-  /** Computes the ETag for the given part size; 0 means a single part. */
-  async #etagOf(source: ByteSource, partSizeBytes: number): Promise<string> {
-    if (partSizeBytes === 0 && source.sizeBytes <= SMALL_BYTES_MAX) return hash('md5', await source.read(this.signal));
-    if (partSizeBytes === 0) return this.#md5Of(source, 0, source.sizeBytes - 1);
-    const md5s: string[] = [];
-    for (const part of planParts(source.sizeBytes, partSizeBytes))
-      md5s.push(await this.#md5Of(source, part.first, part.last));
-    await source.confirmUnchanged();
-    return compositeEtag(md5s);
-  }
-
-  async #md5Of(source: ByteSource, first: number, last: number): Promise<string> {
-    const md5 = createHash('md5');
-    for await (const chunk of await source.open({ first, last }, this.signal)) md5.update(chunk);
-    return md5.digest('hex');
+  /** A file whose state does not matter may grow. */
+  async #open(folder: Location, entry: MirrorEntry): Promise<Opened> {
+    const location = childLocation(folder, entry.name);
+    if (location.kind === 'remote') return new ObjectSource(location, entry, this.context);
+    return FileSource.open(resolve(location.text), entry.state === '');
   }
 }
 
-const open = async (location: Location, entry: MirrorEntry): Promise<ByteSource> =>
-  location.kind === 'remote'
-    ? objectSource(location, entry)
-    : fileSource(resolve(location.text), await stat(location.text));
+async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
+  const sizeBytes = a.sizeBytes ?? 0;
+  const [file, object] = a instanceof FileSource ? [a, b] : [b, a];
+  if (file instanceof FileSource && object instanceof ObjectSource && (await hasEtagOf(file, object))) return true;
+  const objects = [a, b].filter((each) => each instanceof ObjectSource);
+  // Reading a small object costs no more than asking whether its ETag is an MD5.
+  if (objects.length > 0 && sizeBytes > SMALL_BYTES_MAX) {
+    await Promise.all(objects.map((each) => each.head()));
+    if (
+      objects.every(({ digests }) => digests.some(({ name, partCount }) => name === 'md5' && partCount === undefined))
+    )
+      return false;
+  }
+  const hasRanges = a.hasRanges && b.hasRanges;
+  return (await commonSegments(a, b, planParts(sizeBytes, hasRanges ? PART_SIZE_DEFAULT : sizeBytes))) !== undefined;
+}
+
+/** True if uploading the file in the object's parts gives the object's ETag. */
+async function hasEtagOf(file: FileSource, object: ObjectSource): Promise<boolean> {
+  const [etag, count] = MD5_ETAG.exec(object.state) ?? [];
+  if (etag === undefined) return false;
+  const { sizeBytes } = file;
+  // If the server does not support `partNumber`, the parts may be those of a default upload.
+  const ranges: readonly ByteRange[] =
+    count === undefined
+      ? planParts(sizeBytes, sizeBytes)
+      : ((await object.parts()) ?? planParts(sizeBytes, choosePartSize(sizeBytes)));
+  if (ranges.length !== Number(count ?? 1)) return false;
+  const segments: Segment[] = [];
+  for (const { first, last } of ranges) {
+    const isSmall = sizeBytes <= SMALL_BYTES_MAX && ranges.length === 1;
+    const hex = isSmall ? hash('md5', await file.read()) : await digestOf('md5', file.open({ first, last }));
+    segments.push({ first, last, name: 'md5', hex });
+  }
+  await file.confirm(segments);
+  const md5s = segments.map(({ hex }) => hex);
+  return etag === (count === undefined ? md5s[0] : compositeEtag(md5s));
+}
 
 /** The target's state as it is cached for a pair that differs. */
 const differing = ({ state }: MirrorEntry): string => `!${state}`;
 
 /** The file is unreadable. The copy that follows reports the error. */
 const isFileError = (error: unknown): boolean => typeof (error as NodeJS.ErrnoException).syscall === 'string';
-
-/** False if the file could change again without changing its state. ETags are always settled. */
-function isSettled(state: string): boolean {
-  const changedNs = /^\d+-\d+-(\d+)-\d+$/.exec(state)?.[1];
-  if (changedNs === undefined) return state !== '';
-  const ageMs = Date.now() - Number(changedNs) / 1e6;
-  return ageMs > (changedNs.endsWith('000000000') ? COARSE_TICK_MS : TICK_MS);
-}

@@ -5,7 +5,7 @@ import { watch, type FSWatcher } from 'node:fs';
 import { lstat, opendir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isErrno } from '../../base/index.js';
-import { isPartial } from '../transfer/local-target.js';
+import { isTemporary } from '../transfer/sink/temporary-files.js';
 import type { DirectoryFilter } from '../transfer/walk.js';
 
 interface FolderListener {
@@ -49,7 +49,7 @@ export class FolderWatch {
     const path = join(this.root, name);
     try {
       const watcher = watch(path, (event, file) => {
-        if (file !== null && !isPartial(file)) this.#changed(join(name, file), event === 'rename');
+        if (file !== null && !isTemporary(file)) this.#changed(join(name, file), event === 'rename');
       });
       watcher.on('error', (error) => this.#failed(name, error));
       this.#watchers.get(name)?.close();

@@ -4,12 +4,13 @@
  */
 import { backoffMs, isErrno } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
+import type { TransferContext } from '../transfer/context.js';
+import { SourceChanged } from '../transfer/errors.js';
 import { locationName, type Location } from '../transfer/location.js';
-import type { TransferContext } from '../transfer/send.js';
-import { InvalidName, NoFile } from '../transfer/walk.js';
+import { inodeOf } from '../transfer/source/file-source.js';
 import { Changes } from './changes.js';
 import { KnownPairs } from './known-pairs.js';
-import { directoryFilter } from './plan.js';
+import { directoryFilter, hidesEntries } from './plan.js';
 import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
 import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from './watch-source.js';
 
@@ -31,7 +32,7 @@ export async function watchMirror(
   source: Location,
   target: Location,
   options: MirrorRunOptions,
-  context: Omit<TransferContext, 'onBytes'>,
+  context: TransferContext,
   listener: WatchListener,
 ): Promise<void> {
   const known = await KnownPairs.open(options.memoryDir, source, target);
@@ -43,8 +44,6 @@ class Watch {
   readonly #events: WatchedSource;
   /** What was reported about entries that stay as they are, so that it is not repeated by every comparison. */
   readonly #reported = KnownPairs.inMemory();
-  /** Files that were copied while they were being written. These copies are replaced even without --overwrite. */
-  readonly #incomplete = new Set<string>();
   /** Buckets for which a complete comparison has been started, if a side is an entire server. */
   readonly #buckets = new Set<string>();
   #wake = (): void => {};
@@ -57,12 +56,13 @@ class Watch {
   #failureCount = 0;
   #removedCount = 0;
   #hasSucceeded = false;
+  #isFirstComparison = true;
 
   constructor(
     private readonly source: Location,
     private readonly target: Location,
     private readonly options: MirrorRunOptions,
-    private readonly context: Omit<TransferContext, 'onBytes'>,
+    private readonly context: TransferContext,
     private readonly listener: WatchListener,
     private readonly known: KnownPairs,
   ) {
@@ -80,6 +80,7 @@ class Watch {
     signal.addEventListener('abort', wake);
     try {
       await this.#compareAll();
+      this.#isFirstComparison = false;
       while (!signal.aborted) {
         await this.#wait();
         await this.#step().catch((error: unknown) => {
@@ -153,6 +154,7 @@ class Watch {
   /** Mirrors `names` and everything below them, or everything if undefined. */
   async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
     const { source, target, options, listener } = this;
+    const tracksCopies = source.kind === 'local' && !options.isOverwriting;
     let hasFailed = false;
     const isNews = (location: Location, message: string): boolean => {
       const isKnown = this.#reported.has(locationName(location), 'reported', message);
@@ -184,7 +186,7 @@ class Watch {
         if (isNews(location, reason)) listener.onConflict(location, reason);
       },
       onObstacle: (location, reason) => {
-        hasFailed ||= !(reason instanceof NoFile || reason instanceof InvalidName);
+        hasFailed ||= hidesEntries(reason);
         if (isNews(location, String(reason))) listener.onObstacle(location, reason);
       },
     };
@@ -195,10 +197,11 @@ class Watch {
       // A source that has been empty from the start may never have been mounted.
       mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),
       confirmSource: () => this.#events.confirm(),
-      mayReplace: (name) => this.#incomplete.has(name),
-      onCopied: (name) => {
-        if (!options.isOverwriting && source.kind === 'local' && this.#changes.isBusy(name)) this.#incomplete.add(name);
-        else this.#incomplete.delete(name);
+      isOwnCopy: (from, to) => tracksCopies && this.known.has(from.name, ownCopy(from.state), to.state),
+      onCopied: (name, { source: { state }, targetState }) => {
+        // A pause of the writer cannot be told from its end, so any file that was written during the watch may continue.
+        if (tracksCopies && (!this.#isFirstComparison || this.#changes.isBusy(name)))
+          this.known.add(name, ownCopy(state), targetState);
       },
       onRemoved: () => (this.#removedCount += options.isDryRun ? 0 : 1),
     });
@@ -206,6 +209,9 @@ class Watch {
   }
 }
 
+/** Stands for every state of one file in the cache of pairs. */
+const ownCopy = (state: string): string => `copy of inode ${inodeOf(state)}`;
+
 /** The source entry was removed or replaced after it was listed, which is routine. */
 const isOutdated = (error: unknown): boolean =>
-  isS3Error(error, 'NoSuchKey', 'PreconditionFailed') || isErrno(error, 'ENOENT');
+  error instanceof SourceChanged || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT');

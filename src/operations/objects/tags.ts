@@ -2,7 +2,7 @@
 import { UsageError } from '../../base/index.js';
 import type { VersionSelection } from '../object-lock/named.js';
 import { list } from './list.js';
-import { chooseVersion } from './open-object.js';
+import { chooseVersion } from './choose-version.js';
 import { escapeXml, md5Header } from '../../client/index.js';
 import { namedKeys, type RemoteLocation } from '../transfer/location.js';
 

@@ -1,50 +1,100 @@
 /**
- * The digest of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
+ * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
  * bodies are hashed in the digest threads.
  */
 import { hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { assert } from '../../base/index.js';
 import { createDigest, type Digest, type DigestName } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
+import { partSize, type ByteRange } from './parts.js';
 
 /** A thread takes longer to start than this takes to hash. */
 const THREADED_BYTES_MIN = 8 * 1024 * 1024;
 
-/** CRC-32 is faster than any network, and never needs a thread. */
-export const openDigest = (name: DigestName, sizeBytes: number): Digest =>
-  createDigest([name], { threaded: name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN, mayWait: true });
+/** A range of a source, with the digest of the bytes that were read there. */
+export interface Segment extends ByteRange {
+  readonly name: DigestName;
+  readonly hex: string;
+}
 
-export async function finishHex(digest: Digest): Promise<string> {
+async function finishHex(digest: Digest): Promise<string> {
   const [value = []] = (await digest.finish()).values();
   return Buffer.from(value).toString('hex');
 }
 
+/** Computes one digest for each of several adjacent ranges, whose bytes arrive in order. */
 export class BodyDigest {
-  readonly #digest: Digest;
-  readonly #blocks = new Blocks(async (block) => this.#digest.update(block));
-  #result: Promise<string> | undefined;
+  readonly #isThreaded: boolean;
+  readonly #blocks = new Blocks((block) => this.addBlock(block));
+  readonly #finished: Promise<Segment>[] = [];
+  #digest: Digest;
+  #position: number;
+  #result: Promise<Segment[]> | undefined;
 
+  /** @param ranges at least one; the last may end at Infinity */
   constructor(
-    readonly name: DigestName,
-    sizeBytes: number,
+    private readonly name: DigestName,
+    private readonly ranges: readonly ByteRange[],
   ) {
-    this.#digest = openDigest(name, sizeBytes);
+    // CRC-32 is faster than any network.
+    this.#isThreaded = name !== 'crc32' && partSize(this.#range) >= THREADED_BYTES_MIN;
+    this.#position = this.#range.first;
+    this.#digest = this.#open();
   }
 
-  /** Takes a copy of the next bytes. */
-  update(chunk: Uint8Array): Promise<void> {
-    return this.#blocks.add(chunk);
+  /** Adds the next bytes. Their memory can be reused once the promise resolves. */
+  add(chunk: Uint8Array): Promise<unknown> {
+    return this.#isThreaded ? this.#blocks.add(chunk) : this.addBlock(chunk);
   }
 
-  /** Ends the body and resolves to its digest in hex. May be called repeatedly. */
-  finish(): Promise<string> {
-    return (this.#result ??= this.#blocks.finish().then(() => finishHex(this.#digest)));
+  /** Like `add` for a block of `Blocks`, which is read in place. Calls need not wait for each other. */
+  async addBlock(block: Uint8Array): Promise<void> {
+    const updates = [];
+    for (let at = 0; at < block.length;) {
+      if (this.#position > this.#range.last) {
+        this.#finishRange();
+        this.#digest = this.#open();
+      }
+      const piece = block.subarray(at, at + Math.min(block.length, this.#range.last + 1 - this.#position));
+      updates.push(Promise.resolve(this.#digest.update(piece)));
+      at += piece.length;
+      this.#position += piece.length;
+    }
+    await Promise.all(updates);
   }
 
-  /** Abandons the digest, unless the body has ended. */
+  /** Ends the body. May be called repeatedly. */
+  finish(): Promise<Segment[]> {
+    return (this.#result ??= this.#blocks.finish().then(() => {
+      this.#finishRange();
+      return Promise.all(this.#finished);
+    }));
+  }
+
+  /** Abandons the digests, unless the body has ended. */
   close(): void {
     if (this.#result !== undefined) return;
     void this.#blocks.drop();
     this.#digest.close();
+  }
+
+  get #range(): ByteRange {
+    const range = this.ranges[this.#finished.length];
+    assert(range, 'a body ends with its last range');
+    return range;
+  }
+
+  #open(): Digest {
+    return createDigest([this.name], { threaded: this.#isThreaded, mayWait: true });
+  }
+
+  #finishRange(): void {
+    const range = { first: this.#range.first, last: this.#position - 1, name: this.name };
+    const segment = finishHex(this.#digest).then((hex) => ({ ...range, hex }));
+    // Its failure is thrown by `finish`.
+    segment.catch(() => undefined);
+    this.#finished.push(segment);
   }
 }
 
@@ -59,5 +109,7 @@ export async function digestOf(
 }
 
 /** The digest of a small body, in hex. */
-export const digestOfBytes = (name: DigestName, bytes: Uint8Array): string | Promise<string> =>
-  name.startsWith('crc') ? digestOf(name, [bytes]) : hash(name, bytes);
+export function digestOfBytes(name: DigestName, bytes: Uint8Array): string | Promise<string> {
+  if (name === 'crc32') return crc32(bytes).toString(16).padStart(8, '0');
+  return name.startsWith('crc') ? digestOf(name, [bytes]) : hash(name, bytes);
+}

@@ -4,7 +4,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { isErrno, UsageError } from '../../base/index.js';
-import { isS3Error, knownSize, knownTime } from '../../client/index.js';
+import { isS3Error } from '../../client/index.js';
 import type { NameFilter } from './name-filter.js';
 import {
   baseName,
@@ -22,23 +22,28 @@ import {
   type Location,
   type RemoteLocation,
 } from './location.js';
+import { currentState, stateOfEntry, type ObjectState } from './source/object-state.js';
 import { walkObjects, walkObjectsAt, walkTree } from './walk.js';
 
-/** One file or object to be copied. */
-export interface CopyItem {
+/** Only what was modified before / after, milliseconds since 1970. */
+interface AgeLimits {
+  readonly beforeMs?: number | undefined;
+  readonly afterMs?: number | undefined;
+}
+
+/** One file or object to be copied, in the state in which it was selected. A file has no ETag. */
+export interface CopyItem extends ObjectState {
   readonly source: Location;
   /** Set to copy a version other than the latest. */
   readonly versionId?: string | undefined;
-  readonly sizeBytes: number;
-  readonly modifiedMs: number;
-  /** Objects: their ETag, without quotes. */
-  readonly etag: string;
+  /** Set if it was selected by age, which a later state must have too. */
+  readonly ages?: AgeLimits | undefined;
   readonly target: Location;
   /** Why the item cannot be copied. Reported in order; the other items are still copied. */
   readonly refusal?: Error | undefined;
 }
 
-interface CopyPlanOptions {
+interface CopyPlanOptions extends AgeLimits {
   readonly isRecursive: boolean;
   /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
@@ -46,9 +51,6 @@ interface CopyPlanOptions {
   readonly versionId?: string | undefined;
   /** Objects as they were at this time, milliseconds since 1970. */
   readonly rewindMs?: number | undefined;
-  /** Only what was modified before / after, milliseconds since 1970. */
-  readonly beforeMs?: number | undefined;
-  readonly afterMs?: number | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -68,6 +70,7 @@ export async function* planCopies(
       'Add a trailing slash to the target.',
     );
   }
+  const ages = agesOf(options);
   async function* plan(): AsyncGenerator<CopyItem> {
     for (const source of sources) {
       for await (const item of planSource(source, target, targetIsFolder, options)) {
@@ -75,7 +78,10 @@ export async function* planCopies(
           source.kind === 'remote' &&
           item.source.kind === 'remote' &&
           options.filter?.selects(relativeName(source, item.source.bucket, item.source.key)) === false;
-        if (!isFilteredOut && passesAge(item.modifiedMs, options)) yield item;
+        if (isFilteredOut) continue;
+        if (ages === undefined) yield item;
+        else if (item.modifiedMs === undefined) yield { ...item, refusal: unknownAge(item) };
+        else if (passesAge(item.modifiedMs, ages)) yield { ...item, ages };
       }
     }
   }
@@ -101,11 +107,18 @@ async function withDistinctTargets(plan: AsyncIterable<CopyItem>): Promise<CopyI
   return items;
 }
 
+/** Undefined if `options` do not select by age. */
+export const agesOf = ({ beforeMs, afterMs }: AgeLimits): AgeLimits | undefined =>
+  (beforeMs ?? afterMs) === undefined ? undefined : { beforeMs, afterMs };
+
+const unknownAge = ({ source }: CopyItem): UsageError =>
+  new UsageError(
+    `The server does not state the age of \`${locationName(source)}\`.`,
+    'Omit --older-than and --newer-than.',
+  );
+
 /** True if the modification time is within the requested range. */
-export function passesAge(
-  modifiedMs: number,
-  options: { readonly beforeMs?: number | undefined; readonly afterMs?: number | undefined },
-): boolean {
+export function passesAge(modifiedMs: number, options: AgeLimits): boolean {
   if (options.beforeMs !== undefined && modifiedMs >= options.beforeMs) return false;
   return options.afterMs === undefined || modifiedMs >= options.afterMs;
 }
@@ -169,7 +182,7 @@ async function* planObject(
   if (options.rewindMs !== undefined) {
     for await (const version of walkObjectsAt(source.s3, source.bucket, source.key, options.rewindMs, signal)) {
       if (version.key !== source.key) continue;
-      yield { source, ...infoOf(version), versionId: version.versionId, target };
+      yield { source, ...stateOfEntry(version), versionId: version.versionId, target };
       return;
     }
     throw new UsageError(`Object did not exist at \`${new Date(options.rewindMs).toUTCString()}\``);
@@ -177,25 +190,13 @@ async function* planObject(
   const { versionId } = options;
   try {
     await refuseOtherKey(source, signal);
-    const head = await source.s3.head(source.bucket, source.key, { versionId, signal });
-    yield {
-      source,
-      ...infoOf({ ...head, sizeBytes: knownSize(head), modifiedAt: knownTime(head) }),
-      versionId,
-      target,
-    };
+    yield { source, ...(await currentState({ ...source, versionId }, signal)), versionId, target };
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(source, `${source.key}/`, signal)))
       throw needsRecursive(source);
     throw error;
   }
 }
-
-const infoOf = (entry: { readonly sizeBytes: number; readonly modifiedAt: Date; readonly etag: string }) => ({
-  sizeBytes: entry.sizeBytes,
-  modifiedMs: entry.modifiedAt.getTime(),
-  etag: entry.etag,
-});
 
 async function* planPrefix(
   source: RemoteLocation,
@@ -260,7 +261,7 @@ async function* planKeys(
     const name = leading + entry.key.slice(prefix.length);
     yield {
       source: remoteAt(source, bucket, entry.key),
-      ...infoOf(entry),
+      ...stateOfEntry(entry),
       versionId: 'versionId' in entry && options.rewindMs !== undefined ? (entry.versionId as string) : undefined,
       target: childLocation(folder, name),
       refusal: folder.kind === 'local' ? refusalOf(name, entry.sizeBytes) : undefined,

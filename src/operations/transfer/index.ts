@@ -2,20 +2,15 @@
 export { parseChecksum } from './checksum.js';
 export { planCopies, type CopyItem } from './copy-plan.js';
 export { parseAttributes, parseTags } from './attributes.js';
-export { ownStream } from './local-target.js';
+export { transferContext, type TransferContext } from './context.js';
+export { changedHeaders } from './metadata.js';
+export { ownStream } from './sink/local-target.js';
+export { writerOf } from './sink/stream-sink.js';
 export { NameFilter } from './name-filter.js';
-export { parseSize } from './parts.js';
-export { pipeToFile, pipeToObject } from './pipe.js';
+export { PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } from './parts.js';
+export { copyFromInput, copyToStream, type ReadChoice } from './streams.js';
 export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
-export { parseRateLimit } from './rate-limit.js';
+export { parseRateLimit, throttled } from './rate-limit.js';
 export { emptyBucket, removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
-export {
-  emptyTotals,
-  runTransfers,
-  transferContext,
-  type RunOptions,
-  type TransferListener,
-  type TransferTotals,
-} from './run.js';
-export type { TransferContext } from './send.js';
+export { emptyTotals, runTransfers, type RunOptions, type TransferListener, type TransferTotals } from './run.js';
 export { ServerUnreachable, untilUnreachable } from './unreachable.js';

@@ -5,6 +5,7 @@ import { chmod, chown, utimes } from 'node:fs/promises';
 import { readFileSync, type BigIntStats } from 'node:fs';
 import { isErrno } from '../../base/index.js';
 import type { ObjectHead } from '../../client/index.js';
+import type { ObjectLocation } from './source/object-state.js';
 
 /** Header names that S3 keeps as they are; every other attribute becomes user metadata. */
 export const STANDARD_HEADERS: ReadonlySet<string> = new Set([
@@ -36,8 +37,30 @@ export function metadataOf(head: ObjectHead): Record<string, string> {
   return headers;
 }
 
-export function tagCountOf(head: ObjectHead): number {
-  return Number(head.headers['x-amz-tagging-count'] ?? 0);
+/** Overrides for a copy. By default it inherits the source's metadata and tags. */
+export interface CopyChanges {
+  /** Metadata headers that override or extend the source's. */
+  readonly metadata: Readonly<Record<string, string>>;
+  /** Value of the tagging header. */
+  readonly tags?: string | undefined;
+  readonly storageClass?: string | undefined;
+}
+
+export const changedHeaders = ({ metadata, tags, storageClass }: CopyChanges): Record<string, string> => ({
+  ...(tags !== undefined && { 'x-amz-tagging': tags }),
+  ...(storageClass !== undefined && { 'x-amz-storage-class': storageClass }),
+  ...metadata,
+});
+
+/** The headers of a new object that copies the one at `location`, with its tags. */
+export async function copyHeaders(
+  { s3, bucket, key, versionId }: ObjectLocation,
+  head: ObjectHead,
+  changes: CopyChanges,
+): Promise<Record<string, string>> {
+  const hasTags = Number(head.headers['x-amz-tagging-count'] ?? 0) > 0;
+  const tags = changes.tags ?? (hasTags ? encodeTags(await s3.tagsOf(bucket, key, versionId)) : undefined);
+  return { ...metadataOf(head), ...changedHeaders({ ...changes, tags }) };
 }
 
 /** A file's times, owner and mode as mc writes them: `atime:<s>#<ns>/gid:0/gname:root/...`; names only where known. */

@@ -1,68 +1,96 @@
-/** A move: the source is removed only if the copy is a different file or object, is durable, and has all of its data. */
-import { open, rm, stat } from 'node:fs/promises';
+/**
+ * The second half of a move. The source is removed only with the evidence of its copy, and only if that is a different
+ * file or object, is durable, and has all that the source has now.
+ */
+import { statSync, unlinkSync } from 'node:fs';
+import { open, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { UsageError } from '../../base/index.js';
-import { isS3Error, knownTime } from '../../client/index.js';
+import { assert, UsageError } from '../../base/index.js';
+import { isS3Error } from '../../client/index.js';
 import type { CopyItem } from './copy-plan.js';
-import { locationName, type LocalLocation, type RemoteLocation } from './location.js';
-
-/** Runs `copy`, then removes the source. Resolves to the result of `copy`. */
-export async function moveItem(item: CopyItem, signal: AbortSignal, copy: () => Promise<string>): Promise<string> {
-  const { source, target, refusal } = item;
-  if (refusal !== undefined) throw refusal;
-  if (source.kind === 'local') return moveFile(source, item, copy);
-  const hasSameName = target.kind === 'remote' && target.bucket === source.bucket && target.key === source.key;
-  if (hasSameName && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);
-  const state = await copy();
-  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
-  // Different URLs can lead to the same server.
-  if (hasSameName && (await listedState(source, signal)) === (await listedState(target, signal)))
-    throw ontoItself(item);
-  await removeCopied(source, item, signal);
-  return state;
-}
-
-/** Removes the object unless it was replaced. MinIO ignores the condition of a DELETE, so a HEAD checks it first. */
-async function removeCopied({ s3, bucket, key }: RemoteLocation, item: CopyItem, signal: AbortSignal): Promise<void> {
-  const { versionId, etag, sizeBytes, modifiedMs } = item;
-  const headers = etag === '' ? {} : { 'if-match': `"${etag}"` };
-  const changed = (): Error =>
-    new Error(`\`${locationName(item.source)}\` changed while it was copied, so it was not removed. Move it again.`);
-  try {
-    const head = await s3.head(bucket, key, { versionId, headers, signal });
-    // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
-    if (head.sizeBytes !== sizeBytes || knownTime(head).getTime() >= modifiedMs + 1000) throw changed();
-    await s3.delete(bucket, key, { versionId, headers, signal }).catch((error: unknown) => {
-      if (!isS3Error(error) || error.status !== 501) throw error;
-      return s3.delete(bucket, key, { versionId, signal });
-    });
-  } catch (error) {
-    if (!isS3Error(error, 'NoSuchKey')) throw isS3Error(error) && error.status === 412 ? changed() : error;
-  }
-}
-
-async function moveFile(source: LocalLocation, item: CopyItem, copy: () => Promise<string>): Promise<string> {
-  const { target } = item;
-  const path = resolve(source.text);
-  const before = await stat(path, { bigint: true });
-  const existing =
-    target.kind === 'local' ? await stat(target.text, { bigint: true }).catch(() => undefined) : undefined;
-  if (existing?.ino === before.ino && existing.dev === before.dev) throw ontoItself(item);
-  const state = await copy();
-  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
-  // The ctime is not compared, because moving another hard link to the file changes it.
-  const after = await stat(path, { bigint: true });
-  if (after.ino !== before.ino || after.size !== before.size || after.mtimeNs !== before.mtimeNs)
-    throw new Error(`\`${path}\` changed while it was copied, so it was not removed. Move it when it is complete.`);
-  await rm(path);
-  return state;
-}
+import { SourceChanged } from './errors.js';
+import { locationName, type RemoteLocation } from './location.js';
+import { FileSource } from './source/file-source.js';
+import { ObjectSource } from './source/object-source.js';
+import { currentState, isSameEtag } from './source/object-state.js';
+import type { Source } from './source/source.js';
+import type { Evidence } from './transfer.js';
 
 const ontoItself = ({ source, target }: CopyItem): UsageError =>
   new UsageError(
     `\`${locationName(source)}\` and \`${locationName(target)}\` are the same ${source.kind === 'local' ? 'file' : 'object'}.`,
     'Nothing was removed.',
   );
+
+const changed = (name: string): Error =>
+  new Error(`\`${name}\` changed while it was copied, so it was not removed. Move it again when it is complete.`);
+
+const haveSameName = (source: RemoteLocation, target: RemoteLocation): boolean =>
+  target.bucket === source.bucket && target.key === source.key;
+
+/** Call it before the copy. */
+export async function refuseMoveOntoItself(item: CopyItem, opened: Source): Promise<void> {
+  const { source, target } = item;
+  if (source.kind === 'remote' && target.kind === 'remote') {
+    if (haveSameName(source, target) && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);
+  } else if (opened instanceof FileSource && target.kind === 'local') {
+    const existing = await stat(target.text, { bigint: true }).catch(() => undefined);
+    if (existing?.ino === opened.stats.ino && existing.dev === opened.stats.dev) throw ontoItself(item);
+  }
+}
+
+/** The source of the evidence must still be open. */
+export async function removeSource(item: CopyItem, evidence: Evidence, signal: AbortSignal): Promise<void> {
+  const { source, target } = item;
+  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
+  // Different URLs can lead to the same server.
+  else if (source.kind === 'remote' && haveSameName(source, target))
+    if ((await listedState(source, signal)) === (await listedState(target, signal))) throw ontoItself(item);
+  signal.throwIfAborted();
+  const snapshot = evidence.source;
+  if (snapshot instanceof ObjectSource) return removeObject(snapshot, locationName(source), signal);
+  assert(snapshot instanceof FileSource, 'only files and objects are moved');
+  await snapshot.confirm(evidence.segments).catch((error: unknown) => {
+    throw error instanceof SourceChanged ? changed(snapshot.name) : error;
+  });
+  removeFile(snapshot);
+}
+
+/** Synchronous, so that nothing waits between the check and the removal. */
+function removeFile({ name, stats }: FileSource): void {
+  const now = statSync(name, { bigint: true, throwIfNoEntry: false });
+  if (now === undefined) return;
+  // The ctime is not compared, because moving another hard link to the file changes it.
+  if ((['dev', 'ino', 'size', 'mtimeNs'] as const).some((field) => now[field] !== stats[field])) throw changed(name);
+  unlinkSync(name);
+}
+
+/** Removes the object unless it was replaced. MinIO ignores the condition of a DELETE, so a HEAD checks it first. */
+async function removeObject(
+  { location, state, modifiedMs }: ObjectSource,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { s3, bucket, key, versionId } = location;
+  try {
+    const now = await currentState(location, signal);
+    if (state === '' || now.etag === '')
+      throw new Error(
+        `\`${name}\` was copied but not removed, because without an ETag it is unknown whether it has changed. Check ` +
+          'that no proxy in front of the server removes that header.',
+      );
+    // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
+    if (!isSameEtag(now.etag, state) || (now.modifiedMs ?? 0) >= (modifiedMs ?? Infinity) + 1000) throw changed(name);
+    await s3
+      .delete(bucket, key, { versionId, headers: { 'if-match': `"${state}"` }, signal })
+      .catch((error: unknown) => {
+        if (!isS3Error(error) || error.status !== 501) throw error;
+        return s3.delete(bucket, key, { versionId, signal });
+      });
+  } catch (error) {
+    if (!isS3Error(error, 'NoSuchKey')) throw isS3Error(error) && error.status === 412 ? changed(name) : error;
+  }
+}
 
 /** From a listing, whose times are more precise than those of HEAD. */
 async function listedState({ s3, bucket, key }: RemoteLocation, signal: AbortSignal): Promise<string> {

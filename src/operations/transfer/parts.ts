@@ -9,10 +9,12 @@ export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
 export const SMALL_BYTES_MAX = 128 * 1024;
 /** Parts of one object that are transferred concurrently; as many as MD5 has SIMD lanes. */
 export const PART_PARALLEL_DEFAULT = 8;
+/** S3: the least size of all parts but the last. */
+export const PART_SIZE_MIN = 5 * 1024 * 1024;
 /** S3: the largest object. */
 export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;
 
-/** Bytes `first`..`last`, both included. */
+/** Bytes `first`..`last`, both included. `last` is Infinity for the rest of a source whose size is unknown. */
 export interface ByteRange {
   readonly first: number;
   readonly last: number;
@@ -23,7 +25,7 @@ export interface PartRange extends ByteRange {
   readonly number: number;
 }
 
-export function partSize(range: PartRange): number {
+export function partSize(range: ByteRange): number {
   return range.last - range.first + 1;
 }
 

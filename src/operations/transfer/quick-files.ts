@@ -59,35 +59,27 @@ export const mkdirAll = adaptive(
 
 export const rename = adaptive(fs.renameSync, promisify(fs.rename));
 
-const open = adaptive<[string, string | number], number>(fs.openSync, promisify(fs.open));
-const close = adaptive(fs.closeSync, promisify(fs.close));
-const datasync = adaptive(fs.fdatasyncSync, promisify(fs.fdatasync));
-const write = adaptive<[number, Uint8Array], void>(fs.writeFileSync, promisify(fs.writeFile));
-const read = adaptive(
-  (fd: number, bytes: Uint8Array, at: number) => fs.readSync(fd, bytes, at, bytes.length - at, at),
-  async (fd, bytes, at) => (await promisify(fs.read)(fd, bytes, at, bytes.length - at, at)).bytesRead,
+export const fstat = adaptive(
+  (fd: number) => fs.fstatSync(fd, { bigint: true }),
+  (fd) => promisify(fs.fstat)(fd, { bigint: true }),
 );
 
-/** The first `sizeBytes` of a file, or all of a shorter one. */
-export async function readStart(path: string, sizeBytes: number): Promise<Buffer> {
-  // A named pipe that has replaced the file must not block.
-  const fd = await open(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
-  try {
-    const bytes = Buffer.allocUnsafe(sizeBytes);
-    let length = 0;
-    for (let count = -1; count !== 0 && length < sizeBytes; length += count) count = await read(fd, bytes, length);
-    return bytes.subarray(0, length);
-  } finally {
-    await close(fd);
-  }
-}
+export const open = adaptive<[string, string | number, number?], number>(fs.openSync, promisify(fs.open));
+export const close = adaptive(fs.closeSync, promisify(fs.close));
+export const datasync = adaptive(fs.fdatasyncSync, promisify(fs.fdatasync));
+/** Writes all bytes at the file's offset. */
+export const write = adaptive<[number, Uint8Array], void>(fs.writeFileSync, promisify(fs.writeFile));
 
-export async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
-  const fd = await open(path, 'w');
-  try {
-    await write(fd, bytes);
-    await datasync(fd);
-  } finally {
-    await close(fd);
-  }
+const read = adaptive(
+  (fd: number, bytes: Uint8Array, position: number) => fs.readSync(fd, bytes, 0, bytes.length, position),
+  async (fd, bytes, position) => (await promisify(fs.read)(fd, bytes, 0, bytes.length, position)).bytesRead,
+);
+
+/** Reads `sizeBytes` from `position` on, or fewer if the file ends before. */
+export async function readAt(fd: number, position: number, sizeBytes: number): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafe(sizeBytes);
+  let length = 0;
+  for (let count = -1; count !== 0 && length < sizeBytes; length += count)
+    count = await read(fd, bytes.subarray(length), position + length);
+  return bytes.subarray(0, length);
 }

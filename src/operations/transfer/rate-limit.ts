@@ -10,3 +10,29 @@ export function parseRateLimit(text: string | undefined, flag: string): RateLimi
   const bytesPerSecond = parseSize(text.replace(/\/s$/, ''), flag);
   return bytesPerSecond > 0 ? new RateLimit(bytesPerSecond) : undefined;
 }
+
+/** Under a rate limit, larger chunks would move in bursts. */
+const LIMITED_CHUNK_BYTES = 64 * 1024;
+
+/** Passes the chunks on at the rate of `limit`, if there is one. */
+export const throttled = (
+  chunks: AsyncIterable<Uint8Array>,
+  limit: RateLimit | undefined,
+  signal: AbortSignal,
+): AsyncIterable<Uint8Array> => (limit === undefined ? chunks : paced(chunks, limit, signal));
+
+async function* paced(
+  chunks: AsyncIterable<Uint8Array>,
+  limit: RateLimit,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks) {
+    // The consumer may free a chunk that it gets whole.
+    const { length } = chunk;
+    for (let at = 0; at < length; at += LIMITED_CHUNK_BYTES) {
+      const piece = chunk.subarray(at, at + LIMITED_CHUNK_BYTES);
+      await limit.take(piece.length, signal);
+      yield piece;
+    }
+  }
+}

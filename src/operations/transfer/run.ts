@@ -1,23 +1,18 @@
 /**
  * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
-import { join } from 'node:path';
-import { isS3Error, RETRY_DEFAULT } from '../../client/index.js';
-import { Concurrency } from './concurrency.js';
-import type { CopyItem } from './copy-plan.js';
-import { moveItem } from './move.js';
 import { forEachParallel, Slots } from '../../base/index.js';
-import { readAhead } from './read-ahead.js';
-import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize, SMALL_BYTES_MAX } from './parts.js';
+import { Concurrency } from './concurrency.js';
+import { SLOT_COUNT, type TransferContext } from './context.js';
+import { copyItem, type CopyOptions } from './copy-item.js';
+import type { CopyItem } from './copy-plan.js';
 import { exists } from './location.js';
-import type { TransferContext } from './send.js';
-import { SessionStore } from './sessions.js';
-import { transferItem, type TransferOptions } from './transfer.js';
+import { SMALL_BYTES_MAX } from './parts.js';
+import { readAhead } from './read-ahead.js';
+import type { Evidence } from './transfer.js';
 
 /** Concurrent objects that are not small, unless `--max-workers` is set. */
 const LARGE_PARALLEL_DEFAULT = 8;
-/** Concurrent requests with large bodies, across all objects. Bounds memory and sockets. */
-const SLOT_COUNT = 16;
 /** Items planned ahead of the work, so that totals are known early. */
 const PLAN_AHEAD_MAX = 10_000;
 
@@ -36,18 +31,13 @@ export interface TransferListener {
   /** Before an item's first byte moves. */
   onStart(item: CopyItem, totals: TransferTotals): void;
   onBytes(totals: TransferTotals): void;
-  /** `state` is the result of `transferItem`. */
-  onDone?(item: CopyItem, state: string): void;
+  onDone?(item: CopyItem, evidence: Evidence): void;
   onFailed(item: CopyItem, error: unknown): void;
 }
 
-export interface RunOptions extends TransferOptions {
+export interface RunOptions extends CopyOptions {
   /** 0 or undefined: the default. */
   readonly itemParallel?: number | undefined;
-  /** Remove each source after its copy. */
-  readonly isMove: boolean;
-  /** Skip items whose target exists; a move keeps their sources. */
-  readonly keepsExisting?: boolean;
 }
 
 export function emptyTotals(): TransferTotals {
@@ -61,93 +51,48 @@ export function emptyTotals(): TransferTotals {
 export async function runTransfers(
   items: AsyncIterable<CopyItem>,
   options: RunOptions,
-  context: Omit<TransferContext, 'onBytes'>,
+  context: TransferContext,
   listener: TransferListener,
   totals: TransferTotals = emptyTotals(),
 ): Promise<TransferTotals> {
-  const shared: TransferContext = {
-    ...context,
-    writeCondition: options.keepsExisting === true ? { 'if-none-match': '*' } : undefined,
-    onBytes: (count) => {
-      totals.movedBytes += count;
-      listener.onBytes(totals);
-    },
+  const onBytes = (count: number): void => {
+    totals.movedBytes += count;
+    listener.onBytes(totals);
   };
   const planned = readAhead(items, PLAN_AHEAD_MAX, (item) => {
     totals.itemCount += 1;
-    totals.sizeBytes += item.sizeBytes;
+    totals.sizeBytes += item.sizeBytes ?? 0;
   });
-  const skip = (item: CopyItem): void => {
-    totals.itemCount -= 1;
-    totals.sizeBytes -= item.sizeBytes;
-  };
-  const transfer = async (item: CopyItem): Promise<void> => {
+  const run = async (item: CopyItem): Promise<void> => {
     context.signal.throwIfAborted();
     try {
-      if (options.keepsExisting === true && (await exists(item.target, context.signal))) return skip(item);
-      if (item.refusal === undefined) listener.onStart(item, totals);
-      const copy = (): Promise<string> => transferItem(item, options, shared);
-      const state = await (options.isMove ? moveItem(item, context.signal, copy) : copy());
+      const isKept = options.keepsExisting === true && (await exists(item.target, context.signal));
+      if (!isKept && item.refusal === undefined) listener.onStart(item, totals);
+      const evidence = isKept ? undefined : await copyItem(item, options, context, onBytes);
+      totals.sizeBytes += (evidence?.sizeBytes ?? 0) - (item.sizeBytes ?? 0);
+      if (evidence === undefined) return void (totals.itemCount -= 1);
       totals.doneCount += 1;
-      listener.onDone?.(item, state);
+      listener.onDone?.(item, evidence);
     } catch (error) {
       context.signal.throwIfAborted();
-      const isCreatedMeanwhile =
-        options.keepsExisting === true &&
-        isS3Error(error, 'PreconditionFailed') &&
-        (await exists(item.target, context.signal).catch(() => false));
-      if (isCreatedMeanwhile) return skip(item);
       totals.failedCount += 1;
       listener.onFailed(item, error);
     }
   };
-  await (options.itemParallel
-    ? forEachParallel(planned, options.itemParallel, transfer)
-    : adaptively(planned, transfer));
+  const { itemParallel = 0 } = options;
+  // Each holds a response or a file open.
+  const large = new Slots(itemParallel === 0 ? LARGE_PARALLEL_DEFAULT : SLOT_COUNT);
+  const concurrency = new Concurrency();
+  await forEachParallel(planned, itemParallel || (() => concurrency.limit), async (item) => {
+    if ((item.sizeBytes ?? Infinity) > SMALL_BYTES_MAX) return large.run(() => run(item));
+    const [startMs, throttledCount] = [performance.now(), throttledCountOf(item)];
+    await run(item);
+    // A directory or a refused item needs no request.
+    if (item.refusal === undefined && !item.target.text.endsWith('/'))
+      concurrency.record(performance.now() - startMs, throttledCountOf(item) > throttledCount);
+  });
   return totals;
 }
 
 const throttledCountOf = ({ source, target }: CopyItem): number =>
   (source.kind === 'remote' ? source.s3.throttledCount : 0) + (target.kind === 'remote' ? target.s3.throttledCount : 0);
-
-async function adaptively(items: AsyncIterable<CopyItem>, transfer: (item: CopyItem) => Promise<void>): Promise<void> {
-  const concurrency = new Concurrency();
-  const large = new Slots(LARGE_PARALLEL_DEFAULT);
-  await forEachParallel(
-    items,
-    () => concurrency.limit,
-    async (item) => {
-      if (item.sizeBytes > SMALL_BYTES_MAX) return large.run(() => transfer(item));
-      const [startMs, throttledCount] = [performance.now(), throttledCountOf(item)];
-      await transfer(item);
-      // A directory or a refused item needs no request.
-      if (item.refusal === undefined && !item.target.text.endsWith('/'))
-        concurrency.record(performance.now() - startMs, throttledCountOf(item) > throttledCount);
-    },
-  );
-}
-
-/** The context of a command's transfers: part size and count from the environment as mc reads them. */
-export function transferContext(
-  configDir: string,
-  signal: AbortSignal,
-  own: Partial<
-    Pick<
-      TransferContext,
-      'partSizeBytes' | 'partParallel' | 'isMultipartDisabled' | 'uploadLimit' | 'downloadLimit' | 'checksum'
-    >
-  > = {},
-): Omit<TransferContext, 'onBytes'> {
-  const size = process.env['MC_UPLOAD_MULTIPART_SIZE'];
-  const threads = Number(process.env['MC_UPLOAD_MULTIPART_THREADS']);
-  return {
-    signal,
-    sessions: new SessionStore(join(configDir, 'transfers')),
-    slots: new Slots(SLOT_COUNT),
-    partSizeBytes: size === undefined || size === '' ? PART_SIZE_DEFAULT : parseSize(size, 'MC_UPLOAD_MULTIPART_SIZE'),
-    partParallel: Number.isInteger(threads) && threads > 0 ? threads : PART_PARALLEL_DEFAULT,
-    isMultipartDisabled: false,
-    retry: RETRY_DEFAULT,
-    ...own,
-  };
-}

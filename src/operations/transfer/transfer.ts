@@ -1,187 +1,167 @@
+/** Moves the bytes of one source into one sink, for every command, and returns the evidence that the copy is complete. */
+import { assert, forEachParallel } from '../../base/index.js';
+import { isTransient } from '../../client/index.js';
+import { digestOfBytes, type Segment } from './body-digest.js';
+import type { TransferContext } from './context.js';
+import { Repeatable } from './errors.js';
+import { choosePartSize, partSize, planParts, SMALL_BYTES_MAX, type PartRange } from './parts.js';
+import { RangeReader } from './range-reader.js';
+import type { CopyingSink, Sink } from './sink/sink.js';
+import type { Source } from './source/source.js';
+import type { StoredDigest } from './source/stored-digests.js';
+import { commonSegments, Verification } from './verification.js';
+
+/** Only this module creates one, so whatever requires it cannot run after an unverified copy. */
+class Evidence<S extends Source = Source> {
+  readonly #source: S;
+
+  constructor(
+    source: S,
+    readonly sizeBytes: number,
+    /** The stored digest of the source that the bytes were verified by, if it has one. */
+    readonly digest: StoredDigest | undefined,
+    /** The digests of the bytes that were moved; none if a server copied them. */
+    readonly segments: readonly Segment[],
+    /** The ETag of the copy or the state of its file; empty if unknown. */
+    readonly targetState: string,
+  ) {
+    this.#source = source;
+  }
+
+  /** The snapshot that the target equals. */
+  get source(): S {
+    return this.#source;
+  }
+}
+
+export type { Evidence };
+
+export interface TransferOptions {
+  /** Reports moved bytes; a negative count means that they must be moved again. */
+  readonly onBytes?: (count: number) => void;
+  /** Read a source that has no stored digest twice. */
+  readonly requiresDigest?: boolean;
+}
+
 /**
- * Executes one planned copy: upload, download, server to server, server-side, or file to file.
+ * Copies all of `source`. The sink commits only after the length and the digest are verified and the source is known to
+ * be unchanged. The caller closes the source.
  */
-import { mkdir, utimes } from 'node:fs/promises';
-import { resolve } from 'node:path';
-import { contentTypeOf, UsageError } from '../../base/index.js';
-import { isS3Error, knownSize, type ObjectHead } from '../../client/index.js';
-import { FileChanged, fileSource, objectSource, stateOf, type ObjectLocation } from './byte-source.js';
-import type { CopyItem } from './copy-plan.js';
-import {
-  applyFileAttributes,
-  ATTRIBUTES_HEADER,
-  encodeTags,
-  fileAttributes,
-  metadataOf,
-  tagCountOf,
-} from './metadata.js';
-import type { RemoteLocation } from './location.js';
-import { stat } from './quick-files.js';
-import { receiveObject } from './receive.js';
-import { sendObject, type TransferContext } from './send.js';
-import { copyOnServer, type CopyChanges } from './server-copy.js';
-
-export interface TransferOptions extends CopyChanges {
-  /** Store file attributes (mode, owner, times) with the object, and restore them on download. */
-  readonly isPreserving: boolean;
-}
-
-/** Maximum attempts to upload a file that changes while it is read. */
-const READINGS_MAX = 3;
-
-/**
- * Copies one item. Resolves to a value that identifies the copy's content: the object's ETag or the file's state.
- * Rejects with the S3, network or file error that stopped it.
- */
-export async function transferItem(
-  item: CopyItem,
-  options: TransferOptions,
+export async function transfer<S extends Source>(
+  source: S,
+  sink: Sink | CopyingSink,
   context: TransferContext,
-): Promise<string> {
-  const { source, target, refusal } = item;
-  if (refusal !== undefined) throw refusal;
-  if (target.kind === 'local' && item.sizeBytes === 0 && target.text.endsWith('/')) {
-    await mkdir(target.text, { recursive: true });
-    return '';
-  }
-  if (source.kind === 'local') {
-    if (target.kind === 'remote') return upload(source.text, target, options, context);
-    await copyFile(source.text, target.text, options, context);
-    return stateAt(target.text);
-  }
-  const from: ObjectLocation = { s3: source.s3, bucket: source.bucket, key: source.key, versionId: item.versionId };
-  if (target.kind === 'remote') {
-    const isSameServer = source.alias === target.alias;
-    if (isSameServer) return copyOnServer(from, item, objectAt(target), options, context);
-    return relay(from, item, objectAt(target), options, context);
-  }
-  await download(from, item, target.text, options, context);
-  return stateAt(target.text);
-}
-
-const stateAt = async (path: string): Promise<string> => stateOf(await stat(path));
-
-function objectAt(location: RemoteLocation): ObjectLocation {
-  if (location.bucket === '' || location.key === '') {
-    throw new UsageError(
-      `Object name cannot be empty: \`${location.text}\` has no object key.`,
-      'Specify ALIAS/BUCKET/KEY.',
-    );
-  }
-  return { s3: location.s3, bucket: location.bucket, key: location.key };
-}
-
-function writeHeaders(options: TransferOptions, own: Readonly<Record<string, string>>): Record<string, string> {
-  return {
-    ...own,
-    ...(options.tags === undefined ? {} : { 'x-amz-tagging': options.tags }),
-    ...(options.storageClass === undefined ? {} : { 'x-amz-storage-class': options.storageClass }),
-    ...options.metadata,
-  };
-}
-
-async function upload(
-  path: string,
-  target: RemoteLocation,
-  options: TransferOptions,
-  context: TransferContext,
-): Promise<string> {
-  const absolute = resolve(path);
-  for (let attempt = 1; ; attempt += 1) {
-    const stats = await stat(absolute);
-    if (stats.isDirectory()) return markFolder(objectAt(target), context);
-    const preserved = options.isPreserving ? { [ATTRIBUTES_HEADER]: fileAttributes(stats) } : {};
-    const headers = writeHeaders(options, { 'content-type': contentTypeOf(absolute), ...preserved });
-    const source = fileSource(absolute, stats);
-    try {
-      return await sendObject(source, objectAt(target), headers, context);
-    } catch (error) {
-      context.signal.throwIfAborted();
-      if (isS3Error(error)) throw error;
-      // A changed file surfaces as a truncated request body; report the cause instead.
-      const change = await source.confirmUnchanged().catch((reason: unknown) => reason);
-      if (!(change instanceof FileChanged)) throw error;
-      if (attempt === READINGS_MAX) throw change;
-    }
-  }
-}
-
-/** Stores an empty directory as S3 consoles do: as an empty object whose key ends with a slash. */
-async function markFolder({ s3, bucket, key }: ObjectLocation, { signal }: TransferContext): Promise<string> {
-  return (await s3.put(bucket, key.endsWith('/') ? key : `${key}/`, new Uint8Array(0), { signal })).etag;
-}
-
-async function download(
-  from: ObjectLocation,
-  item: CopyItem,
-  path: string,
-  options: TransferOptions,
-  context: TransferContext,
-): Promise<void> {
-  const { s3, bucket, key, versionId } = from;
-  const attributes = options.isPreserving
-    ? (await s3.head(bucket, key, { versionId, signal: context.signal })).headers[ATTRIBUTES_HEADER]
-    : undefined;
-  const partSizeBytes = await uploadPartSize(from, item, context);
-  await receiveObject(objectSource(from, item), resolve(path), partSizeBytes, context, async (temporaryPath) => {
-    if (typeof attributes === 'string') await applyFileAttributes(temporaryPath, attributes);
-    else if (options.isPreserving) await utimes(temporaryPath, new Date(), item.modifiedMs / 1000);
-  });
-}
-
-/** The part size of a multipart object whose parts, but for the last, are equal; undefined when they are not, or unknown. */
-async function uploadPartSize(
-  from: ObjectLocation,
-  item: CopyItem,
-  context: TransferContext,
-): Promise<number | undefined> {
-  const count = Number(/-(\d+)$/.exec(item.etag)?.[1] ?? 0);
-  if (count === 0 || item.sizeBytes <= context.partSizeBytes) return undefined;
-  const { s3, bucket, key, versionId } = from;
-  const sizeOf = async (partNumber: number): Promise<number> => {
-    const head: ObjectHead = await s3.head(bucket, key, { versionId, partNumber, signal: context.signal });
-    return Number(head.headers['content-length'] ?? 0);
+  { onBytes = () => {}, requiresDigest = false }: TransferOptions = {},
+): Promise<Evidence<S>> {
+  const { sizeBytes } = source;
+  let movedBytes = 0;
+  const count = (bytes: number): void => {
+    movedBytes += bytes;
+    onBytes(bytes);
   };
   try {
-    const [first, last] = [await sizeOf(1), await sizeOf(count)];
-    const isUniform = first > 0 && last <= first && first * (count - 1) + last === item.sizeBytes;
-    return isUniform ? first : undefined;
-  } catch {
-    context.signal.throwIfAborted();
-    return undefined;
+    if ('copy' in sink) {
+      assert(sizeBytes !== undefined, 'a server copies only objects of known size');
+      return new Evidence(source, sizeBytes, undefined, [], await sink.copy(count));
+    }
+    const parts = await source.parts();
+    const verification = new Verification(source, parts, requiresDigest);
+    const isLimited = (context.uploadLimit ?? context.downloadLimit) !== undefined;
+    const isSmall = sizeBytes !== undefined && sizeBytes <= (isLimited ? 0 : SMALL_BYTES_MAX);
+    const move = { source, sink, verification, context, count };
+    const { segments, state } = await (isSmall && verification.units.length === 1
+      ? moveInMemory(move)
+      : moveInRanges(move, planRanges(move, parts)));
+    const total = segments.reduce((sum, segment) => sum + partSize(segment), 0);
+    return new Evidence(source, total, verification.stored, segments, state);
+  } catch (error) {
+    if (movedBytes !== 0) onBytes(-movedBytes);
+    if ('abort' in sink) await sink.abort(context.signal.aborted || isTransient(error));
+    throw error;
   }
 }
 
-/** Reuses the source's part size so that the copy gets the same ETag, which later shows that the two are equal. */
-async function relay(
-  from: ObjectLocation,
-  item: CopyItem,
-  target: ObjectLocation,
-  options: TransferOptions,
-  context: TransferContext,
-): Promise<string> {
-  const { s3, bucket, key, versionId } = from;
-  const head = await s3.head(bucket, key, { versionId, signal: context.signal });
-  const tags = options.tags ?? (tagCountOf(head) > 0 ? encodeTags(await s3.tagsOf(bucket, key, versionId)) : undefined);
-  const headers = writeHeaders({ ...options, tags }, metadataOf(head));
-  const partSizeBytes = (await uploadPartSize(from, item, { ...context, partSizeBytes: 0 })) ?? context.partSizeBytes;
-  return sendObject(objectSource(from, { ...head, sizeBytes: knownSize(head) }), target, headers, {
-    ...context,
-    partSizeBytes,
-  });
+/** The evidence for a copy that exists already. Undefined if its content differs. */
+export async function compareCopy<S extends Source>(
+  source: S,
+  copy: Source,
+  { partSizeBytes }: TransferContext,
+): Promise<Evidence<S> | undefined> {
+  const { sizeBytes } = source;
+  if (sizeBytes === undefined || sizeBytes !== copy.sizeBytes) return undefined;
+  const segments = await commonSegments(source, copy, planParts(sizeBytes, partSizeBytes));
+  return segments && new Evidence(source, sizeBytes, undefined, segments, copy.state);
 }
 
-async function copyFile(from: string, to: string, options: TransferOptions, context: TransferContext): Promise<void> {
-  const [source, path] = [resolve(from), resolve(to)];
-  const stats = await stat(source);
-  const present = await stat(path).catch(() => undefined);
-  if (present?.ino === stats.ino && present.dev === stats.dev) {
-    context.onBytes(Number(stats.size));
-    return;
-  }
-  // Read sequentially: a local disk gains nothing from ranges.
-  const whole = { ...context, isMultipartDisabled: true };
-  await receiveObject(fileSource(source, stats), path, undefined, whole, async (temporaryPath) => {
-    if (options.isPreserving) await applyFileAttributes(temporaryPath, fileAttributes(stats));
-  });
+interface Move {
+  readonly source: Source;
+  readonly sink: Sink;
+  readonly verification: Verification;
+  readonly context: TransferContext;
+  readonly count: (bytes: number) => void;
+}
+
+interface Moved {
+  readonly segments: readonly Segment[];
+  readonly state: string;
+}
+
+async function moveInMemory({ source, sink, verification, count }: Move): Promise<Moved> {
+  const bytes = await source.read();
+  const name = verification.stored?.name ?? 'crc32';
+  const segments = [{ first: 0, last: bytes.length - 1, name, hex: await digestOfBytes(name, bytes) }];
+  await verification.verify(segments);
+  const state = await sink.store(bytes);
+  count(bytes.length);
+  return { segments, state };
+}
+
+/** Several ranges are moved concurrently and can be resumed, but only if the result can still be verified. */
+function planRanges({ source, sink, verification, context }: Move, parts?: readonly PartRange[]): readonly PartRange[] {
+  const { sizeBytes } = source;
+  const whole = [{ number: 1, first: 0, last: (sizeBytes ?? Infinity) - 1 }];
+  if (sizeBytes === undefined || !source.hasRanges || !sink.takesRanges || context.isMultipartDisabled) return whole;
+  // A local disk gains nothing from ranges.
+  if (!source.isRemote && !sink.isRemote) return whole;
+  const isLarge = sizeBytes > context.partSizeBytes;
+  // An upload in the same parts gets the same ETag, which later shows that the two objects are equal.
+  const keepsParts = parts !== undefined && (isLarge || sink.isRemote) && sink.takesParts(parts);
+  const ranges = keepsParts ? parts : planParts(sizeBytes, choosePartSize(sizeBytes, context.partSizeBytes));
+  return verification.followsFrom(ranges) || sink.readBack !== undefined ? ranges : whole;
+}
+
+async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<Moved> {
+  const { source, sink, verification, context, count } = move;
+  const { signal, uploadLimit, downloadLimit } = context;
+  const isSingle = ranges.length === 1;
+  const resumed = await sink.begin(source, ranges);
+  const stored = isSingle || verification.followsFrom(ranges) ? verification.stored : undefined;
+  const options = {
+    digestName: stored?.name ?? (sink.needsMd5 ? 'md5' : 'crc32'),
+    // An object limits its own downloads.
+    limit: sink.isRemote ? uploadLimit : source.isRemote ? undefined : downloadLimit,
+    signal,
+    onBytes: count,
+    beforeEnd: isSingle ? (segments: readonly Segment[]) => verification.verify(segments) : undefined,
+  };
+  const segments = [...resumed.values()];
+  for (const segment of segments) count(partSize(segment));
+  const write = async (range: PartRange): Promise<void> => {
+    signal.throwIfAborted();
+    if (!isSingle && !source.hasRanges) throw new Repeatable(`The server of \`${source.name}\` ignores ranges.`);
+    const reader = new RangeReader(source, range, { ...options, segments: isSingle ? verification.units : [range] });
+    try {
+      await sink.write(range, reader);
+      segments.push(...(await reader.segments()));
+    } catch (error) {
+      throw reader.failure ?? error;
+    } finally {
+      reader.close();
+    }
+  };
+  const missing = ranges.filter(({ number }) => !resumed.has(number));
+  await forEachParallel(missing, context.partParallel, (range) => context.slots.run(() => write(range)));
+  segments.sort((a, b) => a.first - b.first);
+  if (!isSingle) await verification.verify(segments, sink.readBack);
+  return { segments, state: await sink.commit() };
 }

@@ -14,9 +14,9 @@ export function untilUnreachable(listener: TransferListener): TransferListener {
   let failures = 0;
   return {
     ...listener,
-    onDone: (item, state) => {
+    onDone: (item, evidence) => {
       failures = 0;
-      listener.onDone?.(item, state);
+      listener.onDone?.(item, evidence);
     },
     onFailed: (item, error) => {
       if (error instanceof ConnectionError) failures += 1;

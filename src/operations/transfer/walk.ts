@@ -9,10 +9,10 @@ import { compareKeys, UsageError } from '../../base/index.js';
 import { pages } from '../objects/list.js';
 import { pagesAhead } from '../objects/pages-ahead.js';
 import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../client/index.js';
-import { stateOf } from './byte-source.js';
-import { isPartial } from './local-target.js';
 import type { NameFilter } from './name-filter.js';
 import { lstatOf } from './quick-files.js';
+import { isTemporary } from './sink/temporary-files.js';
+import { stateOf } from './source/file-source.js';
 
 /** An entry under a local directory. Names are relative and slash-separated; directory names end with a slash. */
 export type WalkEntry = WalkedFile | WalkedFolder | Obstacle;
@@ -55,7 +55,10 @@ export class InvalidName extends Error {
 /** Only root can read this directory, which fsck keeps at the top of a volume. */
 export const LOST_AND_FOUND = 'lost+found/';
 
-export type DirectoryFilter = Pick<NameFilter, 'skipsDirectory'>;
+export interface DirectoryFilter extends Pick<NameFilter, 'skipsDirectory'> {
+  /** Receives the temporary files of downloads, which are never entries. */
+  readonly onTemporary?: ((path: string) => void) | undefined;
+}
 
 /**
  * Yields everything under `folder` in key order, with `prefix` before each name. Links to files count as files. Entries
@@ -67,7 +70,7 @@ export async function* walkTree(
   filter?: DirectoryFilter,
   prefix = '',
 ): AsyncGenerator<WalkEntry> {
-  const entries = await readEntries(folder);
+  const entries = await readEntries(folder, filter);
   if (prefix !== '') {
     const { mtimeMs } = await stat(folder);
     yield { kind: 'folder', name: prefix, modifiedMs: mtimeMs, isEmpty: entries.length === 0 };
@@ -95,7 +98,7 @@ interface DirectoryEntry {
   readonly isInvalid: boolean;
 }
 
-async function readEntries(folder: string): Promise<DirectoryEntry[]> {
+async function readEntries(folder: string, filter?: DirectoryFilter): Promise<DirectoryEntry[]> {
   const decoded = await readdir(folder, { withFileTypes: true });
   // U+FFFD is either part of a name or replaces invalid bytes.
   const isAmbiguous = decoded.some(({ name }) => name.includes('\uFFFD'));
@@ -104,7 +107,10 @@ async function readEntries(folder: string): Promise<DirectoryEntry[]> {
     const raw = entry.name;
     const isInvalid = typeof raw !== 'string' && !isUtf8(raw);
     const name = isInvalid ? escapeBytes(raw) : raw.toString();
-    if (isPartial(name)) continue;
+    if (isTemporary(name)) {
+      filter?.onTemporary?.(join(folder, name));
+      continue;
+    }
     const isFolder = entry.isDirectory();
     const leadsToFolder = entry.isSymbolicLink() && (await stat(join(folder, name)).catch(absent))?.isDirectory();
     entries.push({ name: isFolder || leadsToFolder === true ? `${name}/` : name, isFolder, isInvalid });

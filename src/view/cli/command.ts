@@ -12,7 +12,7 @@ import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
 import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
-import { Output } from '../output/output.js';
+import { completeWrites, Output } from '../output/output.js';
 import { terminalText } from '../output/printable.js';
 import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
 
@@ -300,6 +300,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   #watchProcess(): void {
     process.once('SIGINT', () => void this.#interrupted(EXIT.interrupted));
     process.once('SIGTERM', () => void this.#interrupted(EXIT.terminated));
+    completeWrites(process.stdout);
     // The framework's own listener would throw the error with a stack trace.
     process.stdout.removeAllListeners('error');
     process.stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -1,14 +1,16 @@
 /**
- * The base of `cp`, `mv`, `put`, `get` and `mirror`: flags, flag parsing and progress output.
+ * The base of the commands that move data: flags, flag parsing and progress output.
  */
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import type { Encryption } from '../../client/index.js';
 import {
+  chooseVersion,
   loadTransfers,
   parseCutoff,
   parseRewind,
   type CopyItem,
+  type ReadChoice,
   type RemovalOptions,
   type RunOptions,
   type TransferContext,
@@ -156,7 +158,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
   protected async context(
     flags: TransferFlags,
     parts: Partial<Pick<TransferContext, 'partSizeBytes' | 'partParallel'>> = {},
-  ): Promise<Omit<TransferContext, 'onBytes'>> {
+  ): Promise<TransferContext> {
     const { parseChecksum, parseRateLimit, transferContext } = await loadTransfers();
     return transferContext(this.session.aliases.dir, this.signal, {
       isMultipartDisabled: flags['disable-multipart'] ?? false,
@@ -165,6 +167,26 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       downloadLimit: parseRateLimit(flags['limit-download'], '--limit-download'),
       ...parts,
     });
+  }
+
+  /** Returns the function that passes the content of one argument of `cat` or `head` to `write`. */
+  protected async reader(
+    flags: TransferFlags & { readonly rewind?: string | undefined; readonly 'version-id'?: string | undefined },
+    choice: ReadChoice = {},
+  ): Promise<(argument: string, write: (chunk: Uint8Array) => Promise<void>) => Promise<void>> {
+    const { copyToStream } = await loadTransfers();
+    const context = await this.context(flags);
+    const rewindTo = flags.rewind === undefined ? undefined : parseRewind(flags.rewind, Date.now());
+    const version = { rewindTo, versionId: flags['version-id'], signal: this.signal };
+    return async (argument, write) => {
+      try {
+        const location = argument === '-' ? undefined : this.location(argument);
+        const versionId = location?.kind === 'remote' ? await chooseVersion(location, version) : undefined;
+        await copyToStream(location, { ...choice, versionId }, write, context);
+      } catch (error) {
+        throw new Failure(`Unable to read from \`${argument}\`.`, error);
+      }
+    };
   }
 
   /** Lets `task` finish its clean-up after Ctrl-C before the process ends. */
@@ -186,7 +208,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
   protected async copyAll(
     items: AsyncIterable<CopyItem>,
     options: RunOptions,
-    context: Omit<TransferContext, 'onBytes'>,
+    context: TransferContext,
     view: RunView,
   ): Promise<void> {
     const { runTransfers, ServerUnreachable, untilUnreachable } = await loadTransfers();
@@ -235,7 +257,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
               status: 'success',
               source,
               target,
-              size: item.sizeBytes,
+              size: item.sizeBytes ?? 0,
               totalCount: totals.itemCount,
               ...(view.isMirror ? { totalSize: totals.sizeBytes, eventTime: '', eventType: '' } : { totalSize: 0 }),
             },

@@ -1,8 +1,27 @@
 /** Buffered standard output, so that a listing of a million lines is not a million system calls. */
+import { writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { Writable } from 'node:stream';
 import { terminalText } from './printable.js';
 
 /** Characters buffered before a write. */
 const PIECE_CHARACTERS = 32 * 1024;
+
+/**
+ * Makes standard output write every byte or fail. If it is a file, Node.js ignores a short write, as on a full disk, and
+ * if it is a block device, it discards everything.
+ */
+export function completeWrites(stdout: Writable): void {
+  if (stdout instanceof Socket || !('fd' in stdout) || stdout.fd !== 1) return;
+  stdout._write = (chunk: Uint8Array, _encoding, done) => {
+    try {
+      writeFileSync(1, chunk);
+    } catch (error) {
+      return done(error as Error);
+    }
+    done();
+  };
+}
 
 export class Output {
   /** True if lines may contain the palette's colors. */

@@ -168,6 +168,7 @@ describe('contents are compared, not clocks', () => {
     const etag = 'a'.repeat(32);
     const encrypted = <T extends { headers: object }>(response: T): T => ({
       ...response,
+      etag,
       headers: { ...response.headers, 'x-amz-server-side-encryption': 'aws:kms' },
     });
     const kms = Object.assign(Object.create(s3) as S3, {
@@ -195,7 +196,7 @@ describe('contents are compared, not clocks', () => {
       folder('a'),
       folder('b'),
       path('memory'),
-      new AbortController().signal,
+      transferContext(path('config'), new AbortController().signal),
       (error) => expect.unreachable(error.message),
     ))
       found.push([first?.name, second?.name, code]);
@@ -390,7 +391,13 @@ describe('selection', () => {
     expect([report.passed.length, await keys()]).toEqual([2, ['f\uFFFD']]);
     const codes: number[] = [];
     const { signal } = new AbortController();
-    for await (const { code } of compareFolders(folder('src'), remote(), path('memory'), signal, () => codes.push(0)))
+    for await (const { code } of compareFolders(
+      folder('src'),
+      remote(),
+      path('memory'),
+      transferContext(path('config'), signal),
+      () => codes.push(0),
+    ))
       codes.push(code);
     expect(codes).toEqual([5, 5]);
   });
@@ -425,6 +432,29 @@ describe('watching', () => {
     stop.abort();
     await watching.catch(() => undefined);
     expect(report.copied).toHaveLength(1);
+  });
+
+  it('completes files that were being written, but overwrites nothing else without --overwrite', async () => {
+    for (const name of ['appended', 'edited', 'foreign']) file(`src/${name}`, 'begin');
+    await s3.put(bucket, 'foreign', Buffer.from('other'));
+    const [stop, report] = [new AbortController(), emptyReport()];
+    const watching = mirror(
+      folder('src'),
+      remote(),
+      { isOverwriting: false, signal: stop.signal },
+      report,
+      watchMirror,
+    );
+    await expect.poll(keys, WAIT).toEqual(['appended', 'edited', 'foreign']);
+    file('src/preallocated', '.....');
+    await expect.poll(keys, WAIT).toContain('preallocated');
+    for (const name of ['appended', 'foreign']) file(`src/${name}`, 'begin, end');
+    for (const name of ['edited', 'preallocated']) file(`src/${name}`, 'final');
+    await expect.poll(() => Promise.all(['appended', 'preallocated'].map(text)), WAIT).toEqual(['begin, end', 'final']);
+    await expect.poll(() => report.passed.length, WAIT).toBeGreaterThanOrEqual(3);
+    stop.abort();
+    await watching.catch(() => undefined);
+    expect([await text('edited'), await text('foreign')]).toEqual(['begin', 'other']);
   });
 });
 

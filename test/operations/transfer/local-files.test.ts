@@ -2,12 +2,13 @@ import { execFileSync, spawn } from 'node:child_process';
 import {
   appendFileSync,
   chmodSync,
-  existsSync,
   linkSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   readlinkSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -18,23 +19,33 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { fileSource, type ByteSource } from '../../../src/operations/transfer/byte-source.js';
-import { moveItem } from '../../../src/operations/transfer/move.js';
-import { receiveObject } from '../../../src/operations/transfer/receive.js';
-import { transferContext } from '../../../src/operations/transfer/run.js';
+import { copy, contextIn, local } from './copy.js';
 
 let root: string;
 beforeEach(() => (root = mkdtempSync(join(tmpdir(), 'mts-test-files-'))));
 afterEach(() => rmSync(root, { recursive: true }));
 const path = (name: string): string => join(root, name);
 
-function source(content: string, name = 'source'): ByteSource {
-  writeFileSync(path(name), content);
-  return fileSource(path(name), statSync(path(name), { bigint: true }));
+const MIB = 1024 * 1024;
+const read = (name: string): string => readFileSync(path(name), 'utf8');
+const temporaries = (): string[] => readdirSync(root).filter((name) => name.endsWith('.part.mts'));
+
+/** Copies the file `source` with this content to `name`. */
+function receive(content: string, name: string, choices: Parameters<typeof copy>[3] = {}): Promise<unknown> {
+  writeFileSync(path('source'), content);
+  return copy(local(path('source')), local(path(name)), contextIn(path('config')), choices);
 }
-const context = () => ({ ...transferContext(path('config'), new AbortController().signal), onBytes: () => {} });
-const receive = (content: string, name: string): Promise<void> =>
-  receiveObject(source(content), path(name), undefined, context(), () => Promise.resolve());
+
+/** Calls `change` during the first `count` reads of the source. */
+function during(change: () => void, count = 1): { onBytes: (bytes: number) => void } {
+  let [total, calls] = [0, 0];
+  return {
+    onBytes: (bytes) => {
+      if (total === 0 && calls++ < count) change();
+      total += bytes;
+    },
+  };
+}
 
 describe('the target of a download', () => {
   it('may have a name of 255 bytes', async () => {
@@ -77,46 +88,122 @@ describe('the target of a download', () => {
   });
 });
 
-describe('a file that changes while it is read', () => {
-  async function readWhile(change: () => void, size = 2 * 1024 * 1024): Promise<string> {
-    const file = source('a'.repeat(size));
-    let all = '';
-    for await (const chunk of await file.open({ first: 0, last: size - 1 }, new AbortController().signal)) {
-      if (all === '') change();
-      all += Buffer.from(chunk).toString();
-    }
-    return all;
-  }
+describe('temporary files', () => {
+  const OLD = 'a'.repeat(2 * MIB);
 
-  it('is not accepted as complete, whatever its timestamps', async () => {
-    const at = new Date(1e12);
-    const change = (): void => {
-      writeFileSync(path('source'), 'b'.repeat(2 * 1024 * 1024));
-      utimesSync(path('source'), at, at);
-    };
-    await expect(readWhile(change)).rejects.toThrow(/changed while it was being read/);
-    await expect(readWhile(() => writeFileSync(path('source'), 'short'))).rejects.toThrow(/changed while/);
+  it('are restored if another process removes them', async () => {
+    await receive(
+      OLD,
+      'copy',
+      during(() => rmSync(path(temporaries()[0]!))),
+    );
+    expect([read('copy') === OLD, temporaries()]).toEqual([true, []]);
   });
 
-  it('is copied in its original state if it was only appended to or renamed', async () => {
-    expect(await readWhile(() => appendFileSync(path('source'), 'more'))).toBe('a'.repeat(2 * 1024 * 1024));
-    expect(await readWhile(() => linkSync(path('source'), path('other')))).toHaveLength(2 * 1024 * 1024);
-    expect(existsSync(path('other'))).toBe(true);
+  it('are no more readable than the file that they replace', async () => {
+    writeFileSync(path('secret'), 'old', { mode: 0o600 });
+    const modes: number[] = [];
+    await receive(
+      OLD,
+      'secret',
+      during(() => modes.push(statSync(path(temporaries()[0]!)).mode & 0o777)),
+    );
+    expect(modes).toEqual([0o600]);
+  });
+
+  it('do not replace a file that appears meanwhile, if existing ones are kept', async () => {
+    const choices = { keepsExisting: true, isMove: true, ...during(() => writeFileSync(path('copy'), 'other')) };
+    expect(await receive(OLD, 'copy', choices)).toBeUndefined();
+    expect([read('copy'), read('source') === OLD, temporaries()]).toEqual(['other', true, []]);
+  });
+
+  it('of other runs are removed unless they are in use or can be resumed', async () => {
+    let own = '';
+    await receive(
+      OLD,
+      'copy',
+      during(() => ([own = ''] = temporaries())),
+    );
+    const [, target, namespace] = /^\.(\w+)\.(\w+)-/.exec(own) ?? [];
+    const [other, container, ended] = ['0'.repeat(16), '0'.repeat(12), 2 ** 22 + 1];
+    const kept = [
+      `.${target}.${namespace}-${process.ppid}-00000000-1.part.mts`,
+      `.${other}.${namespace}-${ended}-00000000-1r.part.mts`,
+      `.${other}.${container}-1-00000000-1.part.mts`,
+      '.notes.part.mts',
+    ];
+    const removed = [
+      `.${target}.${namespace}-${ended}-00000000-1r.part.mts`,
+      `.${target}.${container}-1-00000000-1.part.mts`,
+      `.${target}.part.mts`,
+      `.${other}.${namespace}-${ended}-00000000-1.part.mts`,
+    ];
+    mkdirSync(path('used'));
+    for (const name of [...kept, ...removed]) writeFileSync(path(`used/${name}`), '');
+    await receive('new', 'used/copy');
+    expect(readdirSync(path('used')).sort()).toEqual([...kept, 'copy'].sort());
   });
 });
 
-it('a move keeps a source that grew after it was read', async () => {
-  writeFileSync(path('log'), 'old');
-  const [from, to] = [
-    { kind: 'local', text: path('log') },
-    { kind: 'local', text: path('copy') },
-  ] as const;
-  const item = { source: from, target: to, sizeBytes: 3, modifiedMs: 0, etag: '' };
-  const move = moveItem(item, context().signal, () => {
-    writeFileSync(to.text, 'old');
-    appendFileSync(from.text, ' and new');
-    return Promise.resolve('');
+describe('a file that changes while it is read', () => {
+  const [OLD, NEW] = ['a'.repeat(2 * MIB), 'b'.repeat(2 * MIB)];
+  const rewrite = (content: string): void => {
+    const { mtime } = statSync(path('source'));
+    writeFileSync(path('source'), content);
+    utimesSync(path('source'), mtime, mtime);
+  };
+
+  it.each([
+    ['of the same length', NEW],
+    ['shorter', 'short'],
+    ['longer', `${NEW}more`],
+    ['longer with the same beginning', `${OLD}more`],
+  ])('is read again if it becomes %s, whatever its timestamps', async (_, content) => {
+    await receive(
+      OLD,
+      'copy',
+      during(() => rewrite(content)),
+    );
+    expect(read('copy') === content).toBe(true);
   });
-  await expect(move).rejects.toThrow('changed while it was copied');
-  expect(readFileSync(from.text, 'utf8')).toBe('old and new');
+
+  it('is reported if it keeps changing', async () => {
+    let count = 0;
+    const choices = during(() => rewrite(String(++count).repeat(2 * MIB + count)), Infinity);
+    await expect(receive(OLD, 'copy', choices)).rejects.toThrow('changed while it was being read');
+    expect(readdirSync(root)).toEqual(['source']);
+  });
+
+  it('is copied as it was when it was opened if it keeps being appended to', async () => {
+    await receive(
+      OLD,
+      'copy',
+      during(() => appendFileSync(path('source'), 'more'), Infinity),
+    );
+    expect(read('copy') === `${OLD}more`).toBe(true);
+  });
+
+  it.each([
+    ['linked', () => linkSync(path('source'), path('other'))],
+    ['replaced', () => renameSync(path('next'), path('source'))],
+  ])('is copied in its original state if it is %s', async (_, change) => {
+    writeFileSync(path('next'), `${NEW}more`);
+    await receive(OLD, 'copy', during(change));
+    expect(read('copy') === OLD).toBe(true);
+  });
+
+  it.each([
+    ['keeps growing', () => appendFileSync(path('source'), 'more')],
+    ['is replaced', () => renameSync(path('next'), path('source'))],
+  ])('is not removed by a move if it %s', async (_, change) => {
+    writeFileSync(path('next'), NEW);
+    const move = receive(OLD, 'copy', { isMove: true, ...during(change, Infinity) });
+    await expect(move).rejects.toThrow('changed while it was copied');
+    expect(read('source')).not.toBe(read('copy'));
+  });
+
+  it('is skipped if it is then no longer of the selected age', async () => {
+    const choices = { isMove: true, planned: { modifiedMs: 1, ages: { beforeMs: 5000 } } };
+    expect([await receive(OLD, 'copy', choices), readdirSync(root)]).toEqual([undefined, ['source']]);
+  });
 });

@@ -1,12 +1,16 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import {
+  close,
+  datasync,
+  fstat,
   lstatIfPresent,
   mkdirAll,
-  readStart,
+  open,
+  readAt,
   rename,
   stat,
-  writeSynced,
+  write,
 } from '../../../src/operations/transfer/quick-files.js';
 import { temporaryFolder } from '../../e2e/server-process.js';
 
@@ -22,10 +26,14 @@ it.each([
     const folder = join(String(root), 'a', String(index));
     const [before, after] = [join(folder, 'before'), join(folder, 'after')];
     await mkdirAll(folder);
-    await writeSynced(before, Buffer.from('content'));
+    const fd = await open(before, 'wx+');
+    await write(fd, Buffer.from('content'));
+    await datasync(fd);
     await rename(before, after);
     expect([await lstatIfPresent(before), (await stat(after)).size]).toEqual([undefined, 7n]);
-    expect([String(await readStart(after, 4)), String(await readStart(after, 100))]).toEqual(['cont', 'content']);
-    await expect(readStart(before, 1)).rejects.toMatchObject({ code: 'ENOENT', path: before });
+    expect([String(await readAt(fd, 0, 4)), String(await readAt(fd, 3, 100))]).toEqual(['cont', 'tent']);
+    expect((await fstat(fd)).size).toBe(7n);
+    await close(fd);
+    await expect(open(before, 'r')).rejects.toMatchObject({ code: 'ENOENT', path: before });
   }
 });

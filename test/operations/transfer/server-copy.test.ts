@@ -1,35 +1,27 @@
 import { expect, test } from 'vitest';
-import { Slots } from '../../../src/base/index.js';
-import { RETRY_DEFAULT } from '../../../src/client/index.js';
-import type { TransferContext } from '../../../src/operations/transfer/send.js';
-import { copyOnServer } from '../../../src/operations/transfer/server-copy.js';
+import { ServerCopy } from '../../../src/operations/transfer/sink/server-copy.js';
+import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
 import { answer, withServer } from '../../client/fake-server.js';
+import { temporaryFolder } from '../../e2e/server-process.js';
+import { contextIn } from './copy.js';
 
 const refused = answer(412);
-const head = (etag: string) => answer(200, '', { etag: `"${etag}"` });
+const head = (etag: string) =>
+  answer(200, '', { etag: `"${etag}"`, 'content-length': '1', 'last-modified': new Date(0).toUTCString() });
 const copied = answer(200, '<CopyObjectResult><ETag>"copy"</ETag></CopyObjectResult>');
 
 test.each([
   ['is repeated if the source is unchanged', [refused, head('a-2'), copied, head('a-2')], 'copy'],
-  ['fails if the source has changed', [refused, head('b')], 'PreconditionFailed'],
-  ['fails if the source changes meanwhile', [refused, head('a-2'), copied, head('b')], 'PreconditionFailed'],
+  ['fails if the source has changed', [refused, head('b')], 'SourceChanged'],
+  ['fails if the source changes meanwhile', [refused, head('a-2'), copied, head('b')], 'SourceChanged'],
 ])('a copy whose condition is refused %s', async (_title, replies, expected) => {
+  using config = temporaryFolder('server-copy');
   await withServer(replies, async (s3, asked) => {
-    const { signal } = new AbortController();
-    const context: Partial<TransferContext> = {
-      signal,
-      slots: new Slots(1),
-      retry: RETRY_DEFAULT,
-      onBytes: () => undefined,
-    };
-    const outcome = await copyOnServer(
-      { s3, bucket: 'files', key: 'source' },
-      { etag: 'a-2', sizeBytes: 1 },
-      { s3, bucket: 'files', key: 'target' },
-      { metadata: {} },
-      context as TransferContext,
-    ).catch((error: { code: string }) => error.code);
-    expect(outcome).toBe(expected);
+    const context = contextIn(String(config));
+    const state = { etag: 'a-2', sizeBytes: 1, modifiedMs: 0 };
+    const source = new ObjectSource({ s3, bucket: 'files', key: 'source' }, state, context);
+    const sink = new ServerCopy(source, { s3, bucket: 'files', key: 'target' }, { metadata: {} }, context);
+    expect(await sink.copy(() => {}).catch((error: Error) => error.name)).toBe(expected);
     expect(asked).toHaveLength(replies.length);
   });
 });

@@ -1,17 +1,14 @@
 /** Transfers with a server that states digests as the test says, and may corrupt what it sends. */
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
 import { crc, type CrcName } from '../../../src/hash/index.js';
-import { fileSource, objectSource } from '../../../src/operations/transfer/byte-source.js';
-import { receiveObject } from '../../../src/operations/transfer/receive.js';
-import { transferContext } from '../../../src/operations/transfer/run.js';
-import { sendObject } from '../../../src/operations/transfer/send.js';
 import { withServer, type Reply } from '../../client/fake-server.js';
+import { contextIn, copy, local, remote } from './copy.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(2 * MIB + 12_345);
@@ -29,7 +26,7 @@ interface Download {
   readonly etag?: string;
   readonly checksums?: Record<string, string>;
   readonly isRanged: boolean;
-  /** How many responses with the first byte have it changed. */
+  /** How many responses that begin in the first part have their first byte changed. */
   readonly corruptCount?: number;
   readonly rejectsChecksumMode?: boolean;
 }
@@ -42,25 +39,28 @@ async function download(options: Download): Promise<number> {
   const path = join(root, `file-${serial++}`);
   let corruptLeft = options.corruptCount ?? 0;
   let gets = 0;
-  const reply: Reply = ({ method, headers }, response) => {
+  const reply: Reply = ({ method, url, headers }, response) => {
     const wantsChecksums = headers['x-amz-checksum-mode'] === 'ENABLED';
     if (wantsChecksums && options.rejectsChecksumMode === true) return void response.writeHead(501).end();
-    const [first = 0, last = DATA.length - 1] = headers.range?.match(/\d+/g)?.map(Number) ?? [];
+    const part = Number(/partNumber=(\d+)/.exec(url)?.[1] ?? 0);
+    const range = part === 0 ? headers.range?.match(/\d+/g)?.map(Number) : [(part - 1) * MIB, part * MIB - 1];
+    const [first = 0, last = DATA.length - 1] = range ?? [];
     const body = Buffer.from(DATA.subarray(first, last + 1));
     if (method === 'GET') gets++;
-    if (method === 'GET' && first === 0 && corruptLeft-- > 0) body[0]! ^= 1;
-    const stated = wantsChecksums && headers.range === undefined ? checksums : {};
-    response.writeHead(headers.range === undefined ? 200 : 206, { etag, 'content-length': body.length, ...stated });
+    if (method === 'GET' && (first === 0 || corruptLeft === Infinity) && corruptLeft-- > 0) body[0]! ^= 1;
+    response.writeHead(range === undefined ? 200 : 206, {
+      etag,
+      'last-modified': new Date(0).toUTCString(),
+      'content-length': body.length,
+      ...(range && { 'content-range': `bytes ${first}-${first + body.length - 1}/${DATA.length}` }),
+      ...(wantsChecksums && range === undefined && checksums),
+    });
     response.end(body);
   };
   await withServer([reply], async (s3) => {
-    const context = {
-      ...transferContext(join(root, 'config'), new AbortController().signal, { isMultipartDisabled: !isRanged }),
-      retry: { attempts: 2, firstMs: 1, maxMs: 1 },
-      onBytes: () => {},
-    };
-    const source = objectSource({ s3, bucket: 'bucket', key: 'key' }, { sizeBytes: DATA.length, etag });
-    await receiveObject(source, path, MIB, context, () => Promise.resolve()).catch((error: unknown) => {
+    const context = contextIn(join(root, 'config'), { isMultipartDisabled: !isRanged, partSizeBytes: MIB });
+    const planned = { sizeBytes: DATA.length, etag };
+    await copy(remote(s3, 'key'), local(path), context, { planned }).catch((error: unknown) => {
       expect(existsSync(path)).toBe(false);
       throw error;
     });
@@ -77,6 +77,7 @@ describe.each([
     const checksums = { [`x-amz-checksum-${name}`]: digest(name, DATA).toString('base64') };
     // A wrong ETag would cause a second download.
     expect(await download({ isRanged, checksums, etag: '0'.repeat(32) })).toBe(gets);
+    expect(await download({ isRanged, checksums, corruptCount: 1 })).toBe(2 * gets);
     await expect(download({ isRanged, checksums, corruptCount: Infinity })).rejects.toThrow(
       `does not match its ${name.toUpperCase()} checksum`,
     );
@@ -84,21 +85,21 @@ describe.each([
 
   it('is verified by its ETag if the server rejects requests for checksums', async () => {
     expect(await download({ isRanged, rejectsChecksumMode: true })).toBe(gets);
-    const corrupted = download({ isRanged, rejectsChecksumMode: true, corruptCount: 1 });
-    if (isRanged) await expect(corrupted).rejects.toThrow('does not match its ETag');
-    else expect(await corrupted).toBe(3);
+    expect(await download({ isRanged, rejectsChecksumMode: true, corruptCount: 1 })).toBeGreaterThan(2 * gets);
   });
 
-  it('does not mistake a composite checksum without a part count for that of the whole object', async () => {
-    const checksums = { 'x-amz-checksum-crc32': composite('crc32').toString('base64') };
-    expect(await download({ isRanged, checksums, etag: `${MD5}-3` })).toBe(gets);
+  it('is read twice if its ETag only looks like an MD5, and fails if every response is corrupted', async () => {
+    expect(await download({ isRanged, etag: '0'.repeat(32) })).toBe(3 * gets);
+    await expect(download({ isRanged, corruptCount: Infinity })).rejects.toThrow('differs between attempts');
   });
-});
 
-describe('a download of a multipart object', () => {
   it.each([
     ['composite ETag', { etag: `${composite('md5').toString('hex')}-3` }],
     ['composite checksum', { checksums: { 'x-amz-checksum-sha256': `${composite('sha256').toString('base64')}-3` } }],
+    [
+      'composite checksum without a part count',
+      { checksums: { 'x-amz-checksum-crc32': composite('crc32').toString('base64') } },
+    ],
     [
       'full-object checksum',
       {
@@ -108,10 +109,10 @@ describe('a download of a multipart object', () => {
         },
       },
     ],
-  ])('is verified by its %s', async (_, stated) => {
-    const options = { isRanged: true, etag: `${MD5}-3`, ...stated };
-    expect(await download(options)).toBe(3);
-    await expect(download({ ...options, corruptCount: 1 })).rejects.toThrow('does not match');
+  ])('of a multipart object is verified by its %s', async (_, stated) => {
+    const options = { isRanged, etag: `${MD5}-3`, ...stated };
+    expect(await download(options)).toBe(gets);
+    await expect(download({ ...options, corruptCount: Infinity })).rejects.toThrow('does not match');
   });
 });
 
@@ -132,13 +133,7 @@ describe('an upload over HTTP whose ETag is not its MD5', () => {
     };
     await withServer([reply], async (s3) => {
       await s3.headBucket('bucket');
-      const context = { ...transferContext(join(root, 'config'), new AbortController().signal), onBytes: () => {} };
-      await sendObject(
-        fileSource(path, statSync(path, { bigint: true })),
-        { s3, bucket: 'bucket', key: 'key' },
-        {},
-        context,
-      );
+      await copy(local(path), remote(s3, 'key'), contextIn(join(root, 'config')));
     });
     expect(withMd5).toEqual(expected);
   });

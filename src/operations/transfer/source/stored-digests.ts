@@ -1,7 +1,7 @@
 /** The digests that a server holds for an object, by which a download is verified. */
 import type { IncomingHttpHeaders } from 'node:http';
-import { isEtagMd5 } from '../../client/index.js';
-import type { DigestName } from '../../hash/index.js';
+import { isEtagMd5 } from '../../../client/index.js';
+import type { DigestName } from '../../../hash/index.js';
 
 export interface StoredDigest {
   readonly name: DigestName;

@@ -1,6 +1,7 @@
 /** Reads a range of a file into reused buffers. A new buffer for each chunk would cost page faults and full collections. */
-import { open } from 'node:fs/promises';
-import type { ByteRange } from './parts.js';
+import { read } from 'node:fs';
+import { promisify } from 'node:util';
+import type { ByteRange } from '../parts.js';
 
 /** The size of a signed chunk of a fast upload, which is then sent without a copy. */
 const CHUNK_BYTES = 512 * 1024;
@@ -9,30 +10,29 @@ const CHUNK_BYTES = 512 * 1024;
 const spare: Buffer[] = [];
 
 /** Reads one chunk ahead. Each chunk is valid until the next is requested. Ends early if the file is shorter. */
-export async function* fileChunks(path: string, { first, last }: ByteRange): AsyncGenerator<Uint8Array> {
+export async function* fileChunks(fd: number, { first, last }: ByteRange): AsyncGenerator<Uint8Array> {
   if (last < first) return;
-  const file = await open(path, 'r');
   const memory = spare.pop() ?? Buffer.allocUnsafeSlow(2 * CHUNK_BYTES);
   let [current, ahead] = [memory.subarray(0, CHUNK_BYTES), memory.subarray(CHUNK_BYTES)];
   let position = first;
   const readAhead = (): Promise<{ readonly bytesRead: number }> => {
-    const read = file.read(ahead, 0, Math.min(CHUNK_BYTES, last + 1 - position), position);
+    const result = promisify(read)(fd, ahead, 0, Math.min(CHUNK_BYTES, last + 1 - position), position);
     // Its failure is thrown when the chunk is requested.
-    read.catch(() => undefined);
-    return read;
+    result.catch(() => undefined);
+    return result;
   };
+  let reading = readAhead();
   try {
-    for (let read = readAhead(); position <= last;) {
-      const { bytesRead } = await read;
+    while (position <= last) {
+      const { bytesRead } = await reading;
       if (bytesRead === 0) return;
       position += bytesRead;
       [current, ahead] = [ahead, current];
-      if (position <= last) read = readAhead();
+      if (position <= last) reading = readAhead();
       yield current.subarray(0, bytesRead);
     }
   } finally {
-    // Waits for a pending read.
-    await file.close();
+    await Promise.allSettled([reading]);
     spare.push(memory);
   }
 }

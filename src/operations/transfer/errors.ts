@@ -1,0 +1,33 @@
+/** The failures of a transfer that are not those of a request or a system call. */
+
+/** Nothing was committed, and the transfer may succeed with a new snapshot of its source. */
+export class Repeatable extends Error {
+  override readonly name: string = 'Repeatable';
+}
+
+/** The source is no longer in the state of the snapshot. */
+export class SourceChanged extends Repeatable {
+  override readonly name = 'SourceChanged';
+
+  constructor(source: string) {
+    super(`\`${source}\` changed while it was being read. Run the command again when it is no longer being modified.`);
+  }
+}
+
+/** The data does not have the length or the digest that its source states. */
+export class Mismatch extends Repeatable {
+  override readonly name = 'Mismatch';
+
+  constructor(source: string, problem: string) {
+    super(`The data received for \`${source}\` ${problem}. Check for a proxy that alters responses.`);
+  }
+}
+
+/** The target must not be overwritten, and was created after the transfer began. */
+export class TargetExists extends Error {
+  override readonly name = 'TargetExists';
+
+  constructor(target: string) {
+    super(`\`${target}\` exists.`);
+  }
+}

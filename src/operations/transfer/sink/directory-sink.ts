@@ -1,0 +1,14 @@
+/** Creates the directory that an empty object or directory stands for. */
+import { mkdir } from 'node:fs/promises';
+import { StreamSink } from './stream-sink.js';
+
+export class DirectorySink extends StreamSink {
+  constructor(private readonly path: string) {
+    super(() => Promise.reject(new Error(`\`${path}\` is a directory, but its source is not empty.`)));
+  }
+
+  override async commit(): Promise<string> {
+    await mkdir(this.path, { recursive: true });
+    return '';
+  }
+}
