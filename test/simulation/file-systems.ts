@@ -33,9 +33,10 @@ export class FileSystems {
 
   /** The disk that a path is on, and the path below its root. */
   locate(path: string): { readonly disk: Disk; readonly names: string[] } | undefined {
-    const [node, drive, ...names] = path.slice(MOUNTS.length).split('/');
-    const disk = this.disks.get(`${MOUNTS}${node}/${drive ?? ''}`);
-    return disk && { disk, names: names.filter((name) => name !== '') };
+    const end = path.indexOf('/', path.indexOf('/', MOUNTS.length) + 1);
+    const disk = this.disks.get(end < 0 ? path : path.slice(0, end));
+    const names = end < 0 ? [] : path.slice(end + 1).split('/');
+    return disk && { disk, names: names.includes('') ? names.filter((name) => name !== '') : names };
   }
 
   open(disk: Disk, inode: Inode): number {

@@ -27,6 +27,7 @@ export interface Scheduled {
 
 /** Taken before anybody can replace them. */
 const realSetImmediate = setImmediate;
+const EVENTS_PER_TURN = 256;
 
 /** 2026-01-01T00:00:00Z. */
 export const EPOCH_MS = 1_767_225_600_000;
@@ -111,13 +112,36 @@ export class World {
   }
 
   /** Goes on until the condition is met, the time is over, or (unless it is endless) nothing is left to happen. True where it is met. */
-  async run(isDone: () => boolean, limitMs: number, { isEndless = false } = {}): Promise<boolean> {
+  run(isDone: () => boolean, limitMs: number, { isEndless = false } = {}): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      let isOver = false;
+      let turnsLeft = 0;
+      // Node.js runs all promises between two immediates, also within one turn of its event loop, which is cheaper.
+      const turn = (): void => {
+        if (isOver) return;
+        try {
+          const result = this.#step(isDone, limitMs, isEndless);
+          isOver = result !== undefined;
+          if (result !== undefined) resolve(result);
+          else if (--turnsLeft === 0) plan();
+        } catch (error) {
+          isOver = true;
+          reject(error instanceof Error ? error : new Error(String(error)));
+        }
+      };
+      const plan = (): void => {
+        for (; turnsLeft < EVENTS_PER_TURN; turnsLeft++) realSetImmediate(turn);
+      };
+      plan();
+    });
+  }
+
+  /** Runs the next event. Returns the result of `run` if that ends instead. */
+  #step(isDone: () => boolean, limitMs: number, isEndless: boolean): boolean | undefined {
+    this.current = undefined;
     while (!isDone()) {
       const next = this.#queue[0];
-      if (next === undefined && isEndless) {
-        await new Promise((resolve) => realSetImmediate(resolve));
-        continue;
-      }
+      if (next === undefined && isEndless) return undefined;
       if (next === undefined || next.atMs > limitMs) return false;
       this.#pop();
       const { incarnation } = next;
@@ -131,9 +155,7 @@ export class World {
       this.#mix(next.label);
       this.current = incarnation;
       next.run();
-      // All promises that this settles, and those that they settle.
-      await new Promise((resolve) => realSetImmediate(resolve));
-      this.current = undefined;
+      return undefined;
     }
     return true;
   }
