@@ -1,38 +1,39 @@
 /** The decisions that one admin call depends on. They are made again whenever the call is about to have an effect. */
-import { S3Error, type SignedRequest } from '../s3/index.js';
+import { denial, type S3Error, type SignedRequest } from '../s3/index.js';
 import type { AuthorizeOptions } from './context.js';
 
 /** How soon a call that is waiting notices a revocation. */
 const CHECK_MS = 1000;
 
 export class CallAuthorization {
-  readonly #granted: (() => boolean)[] = [];
+  /** Each returns the error if what was demanded is no longer granted. */
+  readonly #demands: (() => S3Error | undefined)[] = [];
 
   /** @param resource the bucket or KMS key that the actions apply to */
   constructor(
     private readonly signed: SignedRequest,
-    private readonly family: string,
+    private readonly family: 'admin' | 'kms',
     private readonly resource: string | undefined,
   ) {}
 
   demand(actions: readonly string[], { unlessDenied = false, details }: AuthorizeOptions = {}): void {
     const wanted = { details, ...(this.resource !== undefined && { bucket: this.resource }) };
-    this.#require(() => this.#isGranted(actions, unlessDenied, wanted));
+    this.#require(() => this.#refusal(actions, unlessDenied, wanted));
   }
 
   demandForKeysOf(user: string | undefined, action: string): void {
     const { signed } = this;
-    this.#require(
-      () =>
-        (user === signed.who.user && signed.mayManageOwnKeys(`admin:${action}`)) ||
-        this.#isGranted([action], false, {}),
+    this.#require(() =>
+      user === signed.who.user && signed.mayManageOwnKeys(`admin:${action}`)
+        ? undefined
+        : this.#refusal([action], false, {}),
     );
   }
 
   /** Throws unless the credentials are still valid and everything that was demanded is still granted. */
   confirm(): void {
     this.signed.refresh();
-    if (!this.#granted.every((isGranted) => isGranted())) throw new S3Error('AccessDenied');
+    for (const refusal of this.#demands) throwIf(refusal());
   }
 
   /** Calls `onRevoked` soon after `confirm` begins to fail. Returns the function that stops watching. */
@@ -47,17 +48,27 @@ export class CallAuthorization {
     return () => clearInterval(timer);
   }
 
-  #isGranted(
+  #refusal(
     actions: readonly string[],
     unlessDenied: boolean,
-    wanted: Parameters<SignedRequest['decide']>[1],
-  ): boolean {
-    const decisions = actions.map((action) => this.signed.decide(`${this.family}:${action}`, wanted));
-    return unlessDenied ? !decisions.includes('denied') : decisions.includes('allowed');
+    wanted: Parameters<SignedRequest['evaluate']>[1],
+  ): S3Error | undefined {
+    const results = actions.map((name) => {
+      const action = `${this.family}:${name}` as const;
+      return { action, ...this.signed.evaluate(action, wanted) };
+    });
+    if (!unlessDenied && results.some(({ decision }) => decision === 'allowed')) return undefined;
+    const refused = results.find(({ decision }) => decision === 'denied');
+    const shown = unlessDenied ? refused : (refused ?? results[0] ?? { action: 'The call', decision: 'open' });
+    return shown && denial(shown, shown.action, wanted?.bucket);
   }
 
-  #require(isGranted: () => boolean): void {
-    if (!isGranted()) throw new S3Error('AccessDenied');
-    this.#granted.push(isGranted);
+  #require(refusal: () => S3Error | undefined): void {
+    throwIf(refusal());
+    this.#demands.push(refusal);
   }
+}
+
+function throwIf(error: S3Error | undefined): void {
+  if (error !== undefined) throw error;
 }

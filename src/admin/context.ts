@@ -6,10 +6,10 @@ import type { Deployment, DriveStatus, Locker } from '../cluster/index.js';
 import type { StoredSettings } from '../config/index.js';
 import type { Kms } from '../content/index.js';
 import type { EventDispatcher } from '../events/index.js';
-import type { Authority, Changes, Requester, RootUser } from '../iam/index.js';
+import type { Authority, Changes, Requester, RootUser, AccessResult } from '../iam/index.js';
 import type { Jobs } from '../jobs/index.js';
 import type { Replication } from '../replication/index.js';
-import type { Query, RequestDetails } from '../s3/index.js';
+import type { AccessStore, Permission, Query, RequestDetails, ServerAction } from '../s3/index.js';
 import type { Sites } from '../sites/index.js';
 import type { Healing, ObjectStore, Pools } from '../store/index.js';
 import type { ClusterTiers } from '../tiers/index.js';
@@ -49,7 +49,7 @@ export interface AdminContext {
   readonly health: NodeHealth;
   readonly deployment: Deployment;
   readonly locker: Locker;
-  readonly store: Pick<ObjectStore, 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
+  readonly store: AccessStore & Pick<ObjectStore, 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
   readonly kms: Kms | undefined;
   /** The targets that bucket notification rules may use. */
   readonly events: Pick<EventDispatcher, 'targets'>;
@@ -109,10 +109,11 @@ export interface AdminRequest {
    * no policy, but a Deny, a disabled user or credentials with a narrower policy rule it out.
    */
   demandForKeysOf(user: string | undefined, action: string): void;
-  /** True if a bucket-level action such as `s3:ListBucket` is allowed. */
-  readonly may: (action: string, bucket: string) => boolean;
-  /** True if a policy explicitly denies an action such as `s3:DeleteBucket`. */
-  readonly isDenied: (action: string, bucket: string) => boolean;
+  /** True if an action is allowed on a bucket or KMS key, or with an empty name on the server. */
+  readonly may: (action: ServerAction, resource: string) => boolean;
+  readonly evaluate: (action: ServerAction, resource: string) => AccessResult;
+  /** The S3 API's own decisions, for the operations that a call stands for. */
+  readonly permission: Permission;
   /** Throws unless the credentials are still valid and all that was demanded is still granted. Call it after a long wait. */
   confirm(): void;
   /** Aborted when the client hangs up or its access is revoked. */

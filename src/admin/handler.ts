@@ -9,7 +9,15 @@ import { isStorageError } from '../base/index.js';
 import { auditRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
-import { abortedOnHangUp, createAuthenticator, decodeComponent, parseTarget, S3Error } from '../s3/index.js';
+import {
+  abortedOnHangUp,
+  Access,
+  createAuthenticator,
+  decodeComponent,
+  parseTarget,
+  recordedText,
+  S3Error,
+} from '../s3/index.js';
 import { CallAuthorization } from './authorization.js';
 import type { AdminResponse, AdminRequest, AdminContext } from './context.js';
 import { AdminError, describeError } from './errors.js';
@@ -106,13 +114,14 @@ class AdminApi {
     if (context.tracer.wants('request')) this.#record(name, exchange, durationMs, failure);
     if (!context.tracer.wants('internal')) return;
     const path = (message.url ?? '').split('?')[0] ?? '';
+    const error = recordedText(failure);
     context.tracer.publish({
       kind: 'internal',
       name: `admin.${name}`,
       startedMs: context.clock.now() - durationMs,
       durationMs,
       path,
-      ...(failure instanceof Error && { error: failure.message }),
+      ...(error !== undefined && { error }),
     });
   }
 
@@ -133,7 +142,7 @@ class AdminApi {
       startedMs,
       durationMs,
       firstByteMs: undefined,
-      error: failure instanceof Error ? failure.message : undefined,
+      error: recordedText(failure),
     });
     tracer.publish({ kind: 'request', name, startedMs, durationMs, path: '', record });
   }
@@ -170,6 +179,7 @@ class AdminApi {
             'close',
             authorization.watch((reason) => ended.abort(reason)),
           );
+        const access = new Access(context.authority, context.store, context.clock);
         const request: AdminRequest = {
           message,
           method,
@@ -182,8 +192,11 @@ class AdminApi {
           demand: (actions, options) => authorization.demand(actions, options),
           demandForKeysOf: (user, action) => authorization.demandForKeysOf(user, action),
           confirm,
-          isDenied: (action, bucket) => signed.decide(action, { bucket }) === 'denied',
-          may: (action, bucket) => signed.decide(action, { bucket }) === 'allowed',
+          evaluate: (action, bucket) => signed.evaluate(action, { bucket }),
+          may: (action, bucket) => signed.evaluate(action, { bucket }).decision === 'allowed',
+          get permission() {
+            return access.of({ message, method, target }, undefined, signed.who);
+          },
           signal: AbortSignal.any([ended.signal, this.#options.closing]),
           async body(sizeMax) {
             const bytes = await signed.body.readAll(sizeMax);

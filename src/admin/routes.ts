@@ -55,6 +55,8 @@ import {
 } from './calls/ldap.js';
 import { listNarrowedPolicies } from './calls/narrowed-policies.js';
 import { listProvidersKeys } from './calls/openid.js';
+import { ownFolders, ownPermissions } from './calls/own-permissions.js';
+import { simulatePolicy } from './calls/simulate-policy.js';
 import {
   batchJobStatus,
   cancelBatchJob,
@@ -370,6 +372,9 @@ export const ADMIN_CALLS: readonly Row[] = [
     needs: ['ServerInfo'],
     call: listNarrowedPolicies,
   },
+  { method: 'POST', path: 'mts/simulate-policy', name: 'SimulatePolicy', needs: ['GetPolicy'], call: simulatePolicy },
+  { method: 'POST', path: 'mts/permissions', name: 'OwnPermissions', needs: [], call: ownPermissions },
+  { method: 'GET', path: 'mts/folders', name: 'OwnFolders', needs: [], call: ownFolders },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },

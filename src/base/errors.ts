@@ -89,6 +89,7 @@ const IDENTITY_ERROR_CODES = [
   'group-disabled',
   'policy-not-found',
   'policy-invalid',
+  'policy-too-costly',
   'policy-name-invalid',
   'policy-too-large',
   'policy-in-use',

@@ -6,6 +6,9 @@ const QUESTION_MARK = 63;
 const isPairAt = (text: string, at: number): boolean =>
   (text.charCodeAt(at) & 0xfc00) === 0xd800 && at + 1 < text.length;
 
+/** The start of the literal text at a position. It is short, so that a search for it takes linear time. */
+const literalAt = (pattern: string, at: number): string => pattern.slice(at, at + 16).split(/[*?]/, 1)[0] ?? '';
+
 /** The work that a caller still permits. */
 export interface StepBudget {
   steps: number;
@@ -22,10 +25,12 @@ export function matchesWildcard(pattern: string, text: string, budget?: StepBudg
   let starAt = -1;
   let resumeAt = 0;
   let lastStarAt: number | undefined;
+  let needle: string | undefined;
   for (; t < text.length && steps >= 0; steps--) {
     const wanted = p < pattern.length ? pattern.charCodeAt(p) : -1;
     if (wanted === STAR) {
       starAt = p++;
+      needle = undefined;
       if (lastStarAt === undefined) {
         lastStarAt = pattern.lastIndexOf('*');
         steps -= pattern.length - lastStarAt;
@@ -38,8 +43,11 @@ export function matchesWildcard(pattern: string, text: string, budget?: StepBudg
       p += 1;
     } else if (starAt >= 0) {
       p = starAt + 1;
-      resumeAt += isPairAt(text, resumeAt) ? 2 : 1;
-      t = resumeAt;
+      const from = resumeAt + (isPairAt(text, resumeAt) ? 2 : 1);
+      const found = text.indexOf((needle ??= literalAt(pattern, p)), from);
+      steps -= ((found < 0 ? text.length : found) - from) >> 4;
+      if (found < 0) break;
+      t = resumeAt = found;
     } else break;
   }
   for (; t === text.length && p < pattern.length && pattern.charCodeAt(p) === STAR; p++) steps--;

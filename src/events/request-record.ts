@@ -9,7 +9,9 @@ export interface CompletedRequest {
   readonly bucket?: string;
   readonly key?: string;
   /** The objects named in the request body. */
-  readonly objects?: readonly { readonly key: string; readonly versionId?: string | undefined }[] | undefined;
+  readonly objects?:
+    | readonly { readonly key: string; readonly versionId?: string | undefined; readonly reason?: string | undefined }[]
+    | undefined;
   readonly id: string;
   /** Path and query as sent. */
   readonly url: string;
@@ -42,9 +44,10 @@ export function auditRecord(request: CompletedRequest): object {
       ...(bucket !== '' && { bucket }),
       ...(key !== '' && { object: key }),
       ...(objects.length > 0 && {
-        objects: objects.map(({ key: objectName, versionId }) => ({
+        objects: objects.map(({ key: objectName, versionId, reason }) => ({
           objectName,
           ...(versionId !== undefined && { versionId }),
+          ...(reason !== undefined && { error: recorded(reason) }),
         })),
       }),
       status: STATUS_CODES[request.status] ?? '',

@@ -13,9 +13,10 @@ import { openToken, type Claims } from './accounts/session-token.js';
 import type { Identities } from './identities.js';
 import type { ConditionValues } from './policy/condition-values.js';
 import type { AccessRequest, Decision } from './policy/access-request.js';
-import { decide } from './policy/decide.js';
+import { decide, evaluate } from './policy/decide.js';
 import { isNoPolicy, parsePolicy, type Policy } from './policy/policy.js';
 import type { Rules } from './policy/variables.js';
+import { isExplicitDenial, ROOT_RESULT, type AccessResult } from './policy/access-result.js';
 import { refuseExternalUser, type ExternalIdentity } from './sources/source.js';
 import type { Sources } from './sources/sources.js';
 
@@ -73,7 +74,7 @@ export class Authority {
     /** Throws not-initialized until their settings have been read. */
     readonly sources: () => Sources,
   ) {
-    this.#owner = { ...plain(root.accessKey, []), isRoot: true, isOwner: true };
+    this.#owner = { ...plainRequester(root.accessKey, []), isRoot: true, isOwner: true };
   }
 
   /**
@@ -112,7 +113,7 @@ export class Authority {
     }
     if (account === undefined || account.sessionToken === '') {
       if (token !== '') throw refusedToken('the access key is not a temporary credential');
-      if (account !== undefined) return plain(accessKey, account.groups, account.createdAt);
+      if (account !== undefined) return plainRequester(accessKey, account.groups, account.createdAt);
       return this.#hasNamesake() ? { ...this.#owner, claims: { [OF_ROOT]: true } } : this.#owner;
     }
     const { claims, policy } = this.#sessionOf(account);
@@ -172,7 +173,28 @@ export class Authority {
 
   /** The decision of the requester's policies. A user without any policy is denied. */
   decide(requester: Requester, options: AccessRequest): Decision {
-    return this.#decide(requester, options, 'denied');
+    return this.evaluate(requester, options).decision;
+  }
+
+  /** Like `decide`, with the reason. */
+  evaluate(requester: Requester, options: AccessRequest): AccessResult {
+    const { isOwner, session } = requester;
+    if (isOwner) return ROOT_RESULT;
+    if (session === undefined) return this.#evaluateUser(requester, options);
+    const ofSession = evaluate([session], options, this.policyRules);
+    if (isExplicitDenial(ofSession)) return ofSession;
+    const ofUser = this.#evaluateUser(requester, options);
+    if (isExplicitDenial(ofUser)) return ofUser;
+    // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
+    if (ofSession.decision !== 'allowed') return { ...ofSession, decision: 'denied', cause: 'session' };
+    return requester.isRoot ? ofSession : ofUser;
+  }
+
+  #evaluateUser(requester: Requester, options: AccessRequest): AccessResult {
+    if (requester.isRoot) return ROOT_RESULT;
+    if (this.identities.directory().isSuspended(requester.user)) return { decision: 'denied', cause: 'suspended' };
+    const own = this.policiesOf(requester);
+    return own.length === 0 ? { decision: 'denied', cause: 'no-policy' } : evaluate(own, options, this.policyRules);
   }
 
   get policyRules(): Rules {
@@ -196,18 +218,8 @@ export class Authority {
 
   /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
   mayManageOwnKeys(requester: Requester, options: AccessRequest): boolean {
-    return this.#decide(requester, options, 'open') !== 'denied';
-  }
-
-  #decide(requester: Requester, options: AccessRequest, withoutPolicy: Decision): Decision {
-    const { isOwner, isRoot, user, session, groups, claims } = requester;
-    if (isOwner) return 'allowed';
-    // Not `open`: self-service calls take that as permission, and a restricted key could create an unrestricted one.
-    if (session !== undefined && decide([session], options, this.policyRules) !== 'allowed') return 'denied';
-    if (isRoot) return 'allowed';
-    if (this.identities.directory().isSuspended(user)) return 'denied';
-    const own = this.policiesOf({ user, groups, claims });
-    return own.length === 0 ? withoutPolicy : decide(own, options, this.policyRules);
+    const { decision, cause } = this.evaluate(requester, options);
+    return decision !== 'denied' || cause === 'no-policy';
   }
 
   /** Resolves when users other than root can authenticate. Throws not-initialized. */
@@ -313,13 +325,18 @@ export class Authority {
     ];
     const claims = signers.map((secret) => openToken(sessionToken, secret)).find((found) => found !== undefined);
     if (claims === undefined) throw refusedToken('it was signed with a different key');
-    const session = { claims, policy: policyIn(claims) };
+    const policy = policyIn(claims);
+    const session: Session = {
+      claims,
+      policy: policy && { ...policy, origin: { kind: 'session', name: account.accessKey } },
+    };
     this.#sessions.set(account, session);
     return session;
   }
 }
 
-const plain = (user: string, groups: readonly string[], userCreatedAt?: string): Requester => ({
+/** A requester with long-term credentials and no session. */
+export const plainRequester = (user: string, groups: readonly string[], userCreatedAt?: string): Requester => ({
   accessKey: user,
   user,
   isRoot: false,

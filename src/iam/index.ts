@@ -3,7 +3,7 @@
  * and MinIO's rules. It knows neither S3 nor the admin API: a handler submits an access request and gets a decision. Only
  * `sources/` does I/O, to OpenID providers and LDAP servers.
  */
-export { Authority, type Requester, type RootSettings, type RootUser } from './authority.js';
+export { Authority, plainRequester, type Requester, type RootSettings, type RootUser } from './authority.js';
 export { Identities, type IamDocuments } from './identities.js';
 export { Directory } from './accounts/directory.js';
 export {
@@ -43,14 +43,29 @@ export {
   isAboutBucket,
   parseBucketDenials,
   parseBucketPolicy,
+  parseEachStatement,
   parsePolicy,
   parseServicePolicy,
   type Policy,
+  type Statement,
 } from './policy/policy.js';
 export type { AccessRequest, Decision } from './policy/access-request.js';
 export { AWS_ACTION_OF_OPERATION } from './policy/aws-actions.js';
 export { EvaluationBudget } from './policy/budget.js';
-export { decide, decideForBucket, decideForService, isDeniedByBucket } from './policy/decide.js';
+export { decide, decideForBucket, decideForService, denialByBucket, evaluateForBucket } from './policy/decide.js';
+export { hasKey, isConditionKey, unknownConditionKey, UPLOAD_KEYS } from './policy/action-keys.js';
+export { ACTION_NAMES, isBucketAction, unknownAction } from './policy/actions.js';
+export { OF_VERSIONS } from './policy/aws-rules.js';
+export { grantedPaths } from './policy/granted-paths.js';
+export { checkPrincipals, principalNames } from './policy/principals.js';
+export {
+  citedStatement,
+  explain,
+  isExplicitDenial,
+  ROOT_RESULT,
+  type CitedStatement,
+  type AccessResult,
+} from './policy/access-result.js';
 export type { Rules } from './policy/variables.js';
 export { openSources, type Sources, type SourceSettings } from './sources/sources.js';
 export type { Values, ExternalIdentity } from './sources/source.js';
@@ -59,7 +74,7 @@ export { LoginAttempts } from './sources/login-attempts.js';
 export type { LdapSource } from './sources/ldap.js';
 export type { OpenIdSource, AuthorizationFlow } from './sources/openid.js';
 export * from './sources/settings.js';
-export { originOfKey, type KeyName } from './policy/condition-keys.js';
+export { keyName, originOfKey, type KeyName } from './policy/condition-keys.js';
 export { joinedPolicy, policyParts } from './policy/service-statements.js';
 export { narrowingsOf, type NarrowedPolicy } from './policy/narrowings.js';
 export { policyWarnings, type PolicyListener } from './policy/warnings.js';

@@ -195,6 +195,7 @@ export const S3_ERRORS = {
     status: 400,
     message: 'The client certificate is not valid for authentication.',
   },
+  PolicyEvaluationLimitExceeded: { status: 400, message: 'The request exceeds the policy evaluation limit.' },
   PolicyTooLarge: { status: 400, message: 'Policy exceeds the maximum allowed document size.' },
   MalformedPolicy: { status: 400, message: 'Policy has invalid resource.' },
   XMinioAdminBucketQuotaExceeded: { status: 400, message: 'Bucket quota exceeded' },

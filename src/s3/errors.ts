@@ -76,6 +76,7 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'group-disabled': 'XMinioAdminGroupDisabled',
   'policy-not-found': 'XMinioAdminNoSuchPolicy',
   'policy-invalid': 'MalformedPolicy',
+  'policy-too-costly': 'PolicyEvaluationLimitExceeded',
   'policy-name-invalid': 'PolicyInvalidName',
   'policy-too-large': 'XMinioIAMServiceAccountSessionPolicyTooLarge',
   'policy-in-use': 'XMinioIAMPolicyInUse',
@@ -105,6 +106,8 @@ interface S3ErrorDetails {
   readonly fields?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly cause?: unknown;
+  /** Why access was denied. It names policies, so only traces and the audit log show it. */
+  readonly reason?: string;
 }
 
 /** An S3 API error. Thrown by the protocol's own checks; `toS3Error` converts storage errors to it. */
@@ -113,6 +116,7 @@ export class S3Error extends Error {
   readonly status: number;
   readonly fields: Readonly<Record<string, string>>;
   readonly headers: Readonly<Record<string, string>>;
+  readonly reason: string | undefined;
 
   /** @param message sent to the client; defaults to the message in the error table */
   constructor(
@@ -124,7 +128,17 @@ export class S3Error extends Error {
     this.status = S3_ERRORS[code].status;
     this.fields = details.fields ?? {};
     this.headers = details.headers ?? {};
+    this.reason = details.reason;
   }
+}
+
+/** @param reason one sentence for traces and the audit log */
+export const accessDenied = (reason: string): S3Error => new S3Error('AccessDenied', undefined, { reason });
+
+/** A failure as traces and the audit log show it. */
+export function recordedText(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined;
+  return error instanceof S3Error && error.reason !== undefined ? `${error.message} ${error.reason}` : error.message;
 }
 
 /** How many causes are searched for an S3 error that a lower layer wrapped. */
@@ -184,6 +198,7 @@ function messageOf(error: StorageError): string | undefined {
     case 'tag-invalid':
     case 'tags-too-many':
     case 'policy-invalid':
+    case 'policy-too-costly':
     case 'kms-key-missing':
     case 'kms-key-unknown':
     case 'kms-key-exists':

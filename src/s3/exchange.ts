@@ -5,7 +5,7 @@ import type { CorsRule } from '../bucket/index.js';
 import { auditRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
-import { S3Error } from './errors.js';
+import { recordedText, S3Error } from './errors.js';
 import type { Deletion, S3Response } from './handler.js';
 import type { OperationName } from './operations.js';
 import type { RequestTarget } from './request/query.js';
@@ -77,12 +77,19 @@ export class Exchange {
     return this.error instanceof S3Error ? this.error.status : 499;
   }
 
+  /** A multi-object delete succeeds even if keys are denied. */
+  get #errorText(): string | undefined {
+    const reasons = this.deletions.flatMap(({ reason }) => reason ?? []);
+    if (reasons.length === 0) return recordedText(this.error);
+    return `Access was denied for ${reasons.length} of ${this.deletions.length} keys. ${reasons[0]}`;
+  }
+
   get #receivedBytes(): number {
     return Number(this.message.headers['content-length'] ?? 0);
   }
 
   #record(operation: OperationName | undefined, { bucket, key }: RequestTarget, clock: Clock, tracer: Tracer): void {
-    const { message, requester, error, requestId } = this;
+    const { message, requester, requestId } = this;
     const durationMs = clock.monotonicMs() - this.startedMs;
     const startedMs = clock.now() - durationMs;
     const name = operation === undefined ? 'Rejected' : minioName(operation);
@@ -103,7 +110,7 @@ export class Exchange {
       startedMs,
       durationMs,
       firstByteMs: this.sent && this.sent.firstByteMs - this.startedMs,
-      error: error instanceof Error ? error.message : undefined,
+      error: this.#errorText,
     });
     tracer.publish({ kind: 'request', name, startedMs, durationMs, path: '', record });
   }
@@ -113,6 +120,7 @@ export class Exchange {
     const durationMs = clock.monotonicMs() - this.startedMs;
     const receivedBytes = this.#receivedBytes;
     const sentBytes = this.sent?.bytes ?? 0;
+    const error = this.#errorText;
     tracer.publish({
       kind: 'http',
       name: `s3.${operation === undefined ? 'Rejected' : minioName(operation)}`,
@@ -120,7 +128,7 @@ export class Exchange {
       durationMs,
       path: target.rawPath,
       bytes: receivedBytes + sentBytes,
-      ...(this.error instanceof Error && { error: this.error.message }),
+      ...(error !== undefined && { error }),
       http: {
         method: message.method ?? '',
         path: target.rawPath,

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { EventName } from '../bucket/index.js';
-import type { Permission } from './access/access.js';
+import type { Permission } from './access/permission.js';
 import { S3Error } from './errors.js';
 import type { EventSubject, S3Request } from './handler.js';
 import { trimKey } from './parameters/values.js';

@@ -6,7 +6,7 @@ import type { EventDispatcher } from '../events/index.js';
 import type { PolicyListener } from '../iam/index.js';
 import type { TargetProxy, Replication } from '../replication/index.js';
 import type { ObjectInfo, ObjectStore } from '../store/index.js';
-import type { Permission } from './access/access.js';
+import type { Permission } from './access/permission.js';
 import type { RequestBody, UploadBody } from './request/body.js';
 
 /** The same for all requests. */
@@ -58,6 +58,8 @@ export interface Deletion {
   readonly versionId: string | undefined;
   readonly status: number;
   readonly errorCode: string | undefined;
+  /** Why access was denied. */
+  readonly reason?: string | undefined;
 }
 
 export interface S3Response {

@@ -3,10 +3,28 @@
  * drives, listens on no port, and keeps only a signing key cache and request counters. The admin API and the console
  * share its signature verification and error table.
  */
+export { Access, type AccessStore } from './access/access.js';
+export {
+  denial,
+  evaluateVisibility,
+  listingOf,
+  refuseDenied,
+  resourceOf,
+  type Permission,
+} from './access/permission.js';
+export { sampleBuckets, sampleKeys, usableFolders } from './access/folders.js';
+export { authorizedAs, evaluateQuestion, type S3Question } from './access/simulation.js';
 export { AuthorizationContext } from './access/context.js';
-export { currentDelegate, delegationOf, type Delegate, type Delegation } from './access/delegation.js';
+export {
+  currentDelegate,
+  delegationOf,
+  findRequester,
+  requestOfClient,
+  type Delegate,
+  type Delegation,
+} from './access/delegation.js';
 export type { RequestDetails } from './access/request-keys.js';
-export { createAuthenticator, type SignedRequest } from './signature/authenticator.js';
+export { createAuthenticator, type ServerAction, type SignedRequest } from './signature/authenticator.js';
 export { corsHeaders, isPreflight } from './response/cors.js';
 export { createS3Handler } from './request-handler.js';
 export type { SettingsContext, ApplyDocument } from './handlers/bucket-document.js';
@@ -15,7 +33,7 @@ export { listensForEvents } from './handlers/notification.js';
 export { isReplicationCall } from './handlers/replication.js';
 export { wholePolicy } from './handlers/policy.js';
 export { OwnRequests, type Credentials } from './signature/own-requests.js';
-export { S3Error, toS3Error } from './errors.js';
+export { recordedText, S3Error, toS3Error } from './errors.js';
 export { checkKey, trimKey } from './parameters/values.js';
 export { decodeComponent, encodePath, parseQuery, parseTarget, type Query } from './request/query.js';
 export { DOCUMENT_BYTES_MAX } from './request/document-body.js';

@@ -9,15 +9,17 @@ import type { EventSource, EventDispatcher } from '../events/index.js';
 import type { Authority, Requester } from '../iam/index.js';
 import { clientOf } from '../net/index.js';
 import { AccessLog } from './access-log/access-log.js';
-import { Access, requirePermissions, neededFor, type Permission } from './access/access.js';
+import { Access } from './access/access.js';
 import { bucketPolicyFor } from './access/bucket-policies.js';
+import { neededFor } from './access/needed-actions.js';
+import { requirePermissions, type Permission } from './access/permission.js';
 import { RevocationWatch, type WatchedRequest } from './access/revocation.js';
 import { corsRulesOf, isPreflight, preflight } from './response/cors.js';
 import { publishEvent } from './response/events.js';
 import type { S3Context, S3Response } from './handler.js';
 import { Responder, type ResponderOptions } from './response/responder.js';
 import { HandlerRequest, type Publisher } from './handler-request.js';
-import { S3Error } from './errors.js';
+import { accessDenied, S3Error } from './errors.js';
 import { Exchange } from './exchange.js';
 import { readForm } from './form/reader.js';
 import { acceptForm, isForm } from './form/upload.js';
@@ -106,7 +108,7 @@ class S3Handler {
       region,
       onPolicy: options.onPolicy,
     };
-    this.#access = new Access(options.authority, options.store, options.clock);
+    this.#access = new Access(options.authority, options.store, options.clock, this.#context);
     this.#accessLog = new AccessLog(this.#context, options);
     options.defer(() => this.#accessLog.close());
     this.#responder = new Responder(options);
@@ -192,7 +194,7 @@ class S3Handler {
     // These handlers decide only after they have parsed the body.
     if (who === undefined && actionsOf(operation).length === 0) {
       const policy = await bucketPolicyFor(this.#options.authority, this.#context.store, who, request.bucket);
-      if (policy.statements.length === 0) throw new S3Error('AccessDenied');
+      if (policy.statements.length === 0) throw accessDenied('No bucket policy allows anonymous requests.');
     }
     await requirePermissions(request.permission, neededFor(request, operation));
     const answer = await handlers[operation](this.#context, request);
@@ -219,7 +221,7 @@ class S3Handler {
     who: Requester | undefined,
     nowMs: number,
   ): Permission =>
-    new Access(this.#options.authority, this.#options.store, { ...this.#options.clock, now: () => nowMs }).of(
+    new Access(this.#options.authority, this.#options.store, { now: () => nowMs }, this.#context).of(
       raw,
       operation,
       who,
@@ -229,7 +231,8 @@ class S3Handler {
   #requesterOf(raw: RawRequest, identity: Identity | undefined): Requester | undefined {
     const token = sessionToken(raw);
     if (identity !== undefined) return this.#options.authority.requester(identity.accessKey, token);
-    if (raw.target.bucket === '' || token !== '') throw new S3Error('AccessDenied');
+    if (token !== '') throw accessDenied('The request has a session token, but no signature.');
+    if (raw.target.bucket === '') throw accessDenied('An anonymous request must name a bucket.');
     return undefined;
   }
 

@@ -43,7 +43,6 @@ export interface ConsoleOptions extends AddressOptions {
 
 /** The actions that views check to decide what to show. The API handlers enforce the permissions. */
 const ASKED = [
-  's3:CreateBucket',
   'admin:ServerInfo',
   'admin:Heal',
   'admin:ServerTrace',
@@ -51,10 +50,10 @@ const ASKED = [
   'admin:ListUsers',
   'admin:ListGroups',
   'admin:ListUserPolicies',
+  'admin:GetPolicy',
   'admin:CreateUser',
   'admin:CreatePolicy',
   'admin:ConfigUpdate',
-  'admin:SetBucketQuota',
 ] as const;
 
 const PROVIDER_ERRORS = ['outsider-refused', 'outsider-denied'] as const;
@@ -193,7 +192,7 @@ export class ConsoleHandler {
       isRoot: signed.who.isRoot,
       expires: new Date(expiresMs).toISOString(),
       version: this.#options.version,
-      may: ASKED.filter((action) => signed.decide(action) === 'allowed'),
+      may: ASKED.filter((action) => signed.evaluate(action).decision === 'allowed'),
     });
   }
 

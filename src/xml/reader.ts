@@ -11,7 +11,7 @@ const load = createRequire(import.meta.url);
 
 /** S3's documents are at most five levels deep. */
 const DEPTH_MAX = 12;
-/** A completion of 10,000 parts with a checksum each has 40,001 elements. */
+/** A completion of 10,000 parts with a checksum each has 40,001 elements, and 80,001 with all five. */
 const ELEMENTS_MAX = 100_000;
 /** The longest text is a key of 1,024 bytes, each of them escaped. */
 const TEXT_LENGTH_MAX = 16 * 1024;
@@ -21,15 +21,15 @@ const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not val
 const SLICE_LENGTH = 16 * 1024;
 /** S3's documents have one for a namespace, and two on a grantee. */
 const ATTRIBUTES_MAX = 50_000;
-/** Characters that can cost the parser ten times as much as others. The limit allows 1,000 keys that have nothing else. */
+/** Characters that can cost the parser ten times as much as others. The limit allows 1,000 keys that have nothing else, with their indentation. */
 const COSTLY = '&\r\n\t]-?';
-const COSTLY_MAX = 1_100_000;
+const COSTLY_MAX = 1_200_000;
 const LESS_THAN = 0x3c;
 
 export interface XmlElement {
   /** Without its namespace prefix. */
   readonly name: string;
-  /** The text directly inside, children's text excluded. */
+  /** The text directly inside, without that of children and the white space after them. */
   text: string;
   readonly children: XmlElement[];
 }
@@ -69,7 +69,7 @@ export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
   let [attributes, tagEnd] = [0, 0];
   parser.on('attribute', () => {
     if (++attributes > Math.max(ATTRIBUTES_MAX, limits.elements / 2))
-      throw malformed('The document has too many attributes.');
+      throw malformed(`The document has too many attributes; the limit is ${ATTRIBUTES_MAX}.`);
   });
   parser.on('opentag', (tag) => {
     tagEnd = parser.position;
@@ -98,8 +98,9 @@ class TreeBuilder {
   constructor(private readonly limits: XmlLimits) {}
 
   open(name: string): void {
-    if (++this.#count > this.limits.elements) throw tooMany();
-    if (this.#open.length >= this.limits.depth) throw malformed('The document is nested too deeply.');
+    if (++this.#count > this.limits.elements) throw tooMany(this.limits.elements);
+    if (this.#open.length >= this.limits.depth)
+      throw malformed(`The document is nested too deeply; the limit is ${this.limits.depth} levels.`);
     const colon = name.indexOf(':');
     const opened: XmlElement = { name: colon < 0 ? name : name.slice(colon + 1), text: '', children: [] };
     const parent = this.#open.at(-1);
@@ -115,6 +116,8 @@ class TreeBuilder {
   text(piece: string): void {
     const current = this.#open.at(-1);
     if (!current) return;
+    // Indentation is not part of any value.
+    if (current.children.length > 0 && piece.trim() === '') return;
     current.text += piece;
     if (current.text.length > this.limits.textLength) throw tooLong(this.limits.textLength);
     // The parser joins a string for each escape and line break, 32 bytes each. Converting it makes V8 store it flat.
@@ -135,7 +138,7 @@ function refuseHuge(bytes: Uint8Array, textLength: number): void {
     const next = found < 0 ? bytes.length : found;
     if (next - start > textLength) throw tooLong(textLength);
     // An element has two tags.
-    if (++count > 2 * ELEMENTS_MAX + 2) throw tooMany();
+    if (++count > 2 * ELEMENTS_MAX + 2) throw tooMany(ELEMENTS_MAX);
     start = next;
   }
   if (bytes.length <= COSTLY_MAX) return;
@@ -145,8 +148,8 @@ function refuseHuge(bytes: Uint8Array, textLength: number): void {
       if (++costly > COSTLY_MAX) throw malformed(`The document has more than ${COSTLY_MAX} escapes and line breaks.`);
 }
 
-function tooMany(): StorageError {
-  return malformed('The document has too many elements.');
+function tooMany(limit: number): StorageError {
+  return malformed(`The document has too many elements; the limit is ${limit}.`);
 }
 
 function tooLong(limit: number): StorageError {

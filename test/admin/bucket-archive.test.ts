@@ -134,7 +134,7 @@ it('reports each refused file with its reason', async () => {
     '.minio.sys/quota.json': '{}',
     'known/tagging.xml': '<x',
     'known/versioning.xml': ofMinio['versioning.xml'],
-    'known/lifecycle.xml': 'x'.repeat(1024 * 1024 + 1),
+    'known/lifecycle.xml': 'x'.repeat(2 * 1024 * 1024 + 1),
     'known/quota.json': '{"quota":-5}',
     'full/versioning.xml': '<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>',
   };

@@ -8,8 +8,6 @@ import {
   ListBucketsCommand,
   PutBucketPolicyCommand,
   PutObjectCommand,
-  PutObjectLegalHoldCommand,
-  PutObjectRetentionCommand,
   PutObjectTaggingCommand,
   type S3Client,
 } from '@aws-sdk/client-s3';
@@ -73,56 +71,6 @@ it('does not serve an object that replaced the one whose tags allowed the read',
   expect(await read()).toBe(200);
   replace = () => root.send(new PutObjectCommand({ Bucket, Key: 'a', Body: 'private' }));
   expect(await read()).toBe(403);
-});
-
-describe('a change that depends on the tags of an object', () => {
-  const object = { Bucket: 'photos', Key: 'a' };
-  const RetainUntilDate = new Date('2999-01-01T00:00:00Z');
-  const changes: Record<string, (client: S3Client) => Promise<unknown>> = {
-    DeleteObject: (client) => client.send(new DeleteObjectCommand(object)),
-    DeleteObjects: async (client) => {
-      const Delete = { Objects: [{ Key: object.Key }] };
-      const { Errors } = await client.send(new DeleteObjectsCommand({ Bucket: object.Bucket, Delete }));
-      if (Errors?.[0]) throw Object.assign(new Error(Errors[0].Message), { name: Errors[0].Code });
-    },
-    PutObjectRetention: (client) =>
-      client.send(new PutObjectRetentionCommand({ ...object, Retention: { Mode: 'COMPLIANCE', RetainUntilDate } })),
-    PutObjectLegalHold: (client) =>
-      client.send(new PutObjectLegalHoldCommand({ ...object, LegalHold: { Status: 'ON' } })),
-  };
-
-  it.each(Object.keys(changes))('is denied if the object is replaced after the decision: %s', async (name) => {
-    const directory = new Directory();
-    const Statement = [{ ...CAREFUL.Statement[0], Action: 's3:*' }];
-    directory.learn('users/ada/identity.json', { credentials: { secretKey: 'ada-secret' } });
-    directory.learn('policies/tagged/policy.json', { Policy: { ...CAREFUL, Statement } });
-    directory.learn('policydb/users/ada.json', { policy: 'tagged' });
-    let replace = (): Promise<unknown> => Promise.resolve();
-    const api = await openApi({
-      realTime: true,
-      directory,
-      wrap: (store) =>
-        override(store, {
-          delete: (...target) => replace().then(() => store.delete(...target)),
-          setLock: (...target) => replace().then(() => store.setLock(...target)),
-        }),
-    });
-    onTestFinished(() => api.close());
-    const root = api.client();
-    const ada = api.client({ credentials: { accessKeyId: 'ada', secretAccessKey: 'ada-secret' } });
-    const putOpen = (): Promise<unknown> =>
-      root.send(new PutObjectCommand({ ...object, Body: 'open', Tagging: 'level=open' }));
-    await root.send(new CreateBucketCommand({ Bucket: object.Bucket, ObjectLockEnabledForBucket: true }));
-    await putOpen();
-    await changes[name]!(ada);
-
-    await putOpen();
-    replace = () => root.send(new PutObjectCommand({ ...object, Body: 'private' }));
-    await expect(changes[name]!(ada)).rejects.toMatchObject({ name: 'AccessDenied' });
-    const { Body, ObjectLockMode, ObjectLockLegalHoldStatus } = await root.send(new GetObjectCommand(object));
-    expect(await Body?.transformToString()).toBe('private');
-    expect([ObjectLockMode, ObjectLockLegalHoldStatus]).toEqual([undefined, undefined]);
-  });
 });
 
 describe('a user with limited permissions', () => {

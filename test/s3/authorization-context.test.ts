@@ -29,9 +29,9 @@ function valuesOf(name: string, url: string, headers: Record<string, string>): u
   const message = { headers, socket: { remoteAddress: '203.0.113.9' } };
   const request = { method: 'GET', message, target: parseTarget(url) } as unknown as RawRequest;
   let values: unknown;
-  new AuthorizationContext(request, who, { now: () => 0 }, 'GetObject').decide((facts) => {
+  new AuthorizationContext(request, who, { now: () => 0 }, 'GetObject').evaluate('s3:GetObject', (facts) => {
     values ??= facts(name);
-    return 'open';
+    return { decision: 'open' };
   });
   return values;
 }
@@ -62,7 +62,7 @@ it.each([
 });
 
 describe('conditions on objects', () => {
-  it('use the stored tags of the version that is read or deleted', async () => {
+  it('use the stored tags of the version that is read, and grant no deletion', async () => {
     const server = await AccessServer.start();
     const [root, Bucket] = [server.s3(), 'files'];
     await root.send(new CreateBucketCommand({ Bucket }));
@@ -87,7 +87,7 @@ describe('conditions on objects', () => {
     expect(await copy('closed', `?versionId=${formerlyOpen}`)).toBe(403);
     const Objects = [secret, open].map((VersionId) => ({ Key: 'opened', VersionId }));
     const { Errors } = await server.s3(ada).send(new DeleteObjectsCommand({ Bucket, Delete: { Objects } }));
-    expect(Errors).toMatchObject([{ VersionId: secret, Code: 'AccessDenied' }]);
+    expect(Errors).toMatchObject([secret, open].map((VersionId) => ({ VersionId, Code: 'AccessDenied' })));
   });
 
   it('apply to an object that replaced the authorized one during the request', async () => {
@@ -100,11 +100,11 @@ describe('conditions on objects', () => {
     const { value: permissionOf } = Object.getOwnPropertyDescriptor(Access.prototype, 'of') as { value: Access['of'] };
     const spy = vi.spyOn(Access.prototype, 'of').mockImplementation(function (this: Access, request, operation, who) {
       const permission = permissionOf.call(this, request, operation, who);
-      const may: typeof permission.may = async (...args) => {
+      const require: typeof permission.require = async (...args) => {
         await put('public=yes');
-        return permission.may(...args).finally(() => put(replacement));
+        return permission.require(...args).finally(() => put(replacement));
       };
-      return who?.isOwner === true ? permission : { ...permission, may };
+      return who?.isOwner === true ? permission : { ...permission, require };
     });
     onTestFinished(() => spy.mockRestore());
     const headers = { 'x-amz-object-attributes': 'ETag' };
@@ -268,4 +268,88 @@ it('lists metadata and tags only of the objects for which the user may get them'
     expect(await shown(ROOT, query)).toHaveLength(8);
   }
   expect(await shown(reader, '&prefix=%2Fdenied')).toEqual(['tag-denied']);
+});
+
+it('gives parts the keys of their upload, whether it has them from headers or from defaults', async () => {
+  const server = await AccessServer.start({ MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 1).toString('base64')}` });
+  await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
+  const defaults = {
+    encryption:
+      'ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration',
+    'object-lock':
+      'ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration',
+  };
+  for (const [name, body] of Object.entries(defaults))
+    expect(await server.status(ROOT, 'PUT', `/files?${name}`, { body: `<${body}>` })).toBe(200);
+  const SSE = 'x-amz-server-side-encryption';
+  const KEY_ID = `${SSE}-aws-kms-key-id`;
+  const until = { 'x-amz-object-lock-retain-until-date': '2200-01-01T00:00:00Z' };
+  const cases: readonly (readonly [condition: object, headers: Record<string, string>])[] = [
+    [{ StringEquals: { [`s3:${KEY_ID}`]: 'main' } }, { [SSE]: 'aws:kms', [KEY_ID]: 'main' }],
+    [{ StringEquals: { [`s3:${KEY_ID}`]: 'arn:aws:kms:main' } }, { [SSE]: 'aws:kms', [KEY_ID]: 'arn:aws:kms:main' }],
+    [{ Null: { [`s3:${SSE}`]: true, 's3:object-lock-mode': true } }, {}],
+    [{ StringEquals: { 's3:x-amz-storage-class': 'STANDARD' } }, { 'x-amz-storage-class': 'STANDARD' }],
+    [{ StringEquals: { 's3:object-lock-mode': 'COMPLIANCE' } }, { 'x-amz-object-lock-mode': 'COMPLIANCE', ...until }],
+  ];
+  const ada = await server.addUser('ada', allow('s3:GetObject'));
+  const call = (keys: Keys, method: string, query: string, more: object = {}) =>
+    send(server.port, { method, target: `/files/large?${query}`, body: '', ...more, ...keys, timeMs: Date.now() });
+  const create = async (keys: Keys, headers: object): Promise<string> =>
+    `uploadId=${/<UploadId>(.*)<\/UploadId>/.exec((await call(keys, 'POST', 'uploads', { headers })).body)?.[1]}`;
+  for (const [condition, headers] of cases) {
+    await server.admin(
+      'PUT',
+      'add-canned-policy?name=ada',
+      policyOf(allow('s3:PutObject', condition), allow('s3:PutObjectRetention')),
+    );
+    const id = await create(ada, headers);
+    const part = await call(ada, 'PUT', `partNumber=1&${id}`);
+    const body = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${part.headers['etag']}</ETag></Part></CompleteMultipartUpload>`;
+    // The second completion is the retry after a lost response.
+    const later = [
+      await call(ada, 'POST', id, { body }),
+      await call(ada, 'POST', id, { body }),
+      await call(ada, 'PUT', 'partNumber=1&uploadId=gone'),
+    ];
+    expect(
+      [part, ...later].map(({ status }) => status),
+      JSON.stringify(condition),
+    ).toEqual([200, 200, 200, 404]);
+  }
+  await server.admin('PUT', 'add-canned-policy?name=ada', policyOf(allow('s3:PutObject', cases[0]![0])));
+  expect((await call(ada, 'PUT', `partNumber=1&${await create(ROOT, {})}`, { headers: cases[0]![1] })).status).toBe(
+    403,
+  );
+});
+
+it.each([
+  { NumericLessThan: { 's3:object-lock-remaining-retention-days': 30 } },
+  { NumericGreaterThan: { 's3:object-lock-remaining-retention-days': 100_000 } },
+  { DateLessThan: { 's3:object-lock-retain-until-date': '2100-01-01T00:00:00Z' } },
+])('applies a Deny with %j to the removal of a retention', async (Condition) => {
+  const server = await AccessServer.start();
+  await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
+  await server.status(ROOT, 'PUT', '/files/a', { body: 'x' });
+  const ada = await server.addUser('ada', allow('s3:*'), {
+    ...allow('s3:PutObjectRetention', Condition),
+    Effect: 'Deny',
+  });
+  const retain = (period: string): Promise<number> =>
+    server.status(ada, 'PUT', '/files/a?retention', {
+      headers: { 'x-amz-bypass-governance-retention': 'true' },
+      body: `<Retention>${period}</Retention>`,
+    });
+  expect(await retain('<Mode>GOVERNANCE</Mode><RetainUntilDate>2200-01-01T00:00:00Z</RetainUntilDate>')).toBe(200);
+  expect(await retain('')).toBe(403);
+});
+
+it.each([
+  [{}, 'generated'],
+  [{ username: 'olga' }, 'olga'],
+  [{ username: ['olga'] }, 'generated'],
+  [{ ldapUsername: 'anna' }, 'anna'],
+])('takes aws:username from the claims %j', (claims, name) => {
+  const who = { user: 'generated', groups: [], claims } as unknown as Requester;
+  const request = { message: { headers: {} }, target: parseTarget('/') } as RawRequest;
+  expect(new AuthorizationContext(request, who, { now: () => 0 }).commonValues('username')).toEqual([name]);
 });

@@ -12,6 +12,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
 import { operations, type OperationName } from '../../src/s3/operations.js';
 import { sealPayload } from '../../src/wire/index.js';
+import { writeZip } from '../../src/zip/index.js';
 import { presign, rawRequest, request, type RawResponse } from '../s3/requester.js';
 import { Visitor } from '../web/visitor.js';
 import { AccessServer, policyOf, ROOT, type Keys } from './access-fixture.js';
@@ -309,6 +310,56 @@ it('refuses forms, replicas and batch jobs that have the effect of a denied oper
   expect(faults).toEqual([]);
 });
 
+it("refuses admin calls that read or write what a user's or a bucket's policy denies", async () => {
+  const scene = await Scene.open();
+  const call = async (method: string, path: string, body: string | Buffer = ''): Promise<boolean> => {
+    const response = await scene.signed({ method, target: `/minio/admin/v3/${path}`, headers: {}, body });
+    const isDenied = response.body.includes('A policy denies');
+    expect(isDenied || response.status === 200, response.body).toBe(true);
+    return !isDenied;
+  };
+  const imports = (name: string, content: string) => () =>
+    call('PUT', 'import-bucket-metadata', Buffer.from(writeZip([{ name, bytes: Buffer.from(content) }])));
+  const tags = '<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>';
+  const reading = { Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource: `arn:aws:s3:::${BUCKET}/*` };
+  const calls: readonly (readonly [action: string, send: () => Promise<boolean>])[] = [
+    ['s3:PutBucketPolicy', imports(`${BUCKET}/policy.json`, JSON.stringify(policyOf(reading)))],
+    ['s3:PutBucketTagging', imports(`${BUCKET}/tagging.xml`, tags)],
+    ['s3:PutBucketP*Block', imports(`${BUCKET}/public-access-block.xml`, '<PublicAccessBlockConfiguration/>')],
+    ['s3:CreateBucket', imports('another/tagging.xml', tags)],
+    ['admin:SetBucketQuota', imports(`${BUCKET}/quota.json`, '{"quota":1000000,"quotatype":"hard"}')],
+    ['s3:GetBucketTagging', () => call('GET', 'export-bucket-metadata')],
+    ['s3:ListBucketVersions', () => call('POST', `replication/diff?bucket=${BUCKET}`)],
+    ['s3:GetObject', () => call('GET', `inspect-data?file=file%2Fxl.meta&volume=${BUCKET}`)],
+  ];
+  const faults: string[] = [];
+  for (const [action, send] of calls) {
+    const isOfAwsOnly = action.includes('*');
+    if (!isOfAwsOnly) await scene.deny(action);
+    if (!isOfAwsOnly && (await send())) faults.push(`${action} in the user's policy`);
+    await scene.deny();
+    if (action.startsWith('s3:') && action !== 's3:CreateBucket') {
+      const denial = {
+        ...reading,
+        Effect: 'Deny',
+        Action: action,
+        Resource: [reading.Resource, `arn:aws:s3:::${BUCKET}`],
+      };
+      expect((await scene.asRoot('PUT', `/${BUCKET}?policy`, {}, JSON.stringify(policyOf(denial)))).status).toBe(204);
+      if (await send()) faults.push(`${action} in the bucket's policy`);
+      await scene.asRoot('DELETE', `/${BUCKET}?policy`);
+    }
+    if (!(await send())) faults.push(`${action} without a Deny`);
+  }
+  expect(faults).toEqual([]);
+
+  // An access key that has only the admin action is not denied anything.
+  const key = { accessKey: 'importer', secretKey: 'importer-secret' };
+  const policy = policyOf({ Effect: 'Allow', Action: 'admin:ExportBucketMetadata' });
+  await scene.server.admin('PUT', 'add-service-account', { ...key, targetUser: 'alice', policy });
+  expect(await scene.server.status(key, 'GET', '/minio/admin/v3/export-bucket-metadata')).toBe(200);
+});
+
 it('refuses the calls of a peer site that the owner of its service account is denied', async () => {
   const [scene, peer] = [await Scene.open(), await AccessServer.start()];
   const site = async (name: string, server: AccessServer): Promise<[string, object]> => {
@@ -363,8 +414,8 @@ it('refuses the calls of a peer site that the owner of its service account is de
   expect(faults).toEqual([]);
 });
 
-it('records the identity that was authenticated on each path, and no other', async () => {
-  const records: { accessKey?: string; parentUser?: string; userAgent: string }[] = [];
+it('records the identity that was authenticated on each path, and the reason for a denial', async () => {
+  const records: { accessKey?: string; parentUser?: string; userAgent: string; error?: string }[] = [];
   const receiver = createServer((message, response) => {
     void text(message).then((lines) => {
       for (const line of lines.split('\n')) if (line.includes('userAgent')) records.push(JSON.parse(line) as never);
@@ -407,4 +458,23 @@ it('records the identity that was authenticated on each path, and no other', asy
   const own = (): typeof records => records.filter(({ userAgent }) => userAgent in expected);
   await vi.waitFor(() => expect(own()).toHaveLength(Object.keys(expected).length), { timeout: 120_000 });
   expect(Object.fromEntries(own().map((one) => [one.userAgent, [one.accessKey, one.parentUser]]))).toEqual(expected);
+
+  await scene.deny('s3:GetObject', 's3:DeleteObject', 'admin:ListGroups');
+  const deletion = s3Request(
+    operations.find(({ operation }) => operation === 'DeleteObjects')!,
+    BUCKET,
+  );
+  const denied = [
+    get('denied', OBJECT),
+    get('denied', '/minio/admin/v3/groups'),
+    { ...deletion, headers: { ...deletion.headers, 'user-agent': 'denied' } },
+  ];
+  for (const sent of denied) expect((await scene.signed(sent)).body).not.toContain('Statement');
+  const reasons = (): unknown[] => records.flatMap(({ userAgent, error }) => (userAgent === 'denied' ? error : []));
+  await vi.waitFor(() => expect(reasons()).toHaveLength(3), { timeout: 120_000 });
+  expect(reasons().sort()).toEqual([
+    'Access Denied. admin:ListGroups is denied by Statement[5] of the policy "alice".',
+    'Access Denied. s3:GetObject on vault/file is denied by Statement[3] of the policy "alice".',
+    'Access was denied for 1 of 1 keys. s3:DeleteObject on vault/file is denied by Statement[4] of the policy "alice".',
+  ]);
 });

@@ -7,10 +7,12 @@ import {
 } from '../../bucket/index.js';
 import { isStorageError, shortened, suggestion } from '../../base/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
+import { explain, isExplicitDenial } from '../../iam/index.js';
 import type { ZipEntry } from '../../zip/index.js';
 import {
   DOCUMENT_BYTES_MAX,
   ownTurn,
+  refuseDenied,
   S3Error,
   APPLY_DOCUMENT,
   wholePolicy,
@@ -40,8 +42,20 @@ const REPORTED = [
 
 type ReportedPart = (typeof REPORTED)[number];
 
+interface SettingActions {
+  readonly read: string;
+  readonly write: string;
+  /** What follows `Get` and `Put` in AWS's actions, if the bucket policy's stand in for them. */
+  readonly ofAws?: string;
+}
+
+const actionsOn = (setting: string): SettingActions => ({ read: `s3:Get${setting}`, write: `s3:Put${setting}` });
+const standingInFor = (ofAws: string): SettingActions => ({ ...actionsOn('BucketPolicy'), ofAws });
+
 interface ArchivedFile {
   readonly name: string;
+  /** The actions of the operations that read and write the setting. A Deny of them applies to export and import. */
+  readonly actions: SettingActions;
   /** Returns undefined if the bucket does not have this setting. */
   readonly give: (settings: BucketSettings) => Uint8Array | string | undefined;
   /** undefined if the file is informational and not imported. */
@@ -58,11 +72,15 @@ const stored =
     documents.get(name);
 
 /** A file that is one stored document, exported and imported as it is. */
-const documentFile = (name: string, document: keyof typeof APPLY_DOCUMENT): ArchivedFile => ({
+const documentFile = (name: string, document: keyof typeof APPLY_DOCUMENT, actions: SettingActions): ArchivedFile => ({
   name,
+  actions,
   give: stored(document),
   take: APPLY_DOCUMENT[document],
 });
+
+const takePolicy: ApplyDocument = (context, bucket, read) =>
+  APPLY_DOCUMENT.PolicyConfigJSON({ ...context, isImport: undefined }, bucket, read);
 
 const takeQuota: ApplyDocument = async ({ store }, bucket, read) =>
   store.updateBucket(bucket, quotaDocuments(parseMembers(await read())));
@@ -75,6 +93,7 @@ const takeQuota: ApplyDocument = async ({ store }, bucket, read) =>
 const FILES: readonly ArchivedFile[] = [
   {
     name: 'versioning.xml',
+    actions: actionsOn('BucketVersioning'),
     give: ({ versioning, documents }) =>
       versioning === 'unversioned'
         ? undefined
@@ -84,51 +103,70 @@ const FILES: readonly ArchivedFile[] = [
   },
   {
     name: 'object-lock.xml',
+    actions: actionsOn('BucketObjectLockConfiguration'),
     give: ({ objectLockEnabled, documents }) =>
       objectLockEnabled ? (documents.get('ObjectLockConfigXML') ?? OBJECT_LOCK_DOCUMENT) : undefined,
     take: APPLY_DOCUMENT.ObjectLockConfigXML,
     reported: 'olock',
   },
-  { ...documentFile('policy.json', 'PolicyConfigJSON'), reported: 'policy' },
+  {
+    ...documentFile('policy.json', 'PolicyConfigJSON', actionsOn('BucketPolicy')),
+    take: takePolicy,
+    reported: 'policy',
+  },
   {
     name: 'notification.xml',
+    actions: actionsOn('BucketNotification'),
     give: ({ documents }) => documents.get('NotificationConfigXML') ?? xmlDocument('NotificationConfiguration', ''),
     take: APPLY_DOCUMENT.NotificationConfigXML,
     reported: 'notification',
     needsSetup: true,
   },
-  { ...documentFile('lifecycle.xml', 'LifecycleConfigXML'), reported: 'lifecycle' },
-  { ...documentFile('bucket-encryption.xml', 'EncryptionConfigXML'), reported: 'sse', needsSetup: true },
-  { ...documentFile('tagging.xml', 'TaggingConfigXML'), reported: 'tagging' },
+  {
+    ...documentFile('lifecycle.xml', 'LifecycleConfigXML', actionsOn('LifecycleConfiguration')),
+    reported: 'lifecycle',
+  },
+  {
+    ...documentFile('bucket-encryption.xml', 'EncryptionConfigXML', actionsOn('EncryptionConfiguration')),
+    reported: 'sse',
+    needsSetup: true,
+  },
+  { ...documentFile('tagging.xml', 'TaggingConfigXML', actionsOn('BucketTagging')), reported: 'tagging' },
   {
     name: 'quota.json',
+    actions: { read: 'admin:GetBucketQuota', write: 'admin:SetBucketQuota' },
     give: ({ documents }) => JSON.stringify(bucketQuota(documents.get('QuotaConfigJSON'))),
     take: takeQuota,
     reported: 'quota',
   },
-  { name: 'replication.xml', give: stored('ReplicationConfigXML') },
-  { name: 'bucket-targets.json', give: () => '<BucketTargets></BucketTargets>' },
-  { ...documentFile('cors.xml', 'CorsConfigXML'), reported: 'cors' },
+  { name: 'replication.xml', actions: actionsOn('ReplicationConfiguration'), give: stored('ReplicationConfigXML') },
+  {
+    name: 'bucket-targets.json',
+    actions: { read: 'admin:GetBucketTarget', write: 'admin:SetBucketTarget' },
+    give: () => '<BucketTargets></BucketTargets>',
+  },
+  { ...documentFile('cors.xml', 'CorsConfigXML', actionsOn('BucketCors')), reported: 'cors' },
   // MinIO rejects a policy with service principals, and would lose the users' permissions too.
   {
     name: 'policy-with-services.json',
+    actions: actionsOn('BucketPolicy'),
     give: (settings) => (settings.documents.has('ServicePolicyJSON') ? wholePolicy(settings) : undefined),
-    take: APPLY_DOCUMENT.PolicyConfigJSON,
+    take: takePolicy,
   },
-  documentFile('ownership-controls.xml', 'OwnershipControlsXML'),
-  documentFile('public-access-block.xml', 'PublicAccessBlockXML'),
+  documentFile('ownership-controls.xml', 'OwnershipControlsXML', standingInFor('BucketOwnershipControls')),
+  documentFile('public-access-block.xml', 'PublicAccessBlockXML', standingInFor('BucketPublicAccessBlock')),
   // The target bucket's policy must allow log delivery.
-  { ...documentFile('logging.xml', 'LoggingConfigXML'), needsSetup: true },
+  { ...documentFile('logging.xml', 'LoggingConfigXML', standingInFor('BucketLogging')), needsSetup: true },
 ];
 const FILE_NAMES = FILES.map(({ name }) => name);
 
-export async function exportBuckets({ store }: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
-  const wanted = query.get('bucket') ?? '';
-  if (wanted !== '') return archiveResponse(filesOf(wanted, await store.bucketSettings(wanted)));
+export async function exportBuckets({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const wanted = request.query.get('bucket') ?? '';
+  if (wanted !== '') return archiveResponse(await filesOf(request, wanted, await store.bucketSettings(wanted)));
   const entries: ZipEntry[] = [];
   for (const { name } of await store.listBuckets()) {
     try {
-      entries.push(...filesOf(name, await store.bucketSettings(name)));
+      entries.push(...(await filesOf(request, name, await store.bucketSettings(name))));
     } catch (error) {
       // The bucket was deleted in the meantime.
       if (!isStorageError(error, 'bucket-not-found')) throw error;
@@ -137,11 +175,33 @@ export async function exportBuckets({ store }: AdminContext, { query }: AdminReq
   return archiveResponse(entries);
 }
 
-function filesOf(bucket: string, settings: BucketSettings): ZipEntry[] {
-  return FILES.flatMap(({ name, give }) => {
+/** Throws AccessDenied for a setting that the requester is denied: an incomplete archive would pass for a backup. */
+async function filesOf(request: AdminRequest, bucket: string, settings: BucketSettings): Promise<ZipEntry[]> {
+  const entries: ZipEntry[] = [];
+  for (const { name, give, actions } of FILES) {
     const content = give(settings);
-    return content === undefined ? [] : [{ name: `${bucket}/${name}`, bytes: Buffer.from(content) }];
-  });
+    if (content === undefined) continue;
+    await refuseDeniedSetting(request, bucket, actions, 'read');
+    entries.push({ name: `${bucket}/${name}`, bytes: Buffer.from(content) });
+  }
+  return entries;
+}
+
+async function refuseDeniedSetting(
+  request: AdminRequest,
+  bucket: string,
+  actions: SettingActions,
+  use: 'read' | 'write',
+): Promise<void> {
+  const action = actions[use];
+  const [family, name = ''] = action.split(':');
+  const awsAction = actions.ofAws && `s3:${use === 'read' ? 'Get' : 'Put'}${actions.ofAws}`;
+  if (family === 's3') return refuseDenied(request.permission, name, bucket, '', { awsAction });
+  const result = request.evaluate(`admin:${name}`, bucket);
+  if (isExplicitDenial(result))
+    throw new S3Error('AccessDenied', `A policy denies ${action} on ${bucket}.`, {
+      reason: explain(result, action, bucket),
+    });
 }
 
 /**
@@ -168,10 +228,16 @@ export async function importBuckets(context: AdminContext, request: AdminRequest
       const error = bytes && (await takeFile(imported, bucket, file, bytes, report));
       if (error !== undefined && file.needsSetup !== true) refusals.set(bucket, `${file.name}: ${error}`);
     }
-  for (const bucket of archive.keys()) {
+  const write = async (bucket: string, files: ReadonlyMap<string, unknown>): Promise<void> => {
+    if (!existing.has(bucket)) await refuseDenied(request.permission, 'CreateBucket', bucket, '');
+    for (const { name, take, actions } of FILES)
+      if (take !== undefined && files.has(name)) await refuseDeniedSetting(request, bucket, actions, 'write');
+    await draft.write(bucket);
+  };
+  for (const [bucket, files] of archive) {
     await ownTurn();
     request.confirm();
-    const error = refusals.get(bucket) ?? (await failureOf(() => draft.write(bucket)));
+    const error = refusals.get(bucket) ?? (await failureOf(() => write(bucket, files)));
     if (error !== undefined) report.noteUnchanged(bucket, error);
   }
   return { json: report.json };
@@ -210,7 +276,8 @@ async function takeFile(
   if (take === undefined) return undefined;
   await ownTurn();
   const error = await failureOf(() => {
-    if (bytes.length > DOCUMENT_BYTES_MAX) throw new S3Error('EntityTooLarge');
+    if (bytes.length > DOCUMENT_BYTES_MAX)
+      throw new S3Error('EntityTooLarge', `The file exceeds the limit of ${DOCUMENT_BYTES_MAX} bytes.`);
     return take(context, bucket, () => Promise.resolve(bytes));
   });
   report.note(bucket, reported, reported === undefined && error !== undefined ? `${name}: ${error}` : error);

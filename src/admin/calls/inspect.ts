@@ -7,6 +7,7 @@ import { allSets } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { sealChunks } from '../../wire/index.js';
 import { writeZip } from '../../zip/index.js';
+import { refuseDenied } from '../../s3/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { invalidArgument } from '../errors.js';
 
@@ -17,6 +18,9 @@ const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 export async function inspectData(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { volume, file } = await wantedFile(request);
   if (volume === '' || file === '') throw invalidArgument('Specify a volume and a file.');
+  // The files of an object hold its data: KEY/xl.meta and KEY/DATADIR/part.N.
+  const key = file.replace(/\/(?:xl\.meta[^/]*|xl\.json|(?:[\da-f-]{36}\/)?part\.\d+)$/, '');
+  await refuseDenied(request.permission, 'GetObject', volume, key);
   return inspectDrives(drivesOf(context), volume, file, context.random);
 }
 

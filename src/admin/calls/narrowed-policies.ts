@@ -9,7 +9,7 @@ const BUCKETS_AT_ONCE = 16;
 /** Policies that the requester may not read are only counted, in `hidden`. */
 export async function listNarrowedPolicies(
   { changes, store }: AdminContext,
-  { may, signal }: AdminRequest,
+  { may, permission, signal }: AdminRequest,
 ): Promise<AdminResponse> {
   const directory = await changes.directory();
   const policies: NarrowedPolicy[] = [];
@@ -20,7 +20,7 @@ export async function listNarrowedPolicies(
     if (narrowings.length > 0) {
       const isVisible =
         kind === 'bucket'
-          ? may('s3:GetBucketPolicy', name)
+          ? await permission.may('GetBucketPolicy', name, '')
           : may(kind === 'policy' ? 'admin:ListUserPolicies' : 'admin:ListServiceAccounts', '');
       if (isVisible) policies.push({ kind, name, narrowings });
       else hidden++;

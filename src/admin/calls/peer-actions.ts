@@ -2,7 +2,7 @@
  * The actions that the calls of a peer site stand for. The sites' service account needs no permission for them, but a Deny
  * in its owner's policies applies. Removing or disabling an identity is never refused, so that revocations always arrive.
  */
-import { isOff } from '../../iam/index.js';
+import { explain, isOff } from '../../iam/index.js';
 import { S3Error } from '../../s3/index.js';
 import type { AdminRequest } from '../context.js';
 import { parseMembers, type Members } from '../sealed.js';
@@ -52,29 +52,38 @@ const GRANTS: Readonly<Record<string, (item: Members) => string | false>> = {
   },
 };
 
-function refuseDenied(request: AdminRequest, actions: readonly string[], bucket = ''): void {
-  const denied = actions.find((action) => request.isDenied(action, bucket));
-  if (denied !== undefined)
-    throw new S3Error('AccessDenied', `A policy of ${request.who.user}, who added this site, denies ${denied}.`);
+async function refuseDenied(request: AdminRequest, actions: readonly string[], bucket = ''): Promise<void> {
+  for (const action of actions) {
+    const [family, name = ''] = action.split(':');
+    const result =
+      family === 's3' ? await request.permission.evaluate(name, bucket, '') : request.evaluate(`admin:${name}`, bucket);
+    if (result.decision === 'denied')
+      throw new S3Error('AccessDenied', `A policy of ${request.who.user}, who added this site, denies ${action}.`, {
+        reason: explain(result, action, bucket),
+      });
+  }
 }
 
-export function authorizePeerBucketOperation(request: AdminRequest, query: Readonly<Record<string, string>>): void {
+export async function authorizePeerBucketOperation(
+  request: AdminRequest,
+  query: Readonly<Record<string, string>>,
+): Promise<void> {
   const locking = query['lockEnabled'] === 'true' ? ['s3:PutBucketObjectLockConfiguration'] : [];
-  refuseDenied(request, [...(entryOf(BUCKET_OPERATIONS, query['operation']) ?? []), ...locking], query['bucket']);
+  await refuseDenied(request, [...(entryOf(BUCKET_OPERATIONS, query['operation']) ?? []), ...locking], query['bucket']);
 }
 
-export function authorizePeerSetting(request: AdminRequest, body: Uint8Array): void {
+export async function authorizePeerSetting(request: AdminRequest, body: Uint8Array): Promise<void> {
   if (request.who.isOwner) return;
   const { type, bucket, policy, cors } = parseMembers(body);
   let action = entryOf(SETTINGS, type);
   if (type === 'policy' && !policy) action = 's3:DeleteBucketPolicy';
   if (type === 'cors-config' && !cors) action = 's3:DeleteBucketCors';
-  if (action !== undefined && typeof bucket === 'string') refuseDenied(request, [action], bucket);
+  if (action !== undefined && typeof bucket === 'string') await refuseDenied(request, [action], bucket);
 }
 
-export function authorizePeerIdentity(request: AdminRequest, body: Uint8Array): void {
+export async function authorizePeerIdentity(request: AdminRequest, body: Uint8Array): Promise<void> {
   if (request.who.isOwner) return;
   const item = parseMembers(body);
   const action = entryOf(GRANTS, item['type'])?.(item);
-  if (action) refuseDenied(request, [action]);
+  if (action) await refuseDenied(request, [action]);
 }

@@ -9,11 +9,16 @@ import {
 } from '../../bucket/index.js';
 import { isPurged, nsToMs } from '../../format/index.js';
 import { targetName, type PendingVersion } from '../../replication/index.js';
+import { refuseDenied } from '../../s3/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { jsonLines } from '../json-lines.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../wire.js';
+
+/** These calls show the names of a bucket's versions. */
+const refuseDeniedListing = ({ permission }: AdminRequest, bucket: string, prefix: string): Promise<void> =>
+  refuseDenied(permission, 'ListBucketVersions', bucket, '', { given: new Map([['prefix', [prefix]]]) });
 
 export async function replicationStatusCall(
   { replication, store }: AdminContext,
@@ -36,6 +41,7 @@ export async function replicationDiff(
   if (arn !== '' && !rules.some((rule) => rule.arn === arn))
     throw invalidArgument(`No replication rule of the bucket ${bucket} has this ARN.`);
   const filter = { arn, prefix: query.get('prefix') ?? '', withCompleted: query.get('verbose') === 'true' };
+  await refuseDeniedListing(request, bucket, filter.prefix);
   return jsonLines(async function* (signal) {
     for await (const pending of replication.pending(bucket, { ...filter, signal })) yield diffEntry(pending);
   });
@@ -58,8 +64,9 @@ function diffEntry({ key, version, arns }: PendingVersion): object {
 }
 
 /** The versions that wait for a retry; MinIO calls them the most recent failures. */
-export async function replicationFailures(context: AdminContext, { query }: AdminRequest): Promise<AdminResponse> {
+export async function replicationFailures(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { replication, store } = context;
+  const { query } = request;
   const [wanted, node] = [query.get('bucket') || undefined, query.get('node') || 'all'];
   if (wanted !== undefined) await store.bucketSettings(wanted);
   const { targets, loads } = await replication.status();
@@ -71,6 +78,7 @@ export async function replicationFailures(context: AdminContext, { query }: Admi
       .filter((one) => (node === 'all' || one.node === node) && (wanted ?? one.bucket) === one.bucket)
       .map((one) => [one.bucket, one.node]),
   );
+  for (const bucket of senders.keys()) await refuseDeniedListing(request, bucket, '');
   return jsonLines(async function* () {
     for (const [bucket, nodeName] of senders)
       for (const { key, versionId, failures } of await replication.failedVersions(bucket))
@@ -86,6 +94,7 @@ export async function verifyReplication({ replication }: AdminContext, request: 
   if (repair) request.demand(['SetBucketTarget']);
   const targets = await replication.configuration.usedTargets(bucket, query.get('arn') || undefined);
   const options = { prefix: query.get('prefix') ?? '', withBytes: query.get('bytes') === 'true', repair };
+  await refuseDeniedListing(request, bucket, options.prefix);
   return jsonLines(async function* (signal) {
     for (const target of targets) {
       const about = { arn: target.arn, target: targetName(target) };

@@ -47,11 +47,11 @@ const edit: SiteCall = async (sites, request) => {
 const receiving =
   (
     method: 'receiveIdentity' | 'receiveSetting' | 'receiveEdit' | 'receiveState' | 'receiveRemoval',
-    authorize?: (request: AdminRequest, body: Uint8Array) => void,
+    authorize?: (request: AdminRequest, body: Uint8Array) => Promise<void>,
   ): SiteCall =>
   async (sites, request) => {
     const body = await bodyOf(request);
-    authorize?.(request, body);
+    await authorize?.(request, body);
     return sites[method](request.who, body);
   };
 
@@ -111,8 +111,8 @@ export const SITE_CALLS = [
     'Operation',
     receiving('receiveSetting', authorizePeerSetting),
   ),
-  row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', (sites, request) => {
-    authorizePeerBucketOperation(request, queryOf(request));
+  row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', async (sites, request) => {
+    await authorizePeerBucketOperation(request, queryOf(request));
     return sites.receiveBucketOperation(request.who, queryOf(request));
   }),
 ];

@@ -2,7 +2,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { tryParseJson, type Clock } from '../../base/index.js';
-import type { Authority, Requester } from '../../iam/index.js';
+import { explain, type Authority, type Requester } from '../../iam/index.js';
 import { AuthorizationContext, parseTarget, S3Error } from '../../s3/index.js';
 
 const ISSUER = 'prometheus';
@@ -35,10 +35,14 @@ export async function checkMetricsToken(
   const who = authority.requester(sub, '');
   onAuthenticated(who);
   const request = { message, method: message.method ?? '', target: parseTarget(message.url ?? '/') };
-  const decision = new AuthorizationContext(request, who, clock).decide((conditionValues) =>
-    authority.decide(who, { action: 'admin:Prometheus', bucket: '', key: '', conditionValues }),
+  const action = 'admin:Prometheus';
+  const result = new AuthorizationContext(request, who, clock).evaluate(action, (conditionValues) =>
+    authority.evaluate(who, { action, bucket: '', key: '', conditionValues }),
   );
-  if (decision !== 'allowed') throw new S3Error('AccessDenied', 'Metrics require the permission admin:Prometheus.');
+  if (result.decision !== 'allowed')
+    throw new S3Error('AccessDenied', `Metrics require the permission ${action}.`, {
+      reason: explain(result, action, ''),
+    });
 }
 
 function refused(): S3Error {

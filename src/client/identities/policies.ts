@@ -1,6 +1,7 @@
 /** Named policies and their attachment to built-in or LDAP users and groups. */
 import { isS3Error } from '../errors.js';
 import type { IdentityCalls } from './calls.js';
+import type { Simulation, SimulationQuestion } from './simulation.js';
 
 export interface PolicyInfo {
   readonly PolicyName: string;
@@ -98,6 +99,11 @@ export class Policies {
       query: { user, group, policy },
     });
     return answer ?? { timestamp: '' };
+  }
+
+  /** Only mts has this call. */
+  simulate(question: SimulationQuestion): Promise<Simulation> {
+    return this.calls.json('POST', 'mts/simulate-policy', { body: Buffer.from(JSON.stringify(question)) });
   }
 
   async #change(

@@ -200,12 +200,12 @@ export class Directory {
   }
 }
 
-function readPolicy(stored: Document): StoredPolicy | undefined {
+function readPolicy(stored: Document, name: string): StoredPolicy | undefined {
   const document = policyDocumentOf(stored);
-  const timeOf = (name: string): string | undefined =>
-    document !== stored && typeof stored[name] === 'string' ? stored[name] : undefined;
+  const timeOf = (field: string): string | undefined =>
+    document !== stored && typeof stored[field] === 'string' ? stored[field] : undefined;
   try {
-    const policy = parseStoredPolicy(document);
+    const policy: Policy = { ...parseStoredPolicy(document), origin: { kind: 'policy', name } };
     return { policy, document, createdAt: timeOf('CreateDate'), updatedAt: timeOf('UpdateDate') };
   } catch {
     return undefined;

@@ -18,7 +18,7 @@ import type { PolicyHolder } from './policies.js';
 /** The `tokenRevokeType` of the console's sessions. */
 export const CONSOLE_SESSION = 'console';
 
-const ATTACHING = ['admin:AttachUserOrGroupPolicy', 'admin:UpdatePolicyAssociation'];
+const ATTACHING = ['admin:AttachUserOrGroupPolicy', 'admin:UpdatePolicyAssociation'] as const;
 /** The claims of an access key that say nothing about its owner. */
 const KEY_CLAIMS = ['accessKey', 'parent', 'sa-policy', 'sessionPolicy', 'exp'];
 
@@ -35,7 +35,7 @@ export class Grantor {
     private readonly authority: Pick<Authority, 'policiesOf' | 'policyRules'>,
     private readonly draft: Pick<Draft, 'directory' | 'root'>,
     private readonly who: Requester,
-    private readonly may: (action: string) => boolean,
+    private readonly may: (action: `admin:${string}`) => boolean,
   ) {
     this.#isUnlimited = ATTACHING.some(may);
     this.#permissions = this.#permissionsOf(who, who.session);
@@ -164,7 +164,8 @@ const ownerOf = ({ parent, groups, sessionToken }: Account): Owner => ({
   claims: tokenClaims(sessionToken),
 });
 
-const isSame = (one: Policy, other: Policy): boolean => JSON.stringify(one) === JSON.stringify(other);
+const isSame = (one: Policy, other: Policy): boolean =>
+  JSON.stringify(one.statements) === JSON.stringify(other.statements);
 
 function attachmentsOf(
   directory: Directory,

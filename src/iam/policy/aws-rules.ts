@@ -28,7 +28,7 @@ const INCLUDED_IN: Readonly<Record<string, string>> = {
 };
 
 /** The actions that AWS requires instead if the request names a version. */
-const OF_VERSIONS: Readonly<Record<string, string>> = {
+export const OF_VERSIONS: Readonly<Record<string, string>> = {
   's3:GetObject': 's3:GetObjectVersion',
   's3:DeleteObject': 's3:DeleteObjectVersion',
   's3:GetObjectTagging': 's3:GetObjectVersionTagging',

@@ -33,4 +33,9 @@ export const BUILT_IN_DOCUMENTS: Readonly<Record<string, object>> = {
 };
 
 export const builtInPolicies = (): Map<string, Policy> =>
-  new Map(Object.entries(BUILT_IN_DOCUMENTS).map(([name, document]) => [name, parsePolicy(document)]));
+  new Map(
+    Object.entries(BUILT_IN_DOCUMENTS).map(([name, document]) => [
+      name,
+      { ...parsePolicy(document), origin: { kind: 'policy', name } },
+    ]),
+  );

@@ -1,7 +1,7 @@
 /** Policy condition operators: validation of their values, and evaluation. */
 import { BlockList, isIP } from 'node:net';
 import { booleanOf, isRecord, suggestion } from '../../base/index.js';
-import { isConditionKey, isServiceKey, unknownConditionKey } from './actions.js';
+import { isConditionKey, isServiceKey, unknownConditionKey } from './action-keys.js';
 import { conditionValueOf } from './condition-values.js';
 import { refuse, within } from './refusal.js';
 import { LOOKUP_STEPS, matchesPattern, substituted, type Matching } from './variables.js';

@@ -1,4 +1,8 @@
-/** Rewrites a statement so that it has the same meaning by AWS's rules and by MinIO's. */
+/**
+ * Rewrites a statement so that it has the same meaning by AWS's rules and by MinIO's. It gives up where the result could
+ * grant anything that MinIO did not.
+ */
+import { matchesWildcard } from '../../base/index.js';
 import { ACTION_NAMES } from './actions.js';
 import type { Condition } from './conditions.js';
 import { parsePolicy, type Statement } from './policy.js';
@@ -10,6 +14,11 @@ type Source = Condition['source'];
 const bucketArn = (pattern: string): string => resourceText({ kind: 's3', pattern });
 const isOfServer = (action: string): boolean => /^(?:admin|kms|sts):/.test(action);
 
+/** A statement can limit these to buckets. Without its resources, it would grant them for all. */
+const OF_SINGLE_BUCKETS = ['GetBucketQuota', 'SetBucketQuota', 'GetBucketTarget', 'SetBucketTarget'];
+/** Each also stands for a part of another operation, and cannot be granted for that part alone. */
+const WITH_TWO_USES = ['s3:PutObjectTagging', 's3:ListAllMyBuckets'];
+
 export class Correction {
   readonly #isNotAction: boolean;
   readonly #isNotResource: boolean;
@@ -20,6 +29,8 @@ export class Correction {
   #serverActions: readonly string[] = [];
   /** For a statement of its own, with the same resources. */
   #moreActions: readonly string[] = [];
+  /** Bucket actions and their resources, for a statement of their own. */
+  #ofBuckets: readonly [actions: readonly string[], resources: readonly string[]] = [[], []];
   #outcome: 'rewritten' | 'removed' | 'none' = 'rewritten';
 
   constructor(private readonly statement: Statement) {
@@ -38,6 +49,8 @@ export class Correction {
       return;
     }
     this.#serverActions = this.#actions.filter(isOfServer);
+    if (this.#serverActions.some((one) => OF_SINGLE_BUCKETS.some((name) => matchesWildcard(one, `admin:${name}`))))
+      this.giveUp();
     this.#actions = this.#actions
       .filter((action) => !isOfServer(action))
       .map((action) => (action.startsWith('s3:') ? action : `s3:${action.slice(action.indexOf(':') + 1)}`));
@@ -47,7 +60,7 @@ export class Correction {
     this.#serverActions = [...this.#serverActions, ...actions.filter(isOfServer)];
     this.#moreActions = actions.filter((action) => !isOfServer(action));
     // The actions that only AWS has cannot be listed in Action.
-    if (!actions.every((action) => ACTION_NAMES.includes(action))) this.giveUp();
+    if (!actions.every((action) => ACTION_NAMES.includes(action) && !WITH_TWO_USES.includes(action))) this.giveUp();
   }
 
   /** Takes actions out of a Deny. */
@@ -61,23 +74,26 @@ export class Correction {
     }
     // These cannot be denied for one operation and allowed for another.
     if (
-      actions.some((action) =>
-        /:(?:PutObjectTagging|HeadBucket|UpdatePolicyAssociation|AttachUserOrGroupPolicy)$/.test(action),
+      actions.some(
+        (action) =>
+          WITH_TWO_USES.includes(action) ||
+          /:(?:HeadBucket|UpdatePolicyAssociation|AttachUserOrGroupPolicy)$/.test(action),
       )
     )
       this.giveUp();
   }
 
-  addBuckets(patterns: readonly string[]): void {
-    this.#resources = [...this.#resources, ...patterns.map(bucketArn)];
-  }
-
-  removeBuckets(patterns: readonly string[]): void {
-    const arns = new Set(patterns.map(bucketArn));
-    this.#resources = this.#resources.filter((resource) => !arns.has(resource));
-    if (this.#resources.length > 0) return;
-    if (this.#isNotResource) this.giveUp();
-    else this.remove();
+  /** A wildcard also matches slashes: `*-prod` names every object whose key ends in `-prod`, in any bucket. */
+  addBuckets(patterns: readonly string[], actions: readonly string[]): void {
+    const hasObjects = (pattern: string): boolean => this.#resources.includes(bucketArn(`${pattern}/*`));
+    const isHarmless = (pattern: string): boolean =>
+      !/[*?$]/.test(pattern) || (/^[^*?]*\*?$/.test(pattern) && hasObjects(pattern));
+    const others = patterns.filter((pattern) => !isHarmless(pattern));
+    const isSeparable = !this.#isNotResource && this.#conditions.length === 0;
+    if (others.some((pattern) => !isSeparable || pattern.includes('?') || !hasObjects(pattern))) this.giveUp();
+    // MinIO matches a bucket with a trailing slash, so that statement needs both patterns.
+    if (others.length > 0) this.#ofBuckets = [actions, others.flatMap((one) => [one, `${one}/*`]).map(bucketArn)];
+    this.#resources = [...this.#resources, ...patterns.filter(isHarmless).map(bucketArn)];
   }
 
   addCondition(source: Source): void {
@@ -91,12 +107,12 @@ export class Correction {
   }
 
   remove(): void {
-    this.#outcome = 'removed';
+    if (this.#outcome !== 'none') this.#outcome = 'removed';
   }
 
   /** No statement has the former meaning. */
   giveUp(): void {
-    if (this.#outcome !== 'removed') this.#outcome = 'none';
+    this.#outcome = 'none';
   }
 
   statements(): readonly object[] | undefined {
@@ -143,6 +159,7 @@ export class Correction {
     return [
       ...statementOf(this.#isNotAction ? 'NotAction' : 'Action', this.#actions, this.#resources),
       ...byService(this.#moreActions, this.#resources),
+      ...byService(...this.#ofBuckets),
       ...byService(this.#serverActions, []),
     ];
   }

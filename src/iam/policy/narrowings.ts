@@ -150,12 +150,23 @@ class Analysis {
     const pairs = isDeny ? changed : changed.filter((pair) => !this.#isGrantedBeside(statement, pair));
     const names = [...new Set(pairs.map(([, action]) => action))];
     if (names.length === 0) return [];
+    if (names.some((action) => this.#outranksSubstitute(action))) correction.giveUp();
     if (!isDeny) correction.allow(names);
     else correction.exempt(names, (action) => minio.namesAction(statement, action, this.budget));
     const uses = pairs.map(([standIn, action]) =>
       standIn === 's3:PutObject' && standIn !== action ? 'uploads with tags' : action,
     );
     return [`${isDeny ? 'the Deny takes effect for' : 'it does not grant'} ${listed([...new Set(uses)])}`];
+  }
+
+  /** True if the policy can grant an action where it does not grant the one that MinIO checks in its place. */
+  #outranksSubstitute(action: string): boolean {
+    const substitute = LISTING_ACTIONS.includes(action) ? 's3:ListBucket' : CHECKED_AS[action];
+    if (substitute === undefined) return false;
+    return this.statements.some((one) => {
+      const names = (name: string): boolean => minio.namesAction(one, name, this.budget);
+      return one.isDeny ? names(substitute) : names(action) && !names(substitute);
+    });
   }
 
   #isChanged(statement: Statement, [standIn, action]: readonly [string, string]): boolean {
@@ -204,8 +215,9 @@ class Analysis {
       return differing.length > 0;
     });
     if (buckets.length === 0) return [];
-    if ((isDeny ? notResources : resources).length > 0) correction.addBuckets(buckets);
-    else correction.removeBuckets(buckets);
+    if ((isDeny ? notResources : resources).length > 0) correction.addBuckets(buckets, [...changed]);
+    // Without these patterns, the objects that they match would be granted too.
+    else correction.giveUp();
     const subject = `${listed([...changed])} on the bucket ${listed(buckets)}`;
     return [`${isDeny ? 'the Deny takes effect for' : 'it does not grant'} ${subject}`];
   }

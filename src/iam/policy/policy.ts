@@ -1,14 +1,7 @@
 /** Parses and validates identity policies, and bucket policies, whose statements also name principals. */
 import { isRecord, matchesWildcard, shortened } from '../../base/index.js';
-import {
-  familyOf,
-  isAction,
-  isDocumentedAction,
-  isObjectAction,
-  knowsKey,
-  unknownAction,
-  type ActionFamily,
-} from './actions.js';
+import { acceptsKey } from './action-keys.js';
+import { familyOf, isAction, isDocumentedAction, isObjectAction, unknownAction, type ActionFamily } from './actions.js';
 import { parseConditions, type Condition } from './conditions.js';
 import { refuse, within } from './refusal.js';
 import { concernsBucket, isOfBuckets, isOfObjects, parseResource, type Resource } from './resources.js';
@@ -31,6 +24,10 @@ export interface Statement {
 
 export interface Policy {
   readonly statements: readonly Statement[];
+  /** Where each statement is in the document, and how it is written there. */
+  readonly sources?: ReadonlyMap<Statement, { readonly position: number; readonly document: unknown }>;
+  /** For explaining decisions. */
+  readonly origin?: { readonly kind: 'policy' | 'session' | 'bucket'; readonly name: string };
 }
 
 /** True if a statement names the bucket or a pattern that matches it. */
@@ -74,7 +71,7 @@ export function parseStoredPolicy(document: unknown): Policy {
     try {
       return statementOf(fields, undefined);
     } catch {
-      return fields('Effect') === 'Deny' ? DENY_ALL : undefined;
+      return fields('Effect') === 'Deny' ? { ...DENY_ALL } : undefined;
     }
   });
 }
@@ -163,9 +160,13 @@ function parse(document: unknown, read: (fields: Fields) => Statement | undefine
   if (version !== '' && version !== POLICY_VERSION) refuse(`expected "${POLICY_VERSION}"`, 'Version');
   const statements = fields('Statement') ?? [];
   if (!Array.isArray(statements)) return refuse('expected a list', 'Statement');
-  return {
-    statements: statements.flatMap((value, index) => within(['Statement', index], () => read(fieldsOf(value))) ?? []),
-  };
+  const sources = new Map(
+    statements.flatMap((value: unknown, position) => {
+      const statement = within(['Statement', position], () => read(fieldsOf(value)));
+      return statement === undefined ? [] : [[statement, { position, document: value }] as const];
+    }),
+  );
+  return { statements: [...sources.keys()], sources };
 }
 
 function statementOf(fields: Fields, principals: readonly string[] | undefined, isForServices = false): Statement {
@@ -261,7 +262,7 @@ function checkResourcesGiven(resources: readonly Resource[], notResources: reado
 
 function checkKeys(family: ActionFamily, actions: readonly string[], conditions: readonly Condition[]): void {
   for (const key of new Set(conditions.map((condition) => condition.key))) {
-    const action = actions.find((one) => !knowsKey(family, one, key));
+    const action = actions.find((one) => !acceptsKey(family, one, key));
     if (action !== undefined) refuse(`the condition key ${key} does not apply to ${action}`, 'Condition');
   }
 }

@@ -4,7 +4,8 @@
  */
 import { isRecord, shortened, suggestion } from '../../base/index.js';
 import { defineSchema, readJson, SchemaError, validate, type SchemaOutput } from '../../schema/index.js';
-import { COMMON_KEYS, isDocumentedAction, unknownAction } from './actions.js';
+import { COMMON_KEYS } from './action-keys.js';
+import { isDocumentedAction, unknownAction } from './actions.js';
 import { isOfOtherService } from './aws-actions.js';
 import { TAG_KEYS } from './condition-keys.js';
 import { checkBucketStatement, parsePolicy, POLICY_VERSION } from './policy.js';

@@ -2,7 +2,7 @@
  * A bucket policy's statements for services, such as access logging, are stored separately: MinIO does not support them
  * and could not open a bucket whose policy contains them.
  */
-import { isServiceKey } from './actions.js';
+import { isServiceKey } from './action-keys.js';
 
 type Members = Readonly<Record<string, unknown>>;
 

@@ -1,6 +1,6 @@
 /** Policy variables such as `${aws:username}`, in resources and condition values. */
 import { matchesWildcard, type StepBudget } from '../../base/index.js';
-import { COMMON_KEYS, isConditionKey } from './actions.js';
+import { COMMON_KEYS, isConditionKey } from './action-keys.js';
 import { conditionValueOf, type ConditionValues } from './condition-values.js';
 
 /** Whose rules apply: `minio` for MinIO's alone, `aws` for those that AWS documents. */
@@ -60,6 +60,7 @@ export function matchesPattern(pattern: string, text: string, matching: Matching
   if (budget.steps < 0) return false;
   if (!pattern.includes('${')) return matchesWildcard(pattern, text, budget);
   const wanted = substituted(pattern, matching, literal);
-  budget.steps -= ESCAPE_STEPS * text.length;
-  return wanted !== undefined && matchesWildcard(wanted, literal(text), budget);
+  const hasWildcards = text.includes('*') || text.includes('?');
+  budget.steps -= hasWildcards ? text.length : text.length >> 5;
+  return wanted !== undefined && matchesWildcard(wanted, hasWildcards ? literal(text) : text, budget);
 }

@@ -1,7 +1,8 @@
 /** Log warnings about policies that may not do what their authors expect. */
 import { createHash } from 'node:crypto';
-import type { Log } from '../../base/index.js';
+import { tryParseJson, type Log } from '../../base/index.js';
 import { narrowingsOf } from './narrowings.js';
+import { isPublic, parseEachStatement } from './policy.js';
 import type { Rules } from './variables.js';
 
 /** Called for each policy that is loaded or stored. `subject` names it: `policy "readers"`. */
@@ -21,6 +22,7 @@ interface WarningSettings {
 export function policyWarnings(log: Log, { policyRules, trustedProxies }: WarningSettings): PolicyListener {
   const listeners = [
     narrowingWarning(log, policyRules),
+    namedAllowWarning(log),
     ...(trustedProxies === undefined ? [sourceIpWarning(log)] : []),
   ];
   return (subject, document, kind) => {
@@ -48,6 +50,22 @@ function narrowingWarning(log: Log, rules: Rules): PolicyListener {
     const grants =
       rules === 'aws' ? 'grants less than on MinIO' : 'will grant less once MTS_POLICY_EVALUATION is unset';
     log.warn(`${subject} ${grants}. ${narrowings.map(({ text }) => text).join('. ')}`);
+  };
+}
+
+/** MinIO accepts such a statement, and applications store them, so it is not refused. Warns once for each bucket. */
+function namedAllowWarning(log: Log): PolicyListener {
+  const warned = new Set<string>();
+  return (subject, document, kind) => {
+    if (kind !== 'bucket' || warned.has(subject) || warned.size >= WARNINGS_MAX) return;
+    const statements = parseEachStatement(tryParseJson(textOf(document)), true);
+    const position = statements.findIndex((one) => one?.isDeny === false && !isPublic({ statements: [one] }));
+    if (position < 0) return;
+    warned.add(subject);
+    log.warn(
+      `Statement[${position}] of ${subject} has no effect: as on MinIO, an Allow in a bucket policy applies only to ` +
+        'anonymous requests. Attach a policy to the users that it names instead',
+    );
   };
 }
 

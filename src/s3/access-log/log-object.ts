@@ -1,5 +1,5 @@
 /** Writes a log object like a client PUT, with the bucket's default encryption and notifications. */
-import { OWNER } from '../access/access.js';
+import { OWNER } from '../access/permission.js';
 import { inOnePiece } from '../form/upload.js';
 import { plainBody } from '../request/body.js';
 import { publishEvent } from '../response/events.js';

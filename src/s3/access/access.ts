@@ -3,62 +3,27 @@
  * requests, the bucket policy does. A Deny in the bucket policy applies to both. The root user is never checked.
  */
 import { setImmediate } from 'node:timers/promises';
-import { orUndefined, type Clock } from '../../base/index.js';
+import { isStorageError, orUndefined, type Clock } from '../../base/index.js';
 import {
   AWS_ACTION_OF_OPERATION,
   EvaluationBudget,
+  grantedPaths,
   type AccessRequest,
   type Authority,
-  type Decision,
-  type ConditionValues,
   type Requester,
+  type AccessResult,
 } from '../../iam/index.js';
 import type { ObjectInfo, ObjectStore } from '../../store/index.js';
-import { S3Error } from '../errors.js';
-import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
-import { namesLegalHold, namesRetention } from '../parameters/lock.js';
-import { hasOriginHeaders } from '../parameters/origin.js';
+import type { OperationName } from '../operations.js';
+import { metaValue, modTimeMs, TAGGING_KEY } from '../parameters/metadata.js';
 import { parseTags } from '../parameters/tag-text.js';
 import { trimKey } from '../parameters/values.js';
-import { actionsOf, type OperationName } from '../operations.js';
-import { header, type RawRequest } from '../request/request.js';
-import { bucketPolicyFor, decideWithBucketPolicy } from './bucket-policies.js';
-import { AuthorizationContext, type ExistingTags } from './context.js';
-import { versionOf, type RequestDetails } from './request-keys.js';
-
-/** The requester's permissions. Bucket and key default to those of the request. */
-export interface Permission {
-  /** Conditions use the tags of `found` if it is given, and otherwise read those of the stored version. */
-  readonly may: (
-    action: string,
-    bucket?: string,
-    key?: string,
-    details?: RequestDetails,
-    found?: ObjectInfo,
-  ) => Promise<boolean>;
-  /** True only for an explicit Deny: some actions are implied by others unless a policy denies them. */
-  readonly isDenied: (
-    action: string,
-    bucket: string,
-    key: string,
-    details?: RequestDetails,
-    found?: ObjectInfo,
-  ) => Promise<boolean>;
-  /**
-   * Throws AccessDenied unless the action (default GetObject) is allowed on the version that was found. The object may
-   * have been replaced since its tags were read for the decision.
-   */
-  readonly confirm: (bucket: string, opened: ObjectInfo, details?: RequestDetails, action?: string) => Promise<void>;
-  /** True once a decision has consulted the tags of an existing object. */
-  readonly dependsOnTags: () => boolean;
-}
-
-export const OWNER: Permission = {
-  may: () => Promise.resolve(true),
-  isDenied: () => Promise.resolve(false),
-  confirm: () => Promise.resolve(),
-  dependsOnTags: () => false,
-};
+import type { RawRequest } from '../request/request.js';
+import { bucketPolicyFor, evaluateWithBucketPolicy } from './bucket-policies.js';
+import { AuthorizationContext, type StoredValues } from './context.js';
+import { denial, OWNER, type Permission } from './permission.js';
+import { versionOf } from './request-keys.js';
+import { creatingHeaders, type UploadDefaults } from './upload-keys.js';
 
 /** After this much policy evaluation, a request lets others run. */
 const STEPS_PER_TURN = 500_000;
@@ -67,72 +32,116 @@ const STEPS_PER_TURN = 500_000;
 function meaningOf(
   action: string,
   bucket: string,
-  operation: OperationName,
+  operation: OperationName | undefined,
   { target }: RawRequest,
 ): Pick<AccessRequest, 'awsAction' | 'aclKey'> | undefined {
-  if (operation === 'ListBuckets' && bucket !== '') return { awsAction: 's3:ListAllMyBuckets' };
   if (operation === 'ListenNotification' && bucket !== '') return { awsAction: 's3:ListenBucketNotification' };
-  const [standIn, awsAction] = AWS_ACTION_OF_OPERATION.get(operation) ?? [];
+  const [standIn, awsAction] = AWS_ACTION_OF_OPERATION.get(operation ?? '') ?? [];
   return standIn === action ? { awsAction, aclKey: trimKey(target.key) || undefined } : undefined;
 }
+
+export type AccessStore = Pick<ObjectStore, 'bucketSettings' | 'stat' | 'uploadInfo' | 'completedUpload'>;
 
 export class Access {
   constructor(
     private readonly authority: Authority,
-    private readonly store: Pick<ObjectStore, 'bucketSettings' | 'stat'>,
-    private readonly clock: Clock,
+    private readonly store: AccessStore,
+    private readonly clock: Pick<Clock, 'now'>,
+    private readonly defaults: UploadDefaults = { encryptsAll: false },
   ) {}
 
-  /** `who` is undefined for an anonymous request. */
-  of(request: RawRequest, operation: OperationName, who: Requester | undefined): Permission {
+  /**
+   * @param operation undefined for a call outside the S3 API
+   * @param who undefined for an anonymous request
+   */
+  of(request: RawRequest, operation: OperationName | undefined, who: Requester | undefined): Permission {
     if (who?.isOwner === true) return OWNER;
+    const { authority } = this;
     const { target } = request;
     const context = new AuthorizationContext(request, who, this.clock, operation);
     const budget = new EvaluationBudget();
     let turnEnd = STEPS_PER_TURN;
     let dependsOnTags = false;
-    const decide = async (
-      name: string,
-      bucket: string,
-      key: string,
-      details: RequestDetails = {},
-      opened?: ObjectInfo,
-    ): Promise<Decision> => {
+    const keyFor = (name: string): string => (ofBucket(name) ? '' : trimKey(target.key));
+    const evaluate: Permission['evaluate'] = async (
+      name,
+      bucket = target.bucket,
+      key = keyFor(name),
+      details = {},
+      found,
+    ) => {
       const action = `s3:${name}`;
-      const policy = await bucketPolicyFor(this.authority, this.store, who, bucket);
+      const policy = await bucketPolicyFor(authority, this.store, who, bucket);
       while (budget.spent > turnEnd) {
         await setImmediate();
         turnEnd = budget.spent + STEPS_PER_TURN;
       }
-      const meaning = meaningOf(action, bucket, operation, request);
-      const evaluate = (conditionValues: ConditionValues): Decision =>
-        decideWithBucketPolicy(this.authority, who, policy, {
+      const { awsAction, aclKey } = meaningOf(action, bucket, operation, request) ?? details;
+      const wanted = { action, bucket, key, budget, awsAction, aclKey };
+      const needed = new Set<string>();
+      const evaluateWith = (stored?: Omit<StoredValues, 'needed'>): AccessResult =>
+        context.evaluate(
           action,
-          bucket,
-          key,
-          conditionValues,
-          budget,
-          ...meaning,
-        });
-      const tags: ExistingTags = { known: undefined, isNeeded: false };
-      const first = context.decide(evaluate, details, tags);
-      if (!tags.isNeeded || key === '') return first;
+          (conditionValues) => evaluateWithBucketPolicy(authority, who, policy, { ...wanted, conditionValues }),
+          details,
+          { ...stored, needed },
+        );
+      const first = evaluateWith();
+      if (needed.size === 0 || key === '') return first;
+      if (!needed.has('ExistingObjectTag')) return this.#evaluatePart(request, first, needed, evaluateWith);
       dependsOnTags = true;
-      tags.known = opened
-        ? tagsIn(opened)
-        : await this.#tagsOf(bucket, key, versionOf({ request, operation, details }));
-      return context.decide(evaluate, details, tags);
+      const tags = found ? tagsIn(found) : await this.#tagsOf(bucket, key, versionOf({ request, operation, details }));
+      return evaluateWith({ tags });
+    };
+    const require: Permission['require'] = async (name, bucket = target.bucket, key = keyFor(name), details, found) => {
+      const result = await evaluate(name, bucket, key, details, found);
+      if (result.decision !== 'allowed') throw denial(result, `s3:${name}`, bucket, key);
     };
     return {
-      may: async (action, bucket = target.bucket, key = ofBucket(action) ? '' : trimKey(target.key), details, found) =>
-        (await decide(action, bucket, key, details, found)) === 'allowed',
-      isDenied: async (...question) => (await decide(...question)) === 'denied',
+      evaluate,
+      require,
+      may: async (...question) => (await evaluate(...question)).decision === 'allowed',
       dependsOnTags: () => dependsOnTags,
       confirm: async (bucket, opened, details, action = 'GetObject') => {
-        if (dependsOnTags && (await decide(action, bucket, opened.key, details, opened)) !== 'allowed')
-          throw new S3Error('AccessDenied');
+        if (dependsOnTags) await require(action, bucket, opened.key, details, opened);
       },
+      grantedPaths: () =>
+        who === undefined
+          ? []
+          : grantedPaths([...(who.session ? [who.session] : []), ...authority.policiesOf(who)], context.commonValues),
     };
+  }
+
+  /** A part is allowed if the creation of its upload is. Throws upload-not-found. */
+  async #evaluatePart(
+    request: RawRequest,
+    withoutUpload: AccessResult,
+    needed: ReadonlySet<string>,
+    evaluateWith: (stored: Pick<StoredValues, 'upload'>) => AccessResult,
+  ): Promise<AccessResult> {
+    const { bucket, key, query } = request.target;
+    const name = [bucket, trimKey(key), query.get('uploadId') ?? ''] as const;
+    let upload;
+    try {
+      // A client repeats CompleteMultipartUpload if the response was lost.
+      upload =
+        (await orUndefined(this.store.uploadInfo(...name), 'upload-not-found')) ??
+        (await this.store.completedUpload(...name));
+    } catch (error) {
+      // Every policy with a Deny asks whether an upload has tags.
+      const isRoutine = needed.size === 1 && needed.has('RequestObjectTagKeys');
+      if (isRoutine && isStorageError(error, 'upload-not-found', 'bucket-not-found')) return withoutUpload;
+      throw error;
+    }
+    const nowMs = 'initiatedMs' in upload ? upload.initiatedMs : modTimeMs(upload);
+    let refusal: AccessResult | undefined;
+    for (const headers of creatingHeaders(upload, await this.store.bucketSettings(bucket), this.defaults)) {
+      const message = { headers, rawHeaders: [], socket: request.message.socket };
+      const result = evaluateWith({ upload: { request: { method: 'POST', target: request.target, message }, nowMs } });
+      if (result.decision === 'allowed') return result;
+      refusal ??= result;
+    }
+    return refusal ?? withoutUpload;
   }
 
   async #tagsOf(bucket: string, key: string, versionId: string | undefined): Promise<ReadonlyMap<string, string>> {
@@ -153,57 +162,3 @@ const tagsIn = (info: ObjectInfo): ReadonlyMap<string, string> =>
 
 /** Bucket actions have `Bucket` in their name. Some, such as those for ACLs, are also checked for object URLs. */
 const ofBucket = (action: string): boolean => action.includes('Bucket');
-
-const NEW_OBJECTS: ReadonlySet<OperationName> = new Set([
-  'PutObject',
-  'PostObject',
-  'CopyObject',
-  'CreateMultipartUpload',
-]);
-
-/** Creating a bucket or object with lock settings needs the same permissions as setting them later. */
-function locksIn(request: RawRequest, operation: OperationName): readonly string[] {
-  if (operation === 'CreateBucket')
-    return header(request, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() === 'true'
-      ? ['PutBucketObjectLockConfiguration', 'PutBucketVersioning']
-      : [];
-  if (!NEW_OBJECTS.has(operation)) return [];
-  return [
-    ...(namesRetention(request) ? ['PutObjectRetention'] : []),
-    ...(namesLegalHold(request) ? ['PutObjectLegalHold'] : []),
-  ];
-}
-
-/** GetObjectAttributes is the only read that needs different actions if it names a version. */
-const ATTRIBUTES_OF_VERSIONS = ['GetObjectVersionAttributes', 'GetObjectVersion'];
-
-function actionsFor({ target }: RawRequest, operation: OperationName): readonly string[] {
-  const isOfVersion = operation === 'GetObjectAttributes' && (target.query.get('versionId') ?? '') !== '';
-  return isOfVersion ? ATTRIBUTES_OF_VERSIONS : actionsOf(operation);
-}
-
-/** The actions to authorize before the handler runs. Supplying source version metadata needs replication permission. */
-export function neededFor(request: RawRequest, operation: OperationName): readonly string[] {
-  const named = [...actionsFor(request, operation), ...locksIn(request, operation)];
-  const isWrite = operation === 'PutObject' || operation === 'CreateMultipartUpload';
-  const claimsOrigin = hasOriginHeaders(request) || (isWrite && request.target.query.has('versionId'));
-  if (!claimsOrigin) return named;
-  return [...named, operation === 'DeleteObject' ? 'ReplicateDelete' : 'ReplicateObject'];
-}
-
-/** Throws AccessDenied unless all actions are allowed. */
-export async function requirePermissions({ may }: Permission, actions: readonly string[]): Promise<void> {
-  for (const action of actions) if (!(await may(action))) throw new S3Error('AccessDenied');
-}
-
-/** Permission to delete an object includes its versions, unless a policy explicitly denies that. */
-export async function refuseVersionDeletion(
-  permission: Permission,
-  bucket: string,
-  key: string,
-  versionId: string,
-  found?: ObjectInfo,
-): Promise<void> {
-  if (await permission.isDenied('DeleteObjectVersion', bucket, key, { versionId }, found))
-    throw new S3Error('AccessDenied');
-}

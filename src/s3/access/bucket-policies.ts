@@ -2,16 +2,17 @@
 import { isStorageError } from '../../base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../bucket/index.js';
 import {
-  decideForBucket,
-  isDeniedByBucket,
+  denialByBucket,
+  evaluateForBucket,
   parseBucketDenials,
   parseBucketPolicy,
+  principalNames,
   SITE_ACCESS_KEY,
   type AccessRequest,
   type Authority,
-  type Decision,
   type Policy,
   type Requester,
+  type AccessResult,
 } from '../../iam/index.js';
 import type { ObjectStore } from '../../store/index.js';
 
@@ -20,12 +21,18 @@ const policies = new WeakMap<Uint8Array, Policy>();
 const denials = new WeakMap<Uint8Array, Policy>();
 
 const EMPTY: Policy = { statements: [] };
+const BLOCKED: Policy = { statements: [] };
 
-function parsedOnce(cache: typeof policies, document: Uint8Array, parse: (value: unknown) => Policy): Policy {
+function parsedOnce(
+  cache: typeof policies,
+  document: Uint8Array,
+  name: string,
+  parse: (value: unknown) => Policy,
+): Policy {
   let policy = cache.get(document);
   if (policy !== undefined) return policy;
   try {
-    policy = parse(JSON.parse(Buffer.from(document).toString('utf8')));
+    policy = { ...parse(JSON.parse(Buffer.from(document).toString('utf8'))), origin: { kind: 'bucket', name } };
   } catch (error) {
     if (!(error instanceof SyntaxError || isStorageError(error, 'policy-invalid'))) throw error;
     policy = EMPTY;
@@ -62,19 +69,24 @@ export async function bucketPolicyFor(
 function policyIn(settings: BucketSettings, who: Requester | undefined, bucket: string): Policy {
   const document = settings.documents.get('PolicyConfigJSON');
   if (document === undefined) return EMPTY;
-  if (who !== undefined) return parsedOnce(denials, document, parseBucketDenials);
-  if (publicAccessBlock(settings).has('RestrictPublicBuckets')) return EMPTY;
-  return parsedOnce(policies, document, (value) => parseBucketPolicy(value, bucket));
+  if (who !== undefined) return parsedOnce(denials, document, bucket, parseBucketDenials);
+  if (publicAccessBlock(settings).has('RestrictPublicBuckets')) return BLOCKED;
+  return parsedOnce(policies, document, bucket, (value) => parseBucketPolicy(value, bucket));
 }
 
-/** The decision on an S3 action. @param policy from `bucketPolicyFor` */
-export function decideWithBucketPolicy(
-  authority: Pick<Authority, 'decide' | 'policyRules'>,
+/** The result on an S3 action. @param policy from `bucketPolicyFor` */
+export function evaluateWithBucketPolicy(
+  authority: Pick<Authority, 'evaluate' | 'policyRules'>,
   who: Requester | undefined,
   policy: Policy,
   request: AccessRequest,
-): Decision {
-  if (who === undefined) return decideForBucket(policy, '', request, authority.policyRules);
-  if (policy.statements.length > 0 && isDeniedByBucket(policy, [who.user, who.accessKey], request)) return 'denied';
-  return authority.decide(who, request);
+): AccessResult {
+  if (who !== undefined) {
+    const denial = policy.statements.length === 0 ? undefined : denialByBucket(policy, principalNames(who), request);
+    return denial ?? authority.evaluate(who, request);
+  }
+  const result = evaluateForBucket(policy, '', request, authority.policyRules);
+  return result.cause === undefined
+    ? result
+    : { ...result, cause: policy === BLOCKED ? 'public-access-block' : 'anonymous' };
 }

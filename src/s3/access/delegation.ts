@@ -4,10 +4,10 @@ import type { Authority, Decision, Requester } from '../../iam/index.js';
 import { actForClient, clientOf, type ClientInfo } from '../../net/index.js';
 import type { ObjectStore } from '../../store/index.js';
 import { parseTarget } from '../request/query.js';
-import type { MessageHead } from '../request/request.js';
+import type { MessageHead, RawRequest } from '../request/request.js';
 import type { Credentials } from '../signature/own-requests.js';
 import { ALGORITHM } from '../signature/sigv4/scope.js';
-import { bucketPolicyFor, decideWithBucketPolicy } from './bucket-policies.js';
+import { bucketPolicyFor, evaluateWithBucketPolicy } from './bucket-policies.js';
 import { AuthorizationContext } from './context.js';
 
 /** Plain JSON without secrets. Policy conditions see the address, transport and headers of the original request. */
@@ -64,31 +64,38 @@ export async function currentDelegate(
   if (found?.who.user !== user) return undefined;
   const { who, credentials } = found;
   if (userCreatedAt !== undefined && userCreatedAt !== (who.userCreatedAt ?? '')) return undefined;
-  const socket = {} as MessageHead['socket'];
-  actForClient(socket, client);
-  const message = { headers: { ...headers, authorization: ALGORITHM }, rawHeaders: [], socket };
+  const context = new AuthorizationContext(requestOfClient(client, headers), who, clock);
   const policy = await bucketPolicyFor(authority, store, who, policyBucket);
   return {
     credentials,
     decide(action, { bucket = '', key = '', versionId, tags, prefix } = {}) {
       if (who.isOwner) return 'allowed';
-      const target = parseTarget(prefix === undefined ? '/' : `/?prefix=${encodeURIComponent(prefix)}`);
-      const operation = prefix === undefined ? undefined : 'ListObjectVersions';
-      const existing = { known: tags, isNeeded: false };
-      const decision = new AuthorizationContext({ message, method: 'GET', target }, who, clock, operation).decide(
+      const given = prefix === undefined ? undefined : new Map([['prefix', [prefix]]]);
+      const needed = new Set<string>();
+      const { decision } = context.evaluate(
+        action,
         (conditionValues) =>
           bucket === ''
-            ? authority.decide(who, { action, bucket, key, conditionValues })
-            : decideWithBucketPolicy(authority, who, policy, { action, bucket, key, conditionValues }),
-        { versionId },
-        existing,
+            ? authority.evaluate(who, { action, bucket, key, conditionValues })
+            : evaluateWithBucketPolicy(authority, who, policy, { action, bucket, key, conditionValues }),
+        { versionId, given },
+        { tags, needed },
       );
-      return existing.isNeeded && tags === undefined ? 'needs-tags' : decision;
+      return needed.size > 0 && tags === undefined ? 'needs-tags' : decision;
     },
   };
 }
 
-async function findRequester(
+/** A request without parameters that a client has signed, for decisions that no S3 request asks for. */
+export function requestOfClient(client: ClientInfo, headers: MessageHead['headers'] = {}): RawRequest {
+  const socket = {} as MessageHead['socket'];
+  actForClient(socket, client);
+  const message = { headers: { ...headers, authorization: ALGORITHM }, rawHeaders: [], socket };
+  return { message, method: 'GET', target: parseTarget('/') };
+}
+
+/** undefined if the access key does not exist or has expired. Throws account-disabled, token-invalid. */
+export async function findRequester(
   authority: Authority,
   accessKey: string,
 ): Promise<{ readonly who: Requester; readonly credentials: Credentials } | undefined> {

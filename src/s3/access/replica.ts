@@ -3,17 +3,23 @@
  * but an explicit Deny applies to them as to any other request.
  */
 import { isStorageError } from '../../base/index.js';
-import { keyVersioning, type ReplicaUpdate } from '../../bucket/index.js';
+import { keyVersioning, lockOf, type ReplicaUpdate } from '../../bucket/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
+import { explain, type AccessResult } from '../../iam/index.js';
 import type { ObjectInfo, Origin } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request } from '../handler.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
 import { formatTags, parseTags } from '../parameters/tag-text.js';
-import { OWNER } from './access.js';
+import { OWNER } from './permission.js';
 import type { RequestDetails } from './request-keys.js';
 
 type Subject = Pick<S3Request, 'bucket' | 'key' | 'permission'>;
+
+interface Denied {
+  readonly action: string;
+  readonly result: AccessResult;
+}
 
 const DELETING = ['DeleteObject', 'DeleteObjectVersion', 'ReplicateDelete'];
 
@@ -22,13 +28,18 @@ async function deniedAmong(
   actions: readonly string[],
   details: RequestDetails,
   found?: ObjectInfo,
-): Promise<string | undefined> {
-  for (const action of actions) if (await permission.isDenied(action, bucket, key, details, found)) return action;
+): Promise<Denied | undefined> {
+  for (const action of actions) {
+    const result = await permission.evaluate(action, bucket, key, details, found);
+    if (result.decision === 'denied') return { action: `s3:${action}`, result };
+  }
   return undefined;
 }
 
-const refusal = (action: string, { bucket, key }: Subject, effect: string): S3Error =>
-  new S3Error('AccessDenied', `A policy denies s3:${action} on ${bucket}/${key}, and this request would ${effect}.`);
+const refusal = ({ action, result }: Denied, { bucket, key }: Subject, effect: string): S3Error =>
+  new S3Error('AccessDenied', `A policy denies ${action} on ${bucket}/${key}, and this request would ${effect}.`, {
+    reason: explain(result, action, `${bucket}/${key}`),
+  });
 
 /** Authorizes a write with an origin, which replaces any version with its ID. @throws S3Error AccessDenied */
 export async function authorizeOrigin(
@@ -40,8 +51,9 @@ export async function authorizeOrigin(
   if (origin === undefined || request.permission === OWNER) return;
   const { bucket, key } = request;
   const { versionId } = origin;
-  if (origin.isReplica === true && metaUser.get(TAGGING_KEY) && (await deniedAmong(request, ['ReplicateTags'], {})))
-    throw refusal('ReplicateTags', request, 'store tags');
+  const hasTags = origin.isReplica === true && Boolean(metaUser.get(TAGGING_KEY));
+  const deniedTags = await deniedAmong(request, hasTags ? ['ReplicateTags'] : [], {});
+  if (deniedTags !== undefined) throw refusal(deniedTags, request, 'store tags');
   if (versionId === undefined) return;
   const denied = await deniedAmong(request, DELETING, { versionId });
   if (denied === undefined) return;
@@ -68,9 +80,11 @@ export async function authorizedUpdate(
   update: ReplicaUpdate,
 ): Promise<ReplicaUpdate> {
   const { versionId } = current;
-  const { retention, legalHold } = update.lock;
+  const { legalHold } = update.lock;
+  const isRemoved = 'retention' in update.lock && lockOf(current.metaUser).retention !== undefined;
+  const retention = update.lock.retention ?? (isRemoved ? 'none' : undefined);
   const tags = parseTags(update.tags ?? '');
-  const details = { versionId, tags, retention, ...(legalHold !== undefined && { legalHold }) };
+  const details: RequestDetails = { versionId, tags, retention, ...(legalHold !== undefined && { legalHold }) };
   // The operation's actions were decided on the current version, which need not be this one.
   const changes = [
     ...['GetObject', 'PutObject', 'ReplicateObject'],

@@ -17,11 +17,18 @@ export interface RequestDetails {
   /** The version acted on, if the request's own `versionId` does not name it. Present but undefined: the current one. */
   readonly versionId?: string | undefined;
   readonly tags?: readonly Tag[];
-  readonly retention?: Retention | undefined;
+  /** `none` if the request removes the retention. */
+  readonly retention?: Retention | 'none' | undefined;
   readonly legalHold?: string;
   readonly locationConstraint?: string;
   /** Lifetime of the access key that an admin call creates or changes. */
   readonly durationSeconds?: number | undefined;
+  /** The action that AWS requires, if another one stands in for it. */
+  readonly awsAction?: string | undefined;
+  /** The object whose ACL the action reads or writes. */
+  readonly aclKey?: string | undefined;
+  /** Values that replace those of the request, by key without its namespace, for a request that is only considered. */
+  readonly given?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
 interface Input {
@@ -40,15 +47,8 @@ type Operations = ReadonlySet<OperationName | undefined>;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 const COPIES: Operations = new Set(['CopyObject', 'UploadPartCopy']);
-/** Parts belong to an upload whose own headers were authorized when it was created. */
-const UPLOADS: Operations = new Set([
-  ...COPIES,
-  'PutObject',
-  'PostObject',
-  'CreateMultipartUpload',
-  'UploadPart',
-  'CompleteMultipartUpload',
-] as const);
+/** Parts are not among them: they have the values of the request that created their upload. */
+const UPLOADS: Operations = new Set(['CopyObject', 'PutObject', 'PostObject', 'CreateMultipartUpload'] as const);
 /** Operations on an object that ignore a `versionId` parameter. */
 const WITHOUT_VERSION: Operations = new Set([
   ...COPIES,
@@ -65,13 +65,10 @@ const fromHeader =
   ({ request, operation }) =>
     operations?.has(operation) === false ? undefined : one(header(request, name));
 
-/** @param atRoot the value for ListBuckets, which shows the buckets whose top level the user may list */
 const fromListing =
-  (name: string, atRoot?: string): Reader =>
-  ({ request: { target }, operation }) => {
-    if (operation === 'ListBuckets') return one(atRoot);
-    return operation?.startsWith('List') === true ? one(target.query.get(name)) : undefined;
-  };
+  (name: string): Reader =>
+  ({ request: { target }, operation }) =>
+    operation?.startsWith('List') === true && target.bucket !== '' ? one(target.query.get(name)) : undefined;
 
 /** The version that an action applies to; undefined for the current one. */
 export function versionOf({ request, operation, details }: Omit<Input, 'tagKey' | 'nowMs'>): string | undefined {
@@ -105,6 +102,8 @@ function requestTags({ request, operation, details }: Input): readonly Tag[] {
 }
 
 function retainUntil({ request, operation, details }: Input): string | undefined {
+  // The date that MinIO has for a retention that is removed.
+  if (details.retention === 'none') return '0001-01-01T00:00:00Z';
   if (details.retention !== undefined) return new Date(details.retention.untilMs).toISOString();
   return UPLOADS.has(operation) ? header(request, 'x-amz-object-lock-retain-until-date') : undefined;
 }
@@ -119,8 +118,8 @@ export const REQUEST_KEYS: Readonly<Record<KeyName<'request'>, Reader>> = {
   'x-amz-content-sha256': fromHeader('x-amz-content-sha256'),
   LocationConstraint: ({ details }) => one(details.locationConstraint || undefined),
   versionid: (input) => [versionOf(input) ?? copiedVersion(input) ?? ''],
-  prefix: fromListing('prefix', ''),
-  delimiter: fromListing('delimiter', '/'),
+  prefix: fromListing('prefix'),
+  delimiter: fromListing('delimiter'),
   'max-keys': fromListing('max-keys'),
   RequestObjectTag: (input) => one(requestTags(input).find(([key]) => key === input.tagKey)?.[1]),
   RequestObjectTagKeys: (input) => {
@@ -131,13 +130,17 @@ export const REQUEST_KEYS: Readonly<Record<KeyName<'request'>, Reader>> = {
   'x-amz-metadata-directive': ({ request, operation }) =>
     COPIES.has(operation) ? one(header(request, 'x-amz-metadata-directive')?.toUpperCase()) : undefined,
   'x-amz-storage-class': fromHeader('x-amz-storage-class', UPLOADS),
-  'x-amz-server-side-encryption': ({ request }) =>
-    one(header(request, 'x-amz-server-side-encryption')?.replace(/^aes256$/i, 'AES256')),
+  'x-amz-server-side-encryption': (input) =>
+    fromHeader('x-amz-server-side-encryption', UPLOADS)(input)?.map((name) => name.replace(/^aes256$/i, 'AES256')),
   'x-amz-server-side-encryption-customer-algorithm': fromHeader('x-amz-server-side-encryption-customer-algorithm'),
-  'x-amz-server-side-encryption-aws-kms-key-id': fromHeader('x-amz-server-side-encryption-aws-kms-key-id'),
-  'object-lock-mode': (input) => one(input.details.retention?.mode ?? lockHeader(input, 'x-amz-object-lock-mode')),
+  'x-amz-server-side-encryption-aws-kms-key-id': fromHeader('x-amz-server-side-encryption-aws-kms-key-id', UPLOADS),
+  'object-lock-mode': (input) => {
+    const { retention } = input.details;
+    return retention === 'none' ? undefined : one(retention?.mode ?? lockHeader(input, 'x-amz-object-lock-mode'));
+  },
   'object-lock-retain-until-date': (input) => one(retainUntil(input)),
   'object-lock-remaining-retention-days': (input) => {
+    if (input.details.retention === 'none') return one(0);
     const untilMs = Date.parse(retainUntil(input) ?? '');
     return Number.isNaN(untilMs) ? undefined : one(Math.ceil(Math.abs(untilMs - input.nowMs) / DAY_MS));
   },

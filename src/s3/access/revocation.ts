@@ -5,7 +5,8 @@ import { S3Error } from '../errors.js';
 import { actionsOf, type OperationName } from '../operations.js';
 import type { RawRequest } from '../request/request.js';
 import { sessionToken } from '../signature/auth.js';
-import { neededFor, requirePermissions, type Permission } from './access.js';
+import { neededFor } from './needed-actions.js';
+import { requirePermissions, type Permission } from './permission.js';
 
 /** How often the bucket policy is evaluated again during a transfer. */
 const BUCKET_POLICY_CHECK_MS = 1000;

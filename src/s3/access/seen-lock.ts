@@ -1,5 +1,5 @@
 /** Reading an object reveals its retention and legal hold only to users who have permission to get them. */
-import type { Permission } from './access.js';
+import type { Permission } from './permission.js';
 
 const HEADERS: readonly (readonly [action: string, headers: readonly string[]])[] = [
   ['GetObjectRetention', ['x-amz-object-lock-mode', 'x-amz-object-lock-retain-until-date']],

@@ -38,7 +38,7 @@ async function findFile(
   const { key, name } = splitArchivePath(path) ?? { key: path, name: '' };
   if (range !== undefined || part !== undefined)
     throw new S3Error('InvalidRange', 'Range and part requests are not supported for files in archives.');
-  if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
+  await permission.require('GetObject', bucket, key);
   const location = { bucket, key, versionId, customer: customer?.key };
   const archive = await openArchive(context, location).catch(asMethodNotAllowed(versionId));
   await permission.confirm(bucket, archive.info);
@@ -63,7 +63,7 @@ export async function listArchive(
 ): Promise<Listed> {
   const { key } = splitArchivePath(prefix) ?? { key: prefix };
   // File names are part of the object's content.
-  if (!(await permission.may('GetObject', bucket, key))) throw new S3Error('AccessDenied');
+  await permission.require('GetObject', bucket, key);
   const archive = await openArchive(context, { bucket, key }).catch(async (error: unknown) => {
     if (!isStorageError(error, 'object-not-found', 'delete-marker')) throw error;
     await context.store.bucketSettings(bucket);

@@ -4,6 +4,7 @@ import type { ObjectInfo } from '../../store/index.js';
 import { element, wrap, xmlDocument } from '../../xml/index.js';
 import { checksumBase64, storedChecksum, type ObjectChecksum } from '../response/object-checksum.js';
 import { visible } from '../response/presented.js';
+import { attributeActions } from '../access/needed-actions.js';
 import { xmlResponse, type Handler } from '../handler.js';
 import { ALGORITHMS } from '../parameters/checksums.js';
 import { failed, evaluateReadConditions } from '../parameters/conditions.js';
@@ -18,8 +19,7 @@ export const getObjectAttributes: Handler<AttributesParameters> = async (context
   const { bucket } = request;
   const { customer, wanted, versionId } = parameters;
   const stored = await statVersion(context, request, versionId);
-  for (const action of ['GetObjectAttributes', 'GetObject'])
-    await request.permission.confirm(bucket, stored, {}, action);
+  for (const action of attributeActions(versionId)) await request.permission.confirm(bucket, stored, {}, action);
   const info = await visible(context, bucket, stored, customer?.key);
   if (evaluateReadConditions(parameters.conditions, info) !== 'proceed')
     throw failed('If-Match or If-Unmodified-Since');

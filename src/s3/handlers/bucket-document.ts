@@ -22,7 +22,7 @@ export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onP
   readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'> & Partial<Pick<ObjectStore, 'configuredTiers'>>;
   readonly events: Pick<EventDispatcher, 'targets'> | undefined;
   /** The settings are imported from another bucket: parts that only MinIO acts on are preserved for it. */
-  readonly isImport?: true;
+  readonly isImport?: true | undefined;
 }
 
 /** Validates and stores a bucket document from any source. Throws validation errors, or what `read` throws. */

@@ -2,7 +2,7 @@
 import { ownershipDocument } from '../../bucket/index.js';
 import type { BucketInfo } from '../../store/index.js';
 import { childText, parseRoot, element, wrap, xmlDocument } from '../../xml/index.js';
-import type { Permission } from '../access/access.js';
+import { denial, evaluateVisibility, type Permission } from '../access/permission.js';
 import { S3Error } from '../errors.js';
 import { xmlResponse, type Handler, type S3Request } from '../handler.js';
 import type { CreateBucketParameters, DeleteBucketParameters } from '../parameters/bucket.js';
@@ -25,19 +25,18 @@ export const listBuckets: Handler<BucketsParameters> = async (context, { permiss
 };
 
 /** All buckets, or only those for which the requester has ListBucket or GetBucketLocation. */
-async function seenBy({ may }: Permission, buckets: readonly BucketInfo[]): Promise<readonly BucketInfo[]> {
-  if (await may('ListAllMyBuckets')) return buckets;
-  const seen = await Promise.all(
-    buckets.map(async ({ name }) => (await may('ListBucket', name)) || may('GetBucketLocation', name)),
-  );
-  if (!seen.includes(true)) throw new S3Error('AccessDenied');
-  return buckets.filter((_, index) => seen[index]);
+async function seenBy(permission: Permission, buckets: readonly BucketInfo[]): Promise<readonly BucketInfo[]> {
+  const result = await permission.evaluate('ListAllMyBuckets');
+  if (result.decision === 'allowed') return buckets;
+  const results = await Promise.all(buckets.map(({ name }) => evaluateVisibility(permission, name)));
+  const seen = buckets.filter((_, index) => results[index]?.decision === 'allowed');
+  if (seen.length === 0) throw denial(result, 's3:ListAllMyBuckets');
+  return seen;
 }
 
 export const createBucket: Handler<CreateBucketParameters> = async (context, request, { objectLock, ownership }) => {
   const locationConstraint = await readLocation(request);
-  if (!(await request.permission.may('CreateBucket', request.bucket, '', { locationConstraint })))
-    throw new S3Error('AccessDenied');
+  await request.permission.require('CreateBucket', request.bucket, '', { locationConstraint });
   if (locationConstraint !== '' && context.region !== '' && locationConstraint !== context.region)
     throw new S3Error('InvalidLocationConstraint');
   await context.store.makeBucket(request.bucket, {
@@ -65,7 +64,7 @@ export const headBucket: Handler = async (context, request) => {
 export const deleteBucket: Handler<DeleteBucketParameters> = async (context, request, { force }) => {
   const { bucket, permission } = request;
   if (force) {
-    if (!(await permission.may('ForceDeleteBucket'))) throw new S3Error('AccessDenied');
+    await permission.require('ForceDeleteBucket');
     if ((await context.store.bucketSettings(bucket)).objectLockEnabled)
       throw new S3Error('MethodNotAllowed', 'A bucket with object lock enabled cannot be force-deleted.');
   }

@@ -49,7 +49,7 @@ async function openSource(
   parameters: Pick<CopyParameters, 'source' | 'sourceConditions'>,
 ): Promise<OpenedSource> {
   const { bucket, key, versionId, customer } = parameters.source();
-  if (!(await permission.may('GetObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
+  await permission.require('GetObject', bucket, key, { versionId });
   const object = await context.store.open(bucket, key, { ...(versionId === undefined ? {} : { versionId }), signal });
   try {
     await permission.confirm(bucket, object.info, { versionId });

@@ -16,7 +16,7 @@ import {
   type XmlElement,
   type XmlChildren,
 } from '../../xml/index.js';
-import { refuseVersionDeletion } from '../access/access.js';
+import { refuseVersionDeletion } from '../access/permission.js';
 import { presentedVersion } from '../response/presented.js';
 import { S3Error, toS3Error } from '../errors.js';
 import type { Deletion, Handler, S3Context, S3Request } from '../handler.js';
@@ -101,16 +101,23 @@ async function resultOf(context: S3Context, request: S3Request, target: Target, 
   try {
     // Before policies are matched against it.
     if (key.length > KEY_BYTES_MAX) checkKey(key);
-    if (!(await permission.may('DeleteObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
+    await permission.require('DeleteObject', bucket, key, { versionId });
     if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId);
     const result = await deleteOne(context, request, target, bypass);
     // Clients read DeleteMarker as meaning that one was created.
     const markerId = result.isDeleteMarker && versionId === undefined ? result.versionId : undefined;
     return { key, versionId, status: 204, errorCode: undefined, markerId };
   } catch (error) {
-    const { code, message, status } = toS3Error(error);
+    const { code, message, status, reason } = toS3Error(error);
     // Clients find their entries by key, so only one that is far too long is not repeated in full.
-    return { key: key.length > 2 * KEY_BYTES_MAX ? shortened(key) : key, versionId, status, errorCode: code, message };
+    return {
+      key: key.length > 2 * KEY_BYTES_MAX ? shortened(key) : key,
+      versionId,
+      status,
+      errorCode: code,
+      message,
+      reason,
+    };
   }
 }
 
@@ -134,19 +141,13 @@ async function deleteOne(
   checkKey(key);
   const mayBypass = bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { versionId }));
   const precondition = async (current: VersionInfo | undefined): Promise<void> => {
-    if (current?.kind === 'object') {
-      await permission.confirm(bucket, current, { versionId }, 'DeleteObject');
-      if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId, current);
-      if (mayBypass) await permission.confirm(bucket, current, { versionId }, 'BypassGovernanceRetention');
-    }
-    if (isConditional(conditions))
-      checkDelete(conditions, current && (await presentedVersion(context, bucket, current)));
+    checkDelete(conditions, current && (await presentedVersion(context, bucket, current)));
   };
   try {
     const deleted = await deleteEverywhere(context, bucket, key, {
       mayBypass,
       ...(versionId !== undefined && { versionId }),
-      ...((isConditional(conditions) || permission.dependsOnTags()) && { precondition }),
+      ...(isConditional(conditions) && { precondition }),
     });
     await request.publish(removalEvent(deleted, versionId), { key, versionId: deleted.versionId });
     return deleted;

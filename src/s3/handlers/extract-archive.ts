@@ -1,7 +1,7 @@
 /** PutObject of a tar archive whose files become objects, each as if it had been sent in a request of its own. */
 import { PUT_SIZE_MAX, shortened } from '../../base/index.js';
 import { InlineDigest } from '../../hash/index.js';
-import { neededFor } from '../access/access.js';
+import { neededFor } from '../access/needed-actions.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import type { BodyClaims } from '../parameters/checksums.js';
@@ -64,8 +64,7 @@ async function putFile(
   if (isSparse(entry))
     throw new S3Error('NotImplemented', `${key} is a sparse file or of an unknown type. Run tar without --sparse.`);
   const own = fileRequest(archive.request, key, entry);
-  for (const action of neededFor(own, 'PutObject'))
-    if (!(await permission.may(action, bucket, key, { request: own }))) throw new S3Error('AccessDenied');
+  for (const action of neededFor(own, 'PutObject')) await permission.require(action, bucket, key, { request: own });
   const body = plainBody(size, () => entry.content);
   const publish: S3Request['publish'] = (name, about) => request.publish(name, about);
   const parameters = { ...writeParameters(own), claims: NO_CLAIMS };

@@ -5,7 +5,7 @@
 import { forEachParallel, isStorageError, LIST_KEYS_MAX } from '../../base/index.js';
 import { isCatchingUp } from '../../bucket/index.js';
 import type { VersionInfo } from '../../store/index.js';
-import { refuseVersionDeletion } from '../access/access.js';
+import { refuseVersionDeletion } from '../access/permission.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { checkKey } from '../parameters/values.js';
@@ -47,7 +47,7 @@ async function removeListed(
 
   async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {
     // A policy may protect some of the keys under the prefix.
-    if (!(await permission.may('DeleteObject', bucket, key, { versionId }))) throw new S3Error('AccessDenied');
+    await permission.require('DeleteObject', bucket, key, { versionId });
     await refuseVersionDeletion(permission, bucket, key, versionId);
     try {
       await store.delete(bucket, key, { versionId });

@@ -39,17 +39,12 @@ export const applyObjectLockConfiguration: ApplyDocument = async ({ store, isImp
   await store.updateBucket(bucket, new Map([['ObjectLockConfigXML', document]]));
 };
 
-function shownLock(
-  action: string,
-  event: EventName,
-  show: (lock: VersionLock) => string | undefined,
-): Handler<VersionParameters> {
+function shownLock(event: EventName, show: (lock: VersionLock) => string | undefined): Handler<VersionParameters> {
   return async (context, request, { versionId }) => {
     const { bucket } = request;
     const { objectLockEnabled } = await context.store.bucketSettings(bucket);
     if (!objectLockEnabled) throw new S3Error('InvalidRequest', `Object lock is not enabled for the bucket ${bucket}.`);
     const info = await statVersion(context, request, versionId);
-    await request.permission.confirm(bucket, info, {}, action);
     const body = show(lockOf(info.metaUser));
     if (body === undefined) throw new S3Error('NoSuchObjectLockConfiguration');
     await request.publish(event, info);
@@ -58,12 +53,10 @@ function shownLock(
 }
 
 export const getObjectRetention = shownLock(
-  'GetObjectRetention',
   's3:ObjectAccessed:GetRetention',
   ({ retention }) => retention && retentionDocument(retention),
 );
 export const getObjectLegalHold = shownLock(
-  'GetObjectLegalHold',
   's3:ObjectAccessed:GetLegalHold',
   ({ legalHold }) => legalHold && legalHoldDocument(legalHold),
 );
@@ -71,16 +64,12 @@ export const getObjectLegalHold = shownLock(
 export const putObjectRetention: Handler<PutRetentionParameters> = async (context, request, parameters) => {
   const { bucket, key, body, permission } = request;
   const retention = parseRetention(await readDocument(body, parameters.claims));
-  if (!(await permission.may('PutObjectRetention', bucket, key, { retention }))) throw new S3Error('AccessDenied');
+  const details = { retention: retention ?? 'none' } as const;
+  await permission.require('PutObjectRetention', bucket, key, details);
   const versionId = namedVersion(parameters.version);
-  const mayBypass =
-    parameters.bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { retention }));
-  const precondition = async (current: ObjectInfo): Promise<void> => {
-    await permission.confirm(bucket, current, { retention }, 'PutObjectRetention');
-    if (mayBypass) await permission.confirm(bucket, current, { retention }, 'BypassGovernanceRetention');
-  };
+  const mayBypass = parameters.bypass && (await permission.may('BypassGovernanceRetention', bucket, key, details));
   const info = await context.store
-    .setLock(bucket, key, { mayBypass, precondition, ...(versionId !== undefined && { versionId }) }, { retention })
+    .setLock(bucket, key, { mayBypass, ...(versionId !== undefined && { versionId }) }, { retention })
     .catch(asMethodNotAllowed(versionId));
   await request.publish('s3:ObjectCreated:PutRetention', info);
   return { status: 200 };
@@ -89,7 +78,7 @@ export const putObjectRetention: Handler<PutRetentionParameters> = async (contex
 export const putObjectLegalHold: Handler<PutVersionDocumentParameters> = async (context, request, parameters) => {
   const { bucket, key, body, permission } = request;
   const legalHold = parseLegalHold(await readDocument(body, parameters.claims));
-  if (!(await permission.may('PutObjectLegalHold', bucket, key, { legalHold }))) throw new S3Error('AccessDenied');
+  await permission.require('PutObjectLegalHold', bucket, key, { legalHold });
   const versionId = namedVersion(parameters.version);
   const precondition = (current: ObjectInfo): Promise<void> =>
     permission.confirm(bucket, current, { legalHold }, 'PutObjectLegalHold');

@@ -2,9 +2,11 @@
 import { errorMessage, isStorageError } from '../../base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../bucket/index.js';
 import {
+  checkPrincipals,
   decideForBucket,
   isPublic,
   joinedPolicy,
+  parseBucketDenials,
   parseBucketPolicy,
   policyParts,
   requireVersion,
@@ -18,13 +20,20 @@ import type { ApplyDocument } from './bucket-document.js';
 /** Amazon's limit. */
 const POLICY_BYTES_MAX = 20 * 1024;
 
-export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy }, bucket, read) => {
+export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImport }, bucket, read) => {
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
-  if (bytes.length > POLICY_BYTES_MAX) throw new S3Error('PolicyTooLarge');
   const document = validatePolicy(bytes, bucket);
+  // The stored form, with its lists for single values, can be longer than what was sent.
+  if (Math.min(compactLength(bytes), Buffer.byteLength(JSON.stringify(document))) > POLICY_BYTES_MAX)
+    throw new S3Error(
+      'PolicyTooLarge',
+      `The policy exceeds the limit of ${POLICY_BYTES_MAX} bytes without white space.`,
+    );
   requireVersion(document);
   const { ofUsers, ofServices } = policyParts(document);
+  // A peer site already holds the policy.
+  if (isImport !== true) checkPrincipals(parseBucketDenials(document));
   if (
     ofUsers !== undefined &&
     isPublic(parseBucketPolicy(ofUsers, bucket)) &&
@@ -43,6 +52,13 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy }, buck
   );
   onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers, 'bucket');
 };
+
+const compactLength = (json: Uint8Array): number =>
+  Buffer.byteLength(
+    Buffer.from(json)
+      .toString()
+      .replace(/("(?:[^"\\]|\\.)*")|\s+/g, '$1'),
+  );
 
 const stored = (document: unknown): Buffer => Buffer.from(document === undefined ? '' : JSON.stringify(document));
 

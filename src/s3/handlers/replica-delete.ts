@@ -2,7 +2,7 @@
 import { markedAsReplica } from '../../bucket/index.js';
 import { msToNs, NULL_VERSION_ID } from '../../format/index.js';
 import type { VersionInfo } from '../../store/index.js';
-import { refuseVersionDeletion } from '../access/access.js';
+import { refuseVersionDeletion } from '../access/permission.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { originOf, requireSameBucket, type OriginClaim } from '../parameters/origin.js';

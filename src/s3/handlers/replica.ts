@@ -130,10 +130,10 @@ export async function authorizeUpload(
   claim: OriginClaim | undefined,
 ): Promise<void> {
   if (claim !== undefined) requireSigned(claim);
-  if (isReplica(upload) && !(await permission.may('ReplicateObject'))) throw new S3Error('AccessDenied');
+  if (isReplica(upload)) await permission.require('ReplicateObject');
 }
 
 /** A source that could bypass governance already did; only an explicit Deny keeps it from doing the same here. */
 export async function replicaMayBypass({ permission, bucket, key }: S3Request, claim: OriginClaim): Promise<boolean> {
-  return claim.isReplica && !(await permission.isDenied('BypassGovernanceRetention', bucket, key));
+  return claim.isReplica && (await permission.evaluate('BypassGovernanceRetention', bucket, key)).decision !== 'denied';
 }

@@ -2,7 +2,6 @@
 import { afterLocalChange, parseTagging, taggingDocument } from '../../bucket/index.js';
 import { msToNs } from '../../format/index.js';
 import type { ObjectInfo } from '../../store/index.js';
-import { S3Error } from '../errors.js';
 import { xmlResponse, type Handler, type S3Context, type S3Request, type S3Response } from '../handler.js';
 import type { PutVersionDocumentParameters } from '../parameters/bucket.js';
 import { metaValue, TAGGING_KEY } from '../parameters/metadata.js';
@@ -28,8 +27,7 @@ export const putObjectTagging: Handler<PutVersionDocumentParameters & Proxying> 
   { claims, version, mayBeProxied },
 ) => {
   const tags = parseTagging(await readDocument(request.body, claims), 'object');
-  if (!(await request.permission.may('PutObjectTagging', request.bucket, request.key, { tags })))
-    throw new S3Error('AccessDenied');
+  await request.permission.require('PutObjectTagging', request.bucket, request.key, { tags });
   return changeTags(context, request, { versionId: namedVersion(version), mayBeProxied }, tags);
 };
 

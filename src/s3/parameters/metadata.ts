@@ -120,7 +120,7 @@ export function refuseUnsupported(request: RawRequest): void {
     );
 }
 
-export function metaValue(info: ObjectInfo, wanted: string): string | undefined {
+export function metaValue(info: Pick<ObjectInfo, 'metaUser'>, wanted: string): string | undefined {
   return info.metaUser.get(wanted) ?? findName(info.metaUser, wanted.toLowerCase());
 }
 

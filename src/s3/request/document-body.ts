@@ -12,8 +12,8 @@ import {
 } from '../parameters/checksums.js';
 import type { RequestBody } from './body.js';
 
-/** Configuration documents are small; this is Amazon's limit for the largest of them. */
-export const DOCUMENT_BYTES_MAX = 1024 * 1024;
+/** Holds 1,000 lifecycle rules with the longest IDs and prefixes. */
+export const DOCUMENT_BYTES_MAX = 2 * 1024 * 1024;
 
 /** The request's document, verified. @throws S3Error MissingRequestBodyError, BadDigest and those of the body */
 export async function readDocument(body: RequestBody, claims: BodyClaims): Promise<Buffer> {

@@ -21,7 +21,7 @@ import type { RequestedEncryption } from '../parameters/encryption.js';
  * Undefined if the object is not encrypted. @throws StorageError document-malformed for an unparsable bucket default
  */
 export function effectiveEncryption(
-  { encryptsAll }: S3Context,
+  { encryptsAll }: Pick<S3Context, 'encryptsAll'>,
   settings: BucketSettings,
   asked: RequestedEncryption | undefined,
 ): Encryption | undefined {

@@ -1,5 +1,5 @@
 /** Authentication: verifies one of four kinds of request signature, or throws AccessDenied. */
-import { S3Error } from '../errors.js';
+import { accessDenied, S3Error } from '../errors.js';
 import { removeHeader } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
 import { ALGORITHM, parseAmzDate } from './sigv4/scope.js';
@@ -60,7 +60,7 @@ export function signatureOf({ message: { headers }, target: { query } }: RawRequ
 function verifyAuthorization(request: RawRequest, authorization: string, context: AuthContext): Verified {
   if (authorization.startsWith(ALGORITHM)) return verifyHeader(request, authorization, context);
   if (authorization.startsWith('AWS ')) return verifyHeaderV2(request, authorization, context);
-  if (authorization === '') throw new S3Error('AccessDenied');
+  if (authorization === '') throw accessDenied('The request has no signature.');
   throw new S3Error(
     'InvalidRequest',
     `The authorization mechanism that you have provided is not supported. Use ${ALGORITHM}.`,

@@ -1,7 +1,7 @@
 /** The signature check for the other APIs: the requester, the target and the body. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../base/index.js';
-import type { Authority, Decision, Requester } from '../../iam/index.js';
+import type { Authority, Requester, AccessResult } from '../../iam/index.js';
 import { AuthorizationContext } from '../access/context.js';
 import type { RequestDetails } from '../access/request-keys.js';
 import { S3Error } from '../errors.js';
@@ -12,6 +12,9 @@ import { parseTarget, type RequestTarget } from '../request/query.js';
 import { SigningKeys } from './sigv4/signing-key.js';
 import { identityLookup, withSignerLookup } from './signer.js';
 
+/** An action outside S3. S3 actions are decided by `Access`, with their bucket's policy. */
+export type ServerAction = `${'admin' | 'kms'}:${string}`;
+
 export interface SignedRequest {
   readonly who: Requester;
   /** The secret key that signed the request; admin clients encrypt bodies with it. */
@@ -20,13 +23,13 @@ export interface SignedRequest {
   readonly body: RequestBody;
   /** Brings `who` and the decisions up to date. Throws the authority's errors if the credentials were revoked. */
   refresh(): void;
-  /** The decision of the requester's policies on an action, for one bucket or none. */
-  decide(
-    action: string,
+  /** The result of the requester's policies on an action, for one bucket or KMS key or none. */
+  evaluate(
+    action: ServerAction,
     wanted?: { readonly bucket?: string; readonly details?: RequestDetails | undefined },
-  ): Decision;
+  ): AccessResult;
   /** Whether the requester may perform an action on the access keys of their own user. */
-  mayManageOwnKeys(action: string): boolean;
+  mayManageOwnKeys(action: ServerAction): boolean;
 }
 
 /**
@@ -62,15 +65,18 @@ export function createAuthenticator(
       secretKey,
       target,
       body: new RequestBody(message, response, payloadKind(verified)),
-      decide: (action, { bucket = '', details } = {}) =>
-        context.decide(
-          (conditionValues) => authority.decide(who, { action, bucket, key: '', conditionValues }),
+      evaluate: (action, { bucket = '', details } = {}) =>
+        context.evaluate(
+          action,
+          (conditionValues) => authority.evaluate(who, { action, bucket, key: '', conditionValues }),
           details,
         ),
       mayManageOwnKeys: (action) =>
-        context.decide((conditionValues) =>
-          authority.mayManageOwnKeys(who, { action, bucket: '', key: '', conditionValues }) ? 'allowed' : 'denied',
-        ) === 'allowed',
+        context.evaluate(action, (conditionValues) => ({
+          decision: authority.mayManageOwnKeys(who, { action, bucket: '', key: '', conditionValues })
+            ? 'allowed'
+            : 'denied',
+        })).decision === 'allowed',
     };
   };
   return (message, response) => withSignerLookup(authority, () => check(message, response));

@@ -4,7 +4,7 @@ import { TLSSocket } from 'node:tls';
 import type { Authority, ExternalIdentity } from '../../iam/index.js';
 import { clientOf } from '../../net/index.js';
 import { element } from '../../xml/index.js';
-import { S3Error } from '../errors.js';
+import { accessDenied, S3Error } from '../errors.js';
 import type { RawRequest } from '../request/request.js';
 import { authenticate, isAnonymous, sessionToken } from '../signature/auth.js';
 import { withSignerLookup } from '../signature/signer.js';
@@ -40,12 +40,13 @@ function credentialOptions({ value }: StsRequest): Parameters<Authority['issueTe
 /** For built-in users, authenticated by their own credentials. */
 const assumeRole: StsAction = async (asked) => {
   const { request, body, context, authority } = asked;
-  if (isAnonymous(request) || sessionToken(request) !== '') throw new S3Error('AccessDenied');
+  if (isAnonymous(request) || sessionToken(request) !== '')
+    throw accessDenied('AssumeRole must be signed with the long-term credentials of a user.');
   const bodyHash = createHash('sha256').update(body).digest('hex');
   const { identity, payloadHash } = await withSignerLookup(authority, () =>
     authenticate(request, { ...context, service: 'sts', bodyHash }),
   );
-  if (payloadHash !== bodyHash) throw new S3Error('AccessDenied');
+  if (payloadHash !== bodyHash) throw accessDenied('The signature does not cover the request body.');
   return { credentials: await authority.issueTemporary(identity.accessKey, credentialOptions(asked)) };
 };
 

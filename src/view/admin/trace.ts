@@ -8,16 +8,20 @@ import type { Palette } from '../output/terminal.js';
 export function traceText(line: TraceLine, paint: Palette): string {
   const { http } = line;
   const time = paint.time(localTime(line.time));
+  const failure = line.error === undefined || line.error === '' ? '' : ` ${paint.bad(line.error)}`;
   if (http === undefined) {
-    const failure = line.error === undefined || line.error === '' ? '' : ` ${paint.bad(line.error)}`;
     return `${time} ${paint.strong(`[${kindName(line.type)}]`)} ${line.funcname} ${line.nodename} ${line.path} ${duration(line.dur)}${line.bytes === undefined ? '' : ` ${formatSize(line.bytes)}`}${failure}`;
   }
   const code = http.response.statuscode ?? 0;
   const status = (code >= 400 ? paint.bad : paint.good)(`[${code} ${statusText(code)}]`);
   const query = http.request.rawquery === undefined || http.request.rawquery === '' ? '' : `?${http.request.rawquery}`;
   const { timetofirstbyte = 0, inputbytes = 0, outputbytes = 0 } = http.stats;
-  return `${time} ${status} ${paint.strong(line.funcname)} ${line.nodename}${line.path}${query} ${http.request.client ?? ''}  ${duration(line.dur)}  ⇣  ${duration(timetofirstbyte)}  ↑ ${formatSize(inputbytes)} ↓ ${formatSize(outputbytes)}`;
+  return `${time} ${status} ${paint.strong(line.funcname)} ${line.nodename}${line.path}${query} ${http.request.client ?? ''}  ${duration(line.dur)}  ⇣  ${duration(timetofirstbyte)}  ↑ ${formatSize(inputbytes)} ↓ ${formatSize(outputbytes)}${isDenial(line) ? failure : ''}`;
 }
+
+/** A multi-object delete reports its denials with the status 200. */
+const isDenial = ({ http, error = '' }: TraceLine): boolean =>
+  error !== '' && [200, 403].includes(http?.response.statuscode ?? 0);
 
 /** The request and response with their headers, each line prefixed with the node. */
 export function traceVerboseText(line: TraceLine, paint: Palette): string {
@@ -35,6 +39,7 @@ export function traceVerboseText(line: TraceLine, paint: Palette): string {
     (code >= 400 ? paint.bad : paint.good)(`${code} ${statusText(code)}`),
     ...headerRows(response.headers),
     ...bodyRows(response.body),
+    ...(isDenial(line) ? [paint.bad(line.error ?? '')] : []),
     '',
   ];
   return rows.map((row) => `${line.nodename} ${row}`.trimEnd()).join('\n');
@@ -87,6 +92,7 @@ export function traceObject(line: TraceLine, isVerbose: boolean): object {
         statusCode: response.statuscode ?? 0,
       },
       callStats,
+      ...(isDenial(line) && { error: line.error }),
     };
   }
   const code = http?.response.statuscode ?? 0;

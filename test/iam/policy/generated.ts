@@ -2,22 +2,15 @@
 import type { OperationName } from '../../../src/s3/operations.js';
 import { generator } from '../../mutations.js';
 import type { Context, ReferenceStatement } from './aws-reference.js';
+import { S3, type Need } from './oracle.js';
 
-export const S3 = 'arn:aws:s3:::';
 export const USER = 'ada';
 
-export interface Probe {
+export interface Probe extends Need {
   /** undefined for an admin or KMS call. */
   readonly operation?: OperationName;
-  /** The action that the server authorizes. */
-  readonly action: string;
-  /** The actions that AWS requires. */
-  readonly awsActions: readonly string[];
-  readonly bucket: string;
-  readonly key: string;
   readonly query: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly context: Context;
 }
 
 type Variant = readonly [query: string, headers: Record<string, string>, context: Context];
@@ -111,7 +104,7 @@ const ACTIONS = [
 const RESOURCES = [
   '*',
   'arn:minio:kms:::doc*',
-  ...words('* * */* docs docs/* docs/* doc* doc? *-prod *-prod/* logs-prod docs/dir docs/dir/* docs/?')
+  ...words('* * */* docs docs/* docs/* doc* doc? *-prod *-prod/* logs-prod docs/dir docs/dir/* docs/? doc?/*')
     .concat('docs/${aws:username}/*', 'docs/${jwt:sub}/*', 'docs/${*}')
     .map((name) => S3 + name),
 ];

@@ -13,6 +13,9 @@ import {
   type Policy,
   type Rules,
 } from '../../../src/iam/index.js';
+import { CONDITION_KEYS } from '../../../src/iam/policy/condition-keys.js';
+import type { ReferenceStatement } from './aws-reference.js';
+import { minioAllows } from './minio-reference.js';
 
 type ConditionMap = Readonly<Record<string, readonly string[]>>;
 interface Request {
@@ -143,6 +146,31 @@ describe('policies', () => {
   it("allow and deny what they do on a real server, by MinIO's rules", () => {
     for (const [index, one] of answered)
       expect(answersOf(one, 'minio').join(''), `policy ${index}: ${JSON.stringify(one.policy)}`).toBe(one.allowed);
+  });
+
+  it('are decided by the reference evaluator for MinIO as on a real server', () => {
+    const withNamespaces = (values: ConditionMap): ConditionMap =>
+      Object.fromEntries(
+        Object.entries(values).map(([name, value]) => {
+          const key = CONDITION_KEYS.find((one) => one.endsWith(`:${name.split('/')[0]}`));
+          return [`${key?.split(':')[0]}:${name}`, value];
+        }),
+      );
+    for (const [index, { on, policy, allowed }] of answered) {
+      const statements = validatePolicy(policy, on === 'user' ? undefined : 'docs')
+        .Statement as unknown as ReferenceStatement[];
+      const own = statements.filter(({ Principal }) => on === 'user' || Principal?.AWS.includes('*'));
+      const answers = head.requests.map(({ call, args }) => {
+        const may: May = (name, more = {}, bucket = String(args['Bucket'] ?? ''), key = String(args['Key'] ?? '')) => {
+          const context = withNamespaces({ ...(on === 'user' ? ADA : NOBODY), ...more });
+          return (
+            (on === 'user' || bucket === 'docs') && minioAllows(own, { action: `s3:${name}`, bucket, key, context })
+          );
+        };
+        return CALLS[call]!(may, args, on) ? 'y' : 'n';
+      });
+      expect(answers.join(''), `policy ${index}: ${JSON.stringify(policy)}`).toBe(allowed);
+    }
   });
 
   it("deny only the listed requests in addition by AWS's rules, and are then reported", () => {

@@ -1,4 +1,4 @@
-/** Compares the server's decisions with the reference evaluator. docs/access-control.md lists the differences. */
+/** Compares the server's decisions with the reference evaluators. docs/access-control.md lists the differences. */
 import { expect, it } from 'vitest';
 
 import type { Clock } from '../../../src/base/index.js';
@@ -17,8 +17,10 @@ import { parseTarget } from '../../../src/s3/request/query.js';
 import type { RawRequest } from '../../../src/s3/request/request.js';
 import { scaled } from '../../soak.js';
 import { NO_SOURCES } from '../no-sources.js';
-import { isAllowed, meetsConditions, namesAction, namesResource, type ReferenceStatement } from './aws-reference.js';
-import { generatePolicies, PROBES, S3, USER, type Policies, type Probe } from './generated.js';
+import type { ReferenceStatement } from './aws-reference.js';
+import { generatePolicies, PROBES, USER, type Policies, type Probe } from './generated.js';
+import { minioAllows } from './minio-reference.js';
+import { allowedOnMinio, allows, awsAllows } from './oracle.js';
 
 const documentOf = (Statement: readonly object[]): object => ({ Version: '2012-10-17', Statement });
 
@@ -31,45 +33,11 @@ function isAccepted(statement: ReferenceStatement, bucket?: string): boolean {
   }
 }
 
-/** An Allow for an action in the list also grants the action that names the list. */
-const GRANTED_BY: Readonly<Record<string, readonly string[]>> = {
-  's3:GetObject': ['s3:GetObjectVersion'],
-  's3:ListBucketVersions': ['s3:ListBucket'],
-};
-const KEEPS_BUCKET = /^s3:(?:Create|Head|List|Get)/;
-
-/** The reference decision, with the intended differences that grant more than AWS. */
-function expected({ identity, bucket: ofBucket }: Policies, probe: Probe): boolean {
-  const { action, awsActions, bucket, key, context } = probe;
-  const isOnResource = (statement: ReferenceStatement): boolean => {
-    const names = (...arns: string[]): boolean => namesResource(statement, arns, context);
-    if (action.startsWith('s3:')) {
-      if (key !== '') return names(`${S3}${bucket}/${key}`);
-      const isByObjects = KEEPS_BUCKET.test(action) && statement.Principal === undefined;
-      return isByObjects ? names(S3 + bucket, `${S3}${bucket}/`) : names(S3 + bucket);
-    }
-    const arn = action.startsWith('kms:') ? `arn:minio:kms:::${bucket}` : 'server';
-    if (statement.Action?.some((one) => one.startsWith('admin:'))) return names(`${S3}/`);
-    if (statement.Effect === 'Allow' && statement.NotResource?.some((one) => one.startsWith(S3))) return false;
-    if (statement.Action?.some((one) => /^\*(?::\*)?$/.test(one)) && statement.Resource?.includes(`${S3}*`))
-      return true;
-    return names(arn);
-  };
-  const denials = ofBucket.filter(
-    ({ Effect, Principal }) => Effect === 'Deny' && Principal?.AWS[0] !== 'bob' && bucket === 'docs' && probe.operation,
+const denialsFor = ({ bucket }: Policies, probe: Probe): readonly ReferenceStatement[] =>
+  bucket.filter(
+    ({ Effect, Principal }) =>
+      Effect === 'Deny' && Principal?.AWS[0] !== 'bob' && probe.bucket === 'docs' && probe.operation,
   );
-  // A Deny of the action that stands in for AWS's applies too.
-  return [...awsActions, ...(action === 's3:HeadBucket' ? [] : [action])].every((needed) =>
-    isAllowed([...identity, ...denials], (statement) => {
-      const others = statement.Action ? [action, ...((statement.Effect === 'Allow' && GRANTED_BY[action]) || [])] : [];
-      return (
-        [needed, ...others].some((one) => namesAction(statement, one)) &&
-        isOnResource(statement) &&
-        meetsConditions(statement, context)
-      );
-    }),
-  );
-}
 
 const clock = { now: () => Date.parse('2026-01-01T00:00:00Z') } as Clock;
 
@@ -94,9 +62,10 @@ function server({ identity, bucket: ofBucket }: Policies, policyRules: Rules): (
     } as unknown as RawRequest;
     if (operation !== undefined) return access.of(request, operation, who).may(action.slice('s3:'.length));
     const context = new AuthorizationContext(request, who, clock);
-    return (
-      context.decide((conditionValues) => authority.decide(who, { action, bucket, key, conditionValues })) === 'allowed'
+    const result = context.evaluate(action, (conditionValues) =>
+      authority.evaluate(who, { action, bucket, key, conditionValues }),
     );
+    return result.decision === 'allowed';
   };
 }
 
@@ -118,18 +87,20 @@ it(
     const wrong: string[] = [];
     for (const seed of SEEDS) {
       const policies = generatePolicies(seed, isAccepted);
-      const [allows, allowedBefore] = [server(policies, 'aws'), server(policies, 'minio')];
+      const [byBoth, byMinio] = [server(policies, 'aws'), server(policies, 'minio')];
       const reports = [
         ...narrowingsOf(documentOf(policies.identity)),
         ...narrowingsOf(documentOf(policies.bucket), true),
       ];
       for (const probe of PROBES) {
-        const [now, before] = [await allows(probe), await allowedBefore(probe)];
+        const [now, before] = [await byBoth(probe), minioAllows(policies.identity, probe)];
+        const expected = before && awsAllows([...policies.identity, ...denialsFor(policies, probe)], probe);
         counts.allowed += Number(now);
         counts.narrowed += Number(before && !now);
         // The server refuses this with a check of its own.
         const isRefusedBefore = probe.awsActions.includes('s3:DeleteObjectVersion');
-        if (now !== (before && expected(policies, probe))) wrong.push(`${now}: ${describeCase(seed, policies, probe)}`);
+        if ((await byMinio(probe)) !== before) wrong.push(`MinIO's rules: ${describeCase(seed, policies, probe)}`);
+        else if (now !== expected) wrong.push(`${now}: ${describeCase(seed, policies, probe)}`);
         else if (before && !now && reports.length === 0 && !isUnreported(probe) && !isRefusedBefore)
           wrong.push(`not reported: ${describeCase(seed, policies, probe)}`);
         else continue;
@@ -160,4 +131,40 @@ it('suggests corrected statements that the server accepts and no longer reports'
   }
   expect(wrong.slice(0, 10)).toEqual([]);
   expect(count).toBeGreaterThan(SEEDS.length / 10);
+});
+
+/** Names that a careless correction would reach: other buckets, and keys that end like a bucket's name. */
+const NEIGHBORS: readonly Probe[] = PROBES.flatMap((probe): Probe[] => {
+  if (probe.operation === undefined) return [probe];
+  if (probe.key === 'a') return ['a-prod', 'docs'].map((key) => ({ ...probe, bucket: 'other', key }));
+  return probe.key === '' && probe.bucket === 'docs' ? ['doc', 'other'].map((bucket) => ({ ...probe, bucket })) : [];
+}).concat(
+  PROBES.filter(({ action, key }) => action === 's3:PutObjectTagging' && key === 'a').map((probe) => ({
+    ...probe,
+    awsActions: [probe.action],
+  })),
+  PROBES.filter(({ action }) => action === 's3:CreateBucket').map((probe) => ({
+    ...probe,
+    action: 's3:ListAllMyBuckets',
+    awsActions: ['s3:ListAllMyBuckets'],
+    bucket: '',
+  })),
+);
+
+it('suggests no correction that grants more than the policy did on MinIO', DEPTH, () => {
+  let count = 0;
+  const wrong: string[] = [];
+  for (const seed of Array.from({ length: scaled(600, 10_000) }, (_, index) => index + 1)) {
+    const { identity } = generatePolicies(seed, isAccepted);
+    for (const { statement, corrected } of narrowingsOf(documentOf(identity))) {
+      if (corrected === undefined) continue;
+      count++;
+      const changed = identity.toSpliced(statement, 1, ...(corrected as ReferenceStatement[]));
+      const gained = [...PROBES, ...NEIGHBORS].find((one) => !allowedOnMinio(identity, one) && allows(changed, one));
+      if (gained !== undefined)
+        wrong.push(`${describeCase(seed, { identity, bucket: [] }, gained)} after ${JSON.stringify(corrected)}`);
+    }
+  }
+  expect(wrong.slice(0, 10)).toEqual([]);
+  expect(count).toBeGreaterThan(100);
 });

@@ -1,0 +1,149 @@
+// @module-tag long
+/**
+ * Real requests on every route, under exact and generated policies. The table of routes and the oracle share no code with
+ * the server.
+ */
+import { expect, it } from 'vitest';
+
+import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
+import { validatePolicy } from '../../src/iam/index.js';
+import { operations } from '../../src/s3/operations.js';
+import type { ReferenceStatement } from '../iam/policy/aws-reference.js';
+import { S3, type Need } from '../iam/policy/oracle.js';
+import { generator } from '../mutations.js';
+import { scaled } from '../soak.js';
+import { AccessServer, policyOf } from './access-fixture.js';
+import { ADMIN_ROUTES, DEPENDENT_ROUTES } from './access-model/admin-routes.js';
+import { ACCESS_KEY, EVERYTHING, generatePolicies, USER } from './access-model/policies.js';
+import { ROUTES, type Route } from './access-model/routes.js';
+import { World } from './access-model/world.js';
+
+const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
+const SEEDS = Array.from({ length: scaled(50, 1000) }, (_, index) => FIRST_SEED + index);
+const REQUESTS_PER_SEED = 24;
+const DEPTH = { timeout: scaled(600_000, 3_600_000) };
+
+function isAccepted(statement: ReferenceStatement, bucket?: string): boolean {
+  try {
+    validatePolicy(policyOf(statement), bucket);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Sends one request, and describes it if the response differs from the oracle's or the simulator's decision. */
+async function check(
+  world: World,
+  requester: string,
+  [operation, build]: Route,
+  [first, second]: readonly [number, number],
+): Promise<{ readonly isAllowed: boolean; readonly faults: readonly string[] }> {
+  const object = world.objects[first]!;
+  const call = build(object, world.objects[second]!);
+  const expected = world.expects(requester, call);
+  // The simulator takes the first action of these operations for the whole operation.
+  const isWhole = operation === 'ListBuckets' || operation === 'GetObjectAttributes';
+  const simulated = await world.simulates(requester, isWhole ? call.needs.slice(0, 1) : call.needs);
+  const isAllowed = await world.sends(requester, call, object);
+  const name = `${operation} by "${requester}" (${JSON.stringify([call.target, call.headers, call.upload])})`;
+  const dissenters = Object.entries({ oracle: expected, simulator: simulated }).filter(
+    ([, said]) => said !== isAllowed,
+  );
+  return {
+    isAllowed,
+    faults: dissenters.map(([who]) => `${name} was ${isAllowed ? 'allowed' : 'denied'} against the ${who}`),
+  };
+}
+
+it('has a route for each operation of the server', () => {
+  expect(new Set(ROUTES.map(([operation]) => operation))).toEqual(new Set(operations.map((row) => row.operation)));
+});
+
+/** A statement for exactly one action on one resource. The user's own folder is named by a variable. */
+const exactly = (Effect: 'Allow' | 'Deny', { action, bucket, key }: Need): ReferenceStatement => ({
+  Effect,
+  Action: [action],
+  Resource: [S3 + (bucket || '*') + (key && `/${key.replace(`${USER}/`, '${aws:username}/')}`)],
+});
+
+it(
+  'allows each route with exactly the permissions that it needs, and denies it without any one of them',
+  DEPTH,
+  async () => {
+    const world = await World.open();
+    const objects = [0, 6] as const;
+    const faults: string[] = [];
+    for (const [index, route] of ROUTES.entries()) {
+      const { needs, isAny } = route[1](world.objects[objects[0]]!, world.objects[objects[1]]!);
+      const [layer, requester] = index % 2 === 0 || needs.length > 1 ? ['user', USER] : ['session', ACCESS_KEY];
+      const grants = needs.map((need) => exactly('Allow', need));
+      const versions = needs.filter(({ awsActions }) => awsActions.includes('s3:DeleteObjectVersion'));
+      const cases = [
+        [...grants, ...versions.map((need) => exactly('Allow', { ...need, action: 's3:DeleteObjectVersion' }))],
+        ...needs.slice(0, isAny ? 1 : undefined).map((need) => [EVERYTHING, exactly('Deny', need)]),
+      ];
+      for (const [at, statements] of cases.entries()) {
+        await world.store({ [layer]: statements });
+        const result = await check(world, requester, route, objects);
+        faults.push(...result.faults.map((fault) => `${fault} with ${JSON.stringify(statements)}`));
+        if (result.isAllowed !== (at === 0)) faults.push(`${route[0]}: case ${at} proves nothing`);
+      }
+      await world.store({ [layer]: [EVERYTHING] });
+    }
+    expect(faults).toEqual([]);
+  },
+);
+
+it('decides as the oracle does while user, group, session and bucket policies change', DEPTH, async () => {
+  const world = await World.open();
+  // Requests for objects have more ways to go wrong.
+  const routes = ROUTES.flatMap((route) =>
+    Array<Route>(/Bucket|Configuration|Block/.test(route[0]) ? 1 : 4).fill(route),
+  );
+  const faults: string[] = [];
+  let allowed = 0;
+  for (const seed of SEEDS) {
+    const next = generator(seed);
+    const below = (count: number): number => Math.floor(next() * count);
+    const chosen = Array.from({ length: REQUESTS_PER_SEED }, () => routes[below(routes.length)]!);
+    const [sample] = world.objects;
+    const actions = chosen.flatMap(([, build]) =>
+      build(sample!, sample!).needs.flatMap((need) => [need.action, ...need.awsActions]),
+    );
+    const policies = generatePolicies(next, actions, isAccepted);
+    await world.store(policies);
+    for (const route of chosen) {
+      const requester = [USER, USER, ACCESS_KEY, ACCESS_KEY, ''][below(route[0] === 'PostObject' ? 4 : 5)]!;
+      // Most requests go to the bucket that has a policy.
+      const first = below(next() < 0.5 ? 4 : 8);
+      const result = await check(world, requester, route, [first, (first + 1 + below(7)) % 8]);
+      allowed += Number(result.isAllowed);
+      faults.push(...result.faults.map((fault) => `seed ${seed}: ${fault} with ${JSON.stringify(policies)}`));
+    }
+  }
+  expect(faults.slice(0, 5)).toEqual([]);
+  const share = allowed / (SEEDS.length * REQUESTS_PER_SEED);
+  expect(share).toBeGreaterThan(0.2);
+  expect(share).toBeLessThan(0.8);
+});
+
+it('refuses each admin route to a user who has every action but those of the route', async () => {
+  const listed = ADMIN_ROUTES.flatMap(({ requests }) =>
+    requests.map(({ method, target }) => `${method} ${target.replace(/^\/minio\/\w+\/v\d\/|\?.*/g, '')}`),
+  );
+  const served = [...ADMIN_CALLS, ...KMS_CALLS].filter(({ path }) => !DEPENDENT_ROUTES.test(path));
+  expect(served.map(({ method, path }) => `${method} ${path}`).filter((route) => !listed.includes(route))).toEqual([]);
+
+  const server = await AccessServer.start();
+  const everything = ['admin:*', 'kms:*'].map((Action) => ({ Effect: 'Allow', Action }));
+  const ada = await server.addUser(USER, ...everything);
+  const faults: string[] = [];
+  for (const { actions, requests } of ADMIN_ROUTES) {
+    const policy = policyOf(...everything, { Effect: 'Deny', Action: actions });
+    expect((await server.admin('PUT', `add-canned-policy?name=${USER}`, policy)).status).toBe(200);
+    for (const { method, target } of requests)
+      if ((await server.status(ada, method, target)) !== 403) faults.push(`${method} ${target}`);
+  }
+  expect(faults).toEqual([]);
+});

@@ -1,0 +1,94 @@
+/**
+ * The admin and KMS routes by the actions that allow them: any one of a line's actions suffices. MinIO's routes have the
+ * actions that MinIO checks. It is not derived from the server's tables.
+ */
+const TABLE = `
+  ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic
+  StorageInfo: GET storageinfo
+  DataUsageInfo: GET datausageinfo
+  ServiceRestart: POST service?action=restart&dry-run=true
+  ServiceStop: POST service?action=stop&dry-run=true
+  ServiceFreeze: POST service?action=unfreeze&dry-run=true
+  Heal: POST heal/, POST background-heal/status, GET mts/quarantine, POST mts/quarantine/restore, POST mts/quarantine/empty
+  ServerTrace: GET trace
+  ConsoleLog: GET log
+  TopLocksInfo: GET top/locks
+  OBDInfo: POST speedtest/drive, POST speedtest/net
+  Profiling: POST profile
+  InspectData: GET inspect-data, POST inspect-data
+  ConfigUpdate: GET help-config-kv, GET get-config-kv, PUT set-config-kv, DELETE del-config-kv, GET config, PUT config
+  ConfigUpdate: GET list-config-history-kv, PUT restore-config-history-kv, DELETE clear-config-history-kv
+  ConfigUpdate: GET idp-config/, PUT idp-config/, POST idp-config/, DELETE idp-config/, POST mts/former-root
+  ConfigUpdate: GET mts/dead-letters, POST mts/dead-letters/replay, POST mts/dead-letters/remove
+  ListUsers: GET list-users
+  GetUser: GET user-info?accessKey=bob
+  CreateUser: PUT add-user?accessKey=bob
+  EnableUser: PUT set-user-status?accessKey=bob&status=enabled
+  DisableUser: PUT set-user-status?accessKey=bob&status=disabled
+  DeleteUser: DELETE remove-user
+  ListGroups: GET groups
+  GetGroup: GET group
+  AddUserToGroup RemoveUserFromGroup: PUT update-group-members
+  EnableGroup: PUT set-group-status?group=staff&status=enabled
+  DisableGroup: PUT set-group-status?group=staff&status=disabled
+  ListUserPolicies: GET list-canned-policies
+  GetPolicy: GET info-canned-policy, POST mts/simulate-policy
+  CreatePolicy: PUT add-canned-policy
+  DeletePolicy: DELETE remove-canned-policy
+  AttachUserOrGroupPolicy: PUT set-user-or-group-policy
+  UpdatePolicyAssociation AttachUserOrGroupPolicy: POST idp/builtin/policy/attach, POST idp/builtin/policy/detach
+  UpdatePolicyAssociation AttachUserOrGroupPolicy: POST idp/ldap/policy/attach, POST idp/ldap/policy/detach
+  ListGroups ListUsers ListUserPolicies: GET idp/builtin/policy-entities, GET idp/ldap/policy-entities
+  ListServiceAccounts: GET list-service-accounts?user=bob
+  ListTemporaryAccounts: GET temporary-account-info
+  ExportIAM: GET export-iam
+  ImportIAM: PUT import-iam, PUT import-iam-v2
+  ExportBucketMetadata: GET export-bucket-metadata
+  ImportBucketMetadata: PUT import-bucket-metadata
+  StartBatchJob: POST start-job, POST mts/batch-dry-run
+  ListBatchJobs: GET list-jobs, GET status-job
+  DescribeBatchJob: GET describe-job
+  CancelBatchJob: DELETE cancel-job
+  SetTier: PUT tier, POST tier/, DELETE tier/, POST mts/tier-recall
+  ListTier: GET tier, GET tier/, GET tier-stats
+  ServerInfo ListTier: GET mts/unavailable-tiers
+  GetBucketQuota: GET get-bucket-quota
+  SetBucketQuota: PUT set-bucket-quota
+  SetBucketTarget: PUT set-remote-target, DELETE remove-remote-target
+  GetBucketTarget: GET list-remote-targets
+  ServerInfo GetBucketTarget: GET mts/replication/status
+  ReplicationDiff: POST replication/diff, GET replication/mrf, POST mts/replication/verify
+  KMSKeyStatus: POST kms/status, GET kms/key/status
+  KMSCreateKey: POST kms/key/create
+  SiteReplicationAdd: PUT site-replication/add, PUT site-replication/edit, GET site-replication/peer/idp-settings
+  SiteReplicationAdd: PUT site-replication/peer/join, PUT site-replication/peer/edit
+  SiteReplicationRemove: PUT site-replication/remove, PUT site-replication/peer/remove
+  SiteReplicationInfo: GET site-replication/info, GET site-replication/status, GET site-replication/metainfo
+  SiteReplicationResync: PUT site-replication/resync/op
+  SiteReplicationOperation: PUT site-replication/state/edit, PUT site-replication/peer/iam-item
+  SiteReplicationOperation: PUT site-replication/peer/bucket-meta, PUT site-replication/peer/bucket-ops
+  ServerInfo Decommission: GET pools/list, GET pools/status
+  Decommission: POST pools/decommission, POST pools/cancel, GET mts/decommission-plan
+  Rebalance: POST rebalance/start, GET rebalance/status, POST rebalance/stop, GET mts/rebalance-plan
+  kms:Status: GET status
+  kms:ListKeys: GET key/list
+  kms:CreateKey: POST key/create
+  kms:KeyStatus: GET key/status`;
+
+export const ADMIN_ROUTES = TABLE.trim()
+  .split('\n')
+  .map((line) => {
+    const [names = '', routes = ''] = line.trim().split(': ');
+    const isKms = names.startsWith('kms:');
+    return {
+      actions: isKms ? [names] : names.split(' ').map((name) => `admin:${name}`),
+      requests: routes.split(', ').map((route) => {
+        const [method = '', path = ''] = route.split(' ');
+        return { method, target: `/minio/${isKms ? 'kms/v1' : 'admin/v3'}/${path}` };
+      }),
+    };
+  });
+
+/** Their actions depend on whose credentials or which job they concern; the tests of those calls cover them. */
+export const DEPENDENT_ROUTES =
+  /^(?:accountinfo|mts\/(?:permissions|folders|jobs.*)|revoke-tokens\/|.*(?:service-account|access-key).*)$/;
