@@ -6,6 +6,7 @@ import { TabbedPage } from '../ui/page.js';
 import { Groups } from './groups.js';
 import { Keys } from './keys.js';
 import { Policies } from './policies.js';
+import { Simulator } from './simulator.js';
 import { Users } from './users.js';
 import '../style/cluster.css';
 
@@ -18,6 +19,7 @@ export const Access = (): JSX.Element => (
       { name: t('Groups'), part: 'groups', isAllowed: may('admin:ListGroups'), view: () => <Groups /> },
       { name: t('Policies'), part: 'policies', isAllowed: may('admin:ListUserPolicies'), view: () => <Policies /> },
       { name: t('Access keys'), part: 'keys', view: () => <Keys /> },
+      { name: t('Policy simulator'), part: 'simulator', isAllowed: may('admin:GetPolicy'), view: () => <Simulator /> },
     ]}
   />
 );

@@ -44,7 +44,7 @@ export const quotaOf = ({ details }: Bucket): number => details.quota?.size || d
 
 /** The buckets that the user may see. */
 export async function listBuckets(signal?: AbortSignal, { withPolicies = false } = {}): Promise<readonly Bucket[]> {
-  const query = withPolicies ? { 'mts-policies': 'true' } : {};
+  const query = { 'mts-console': 'true', 'mts-policies': withPolicies ? 'true' : undefined };
   const { Buckets } = await adminGet<{ Buckets: readonly Bucket[] | null }>('accountinfo', query, signal);
   return Buckets ?? [];
 }

@@ -89,12 +89,17 @@ const choices = (): Readonly<Record<Choice, readonly [label: string, effect: str
 });
 
 /** Both sections edit the same policy. */
-export function AnonymousAccess({ bucket, onChange }: PartProps<string>): JSX.Element {
+export function AnonymousAccess({
+  bucket,
+  mayChange,
+  onChange,
+}: PartProps<string> & { readonly mayChange: boolean | undefined }): JSX.Element {
   const [loaded, save] = useSetting(bucket, 'policy', onChange);
   const value = loaded.error === undefined ? loaded.value : undefined;
   return (
     <>
       <Section
+        mayChange={mayChange}
         title={t('Anonymous access')}
         about={t('The bucket policy controls what clients can do without credentials.')}
       >
@@ -102,6 +107,7 @@ export function AnonymousAccess({ bucket, onChange }: PartProps<string>): JSX.El
       </Section>
       {value !== undefined && (
         <Section
+          mayChange={mayChange}
           title={t('Public prefixes')}
           about={t('Allow anonymous access to part of the bucket. This edits the bucket policy.')}
         >

@@ -4,9 +4,9 @@ import { useState } from 'preact/hooks';
 import { listBuckets, type Bucket } from '../base/admin.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
+import { onBucket, usePermissions } from '../base/permissions.js';
 import { addressOf, go } from '../base/route.js';
 import { pathOf } from '../base/s3.js';
-import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
@@ -27,6 +27,19 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
       throw new Error(t('The bucket {name} does not exist, or you do not have access to it.', { name: bucket }));
     return found;
   }, bucket);
+  const needs = (action: string) => [onBucket(action, bucket)];
+  const may = usePermissions({
+    versioning: needs('s3:PutBucketVersioning'),
+    quota: needs('admin:SetBucketQuota'),
+    policy: needs('s3:PutBucketPolicy'),
+    lifecycle: needs('s3:PutLifecycleConfiguration'),
+    events: needs('s3:PutBucketNotification'),
+    encryption: needs('s3:PutEncryptionConfiguration'),
+    retention: needs('s3:PutBucketObjectLockConfiguration'),
+    tags: needs('s3:PutBucketTagging'),
+    remove: needs('s3:DeleteBucket'),
+    force: needs('s3:ForceDeleteBucket'),
+  });
   const changed = (): void => {
     showToast(t('Saved.'));
     void reload();
@@ -38,38 +51,50 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
   return (
     <Page title={t('Settings')} crumbs={crumbs}>
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
-      {value === undefined && error === undefined && <Waiting />}
-      {value !== undefined && (
+      {(value === undefined || may.remove === undefined) && error === undefined && <Waiting />}
+      {value !== undefined && may.remove !== undefined && (
         <div class="settings">
-          <Section title={t('Versioning')} about={t('Keep previous versions of overwritten and deleted objects.')}>
+          <Section
+            title={t('Versioning')}
+            mayChange={may.versioning}
+            about={t('Keep previous versions of overwritten and deleted objects.')}
+          >
             <Versioning bucket={value} onChange={changed} />
           </Section>
-          {may('admin:SetBucketQuota') && (
+          {may.quota === true && (
             <Section
               title={t('Quota')}
+              mayChange
               about={t('The maximum size of the bucket. Uploads that would exceed it are rejected.')}
             >
               <Quota bucket={value} onChange={changed} />
             </Section>
           )}
-          <AnonymousAccess bucket={bucket} onChange={changed} />
+          <AnonymousAccess bucket={bucket} mayChange={may.policy} onChange={changed} />
           <Section
             title={t('Lifecycle rules')}
+            mayChange={may.lifecycle}
             about={t('Delete objects, or transition them to a remote tier, at a given age.')}
           >
             <Lifecycle bucket={bucket} onChange={changed} />
           </Section>
           <Section
             title={t('Event notifications')}
+            mayChange={may.events}
             about={t('Send object events to a webhook, message queue or database.')}
           >
             <Events bucket={bucket} onChange={changed} />
           </Section>
-          <Section title={t('Bucket replication')} about={t('Copy new versions to a bucket on another server.')}>
+          <Section
+            title={t('Bucket replication')}
+            mayChange
+            about={t('Copy new versions to a bucket on another server.')}
+          >
             <Replication bucket={bucket} />
           </Section>
           <Section
             title={t('Encryption')}
+            mayChange={may.encryption}
             about={t('Apply server-side encryption to new objects by default. Requires a KMS.')}
           >
             <Encryption bucket={bucket} onChange={changed} />
@@ -77,16 +102,21 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
           {value.details.locking && (
             <Section
               title={t('Default retention')}
+              mayChange={may.retention}
               about={t('Object Lock protects new object versions from deletion for this period.')}
             >
               <Retention bucket={bucket} onChange={changed} />
             </Section>
           )}
-          <Section title={t('Tags')} about={t('Key-value pairs for organizing buckets.')}>
+          <Section title={t('Tags')} mayChange={may.tags} about={t('Key-value pairs for organizing buckets.')}>
             <Tags path={pathOf(bucket, '', { tagging: '' })} />
           </Section>
-          <Section title={t('Delete bucket')} about={t('Permanently delete the bucket and its contents.')}>
-            <RemoveBucket bucket={value} />
+          <Section
+            title={t('Delete bucket')}
+            mayChange={may.remove}
+            about={t('Permanently delete the bucket and its contents.')}
+          >
+            <RemoveBucket bucket={value} mayForce={may.force === true} />
           </Section>
         </div>
       )}
@@ -94,7 +124,12 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
   );
 }
 
-function RemoveBucket({ bucket: { name: bucket, objects, details } }: { readonly bucket: Bucket }): JSX.Element {
+interface RemoveBucketProps {
+  readonly bucket: Bucket;
+  readonly mayForce: boolean;
+}
+
+function RemoveBucket({ bucket: { name: bucket, objects, details }, mayForce }: RemoveBucketProps): JSX.Element {
   const [isAsking, setAsking] = useState(false);
   const [typed, setTyped] = useState('');
   const { isBusy, error, run } = useAction();
@@ -102,7 +137,7 @@ function RemoveBucket({ bucket: { name: bucket, objects, details } }: { readonly
     run(async () => {
       await call(pathOf(bucket), {
         method: 'DELETE',
-        headers: details.locking ? {} : { 'x-minio-force-delete': 'true' },
+        headers: details.locking || !mayForce ? {} : { 'x-minio-force-delete': 'true' },
       });
       showToast(t('Deleted bucket {name}.', { name: bucket }));
       go(addressOf([]));
@@ -126,7 +161,9 @@ function RemoveBucket({ bucket: { name: bucket, objects, details } }: { readonly
           <p>
             {details.locking
               ? t('This bucket has Object Lock, so it can only be deleted when it is empty.')
-              : t('All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.')}
+              : mayForce
+                ? t('All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.')
+                : t('Without s3:ForceDeleteBucket, you can delete this bucket only when it is empty.')}
           </p>
           {objects > 0 && <p>{t('The last scan counted {count|object|objects}.', { count: objects })}</p>}
           <TextField label={t('Type the bucket name to confirm')} value={typed} onChange={setTyped} isFirst />

@@ -5,6 +5,7 @@ import { anonymousGrants, type BucketPolicy } from '../../../operations/buckets/
 import { listBuckets, quotaOf, type Bucket } from '../base/admin.js';
 import { count, size, time } from '../base/format.js';
 import { useLoad } from '../base/load.js';
+import { usePermissions } from '../base/permissions.js';
 import { addressOf, Link } from '../base/route.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
@@ -30,7 +31,10 @@ export function Buckets(): JSX.Element {
   const [wanted, setWanted] = useState('');
   const [isMaking, setMaking] = useState(false);
   const shown = (value ?? []).filter(({ name }) => name.includes(wanted.trim().toLowerCase()));
-  const make = may('s3:CreateBucket') && <CreateButton label={t('Create bucket')} onClick={() => setMaking(true)} />;
+  const { mayCreate = false } = usePermissions({
+    mayCreate: [{ request: { action: 's3:CreateBucket' }, isAnyName: true }],
+  });
+  const make = mayCreate && <CreateButton label={t('Create bucket')} onClick={() => setMaking(true)} />;
   return (
     <Page title={t('Buckets')} actions={make}>
       {may('admin:ServerInfo') && <ClusterNotice />}
@@ -39,7 +43,7 @@ export function Buckets(): JSX.Element {
       {value?.length === 0 && (
         <Empty title={t('No buckets.')}>
           <p>
-            {may('s3:CreateBucket')
+            {mayCreate
               ? t('Create a bucket to start storing objects.')
               : t('Ask an administrator to create a bucket or grant you access to one.')}
           </p>
@@ -109,7 +113,7 @@ function BucketRow({ bucket, largest }: { readonly bucket: Bucket; readonly larg
   const badges = [
     details.versioning && t('Versioning'),
     details.locking && t('Object Lock'),
-    !access.write && t('Read-only'),
+    access.read && !access.write && t('Read-only'),
   ].filter((badge): badge is string => badge !== false);
   return (
     <tr>

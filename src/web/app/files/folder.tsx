@@ -1,23 +1,25 @@
 /** The object browser for one prefix of a bucket. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { listBuckets, type Bucket } from '../base/admin.js';
+import { listBuckets } from '../base/admin.js';
 import { useCell } from '../base/cell.js';
+import { CallError } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
-import { addressOf, go, goWith, Link, useRoute } from '../base/route.js';
+import { addressOf, go, goWith, useRoute } from '../base/route.js';
 import { t } from '../base/text.js';
 import { Checkbox, SearchInput } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
-import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
+import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { download } from './archive.js';
-import { filesChosen, filesIn, type NewFile } from './dropped.js';
+import { DropZone, FolderActions } from './folder-actions.js';
+import { useFolderPermissions, useSelectionPermissions } from './needs.js';
+import { UnlistedFolder } from './unlisted-folder.js';
 import { useListing, type Entry, type Listing, type Order } from './listing.js';
-import { NewFolder } from './new-folder.js';
 import { ObjectPanel } from './object-panel.js';
 import { ObjectRows } from './object-rows.js';
 import { Remove } from './remove.js';
-import { stored, upload } from './uploads.js';
+import { stored } from './uploads.js';
 
 export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
   const { query } = useRoute();
@@ -41,7 +43,9 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
   const [doomed, setDoomed] = useState<readonly Entry[]>([]);
   const refresh = (): void => setRound((before) => before + 1);
   const isVersioned = bucketInfo?.details.versioning === true || bucketInfo?.details.versioningSuspended === true;
-  const mayWrite = bucketInfo?.access.write !== false;
+  const chosen = selection.chosen.size === 0 ? [] : selection.entries();
+  const may = useFolderPermissions(bucket, prefix);
+  const maySelection = useSelectionPermissions(bucket, chosen);
   const opened = query.get('object');
   const open = (entry: Entry): void => {
     if (entry.isFolder)
@@ -62,31 +66,35 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
       title={parts.at(-1) ?? bucket}
       crumbs={crumbs}
       isFilled
-      actions={<FolderActions bucket={bucket} prefix={prefix} mayWrite={mayWrite} onCreated={refresh} />}
+      actions={<FolderActions bucket={bucket} prefix={prefix} may={may} onCreated={refresh} />}
     >
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       <div class={`browser${opened === null ? '' : ' with-panel'}`}>
-        <DropZone bucket={bucket} prefix={prefix} isOn={mayWrite}>
+        <DropZone bucket={bucket} prefix={prefix} isOn={may.upload !== false}>
           {selection.chosen.size === 0 ? (
-            <Finder key={`${bucket}/${prefix}`} listing={listing} isVersioned={isVersioned} />
+            <Finder
+              key={`${bucket}/${prefix}`}
+              listing={listing}
+              hasDeleted={isVersioned && may.showDeleted === true}
+            />
           ) : (
             <Selected
               bucket={bucket}
               prefix={prefix}
-              entries={selection.entries()}
-              mayWrite={mayWrite}
+              entries={chosen}
+              may={maySelection}
               onRemove={setDoomed}
               onClear={selection.clear}
             />
           )}
           <Contents
             listing={listing}
-            bucketInfo={bucketInfo}
+            mayUpload={may.upload === true}
             prefix={prefix}
             identity={JSON.stringify(question)}
             selection={selection}
             onOpen={open}
-            onRemove={setDoomed}
+            onRemove={(entries) => maySelection.remove !== false && setDoomed(entries)}
           />
         </DropZone>
         {opened !== null && (
@@ -97,7 +105,6 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
             round={seen}
             isVersioned={isVersioned}
             hasObjectLock={bucketInfo?.details.locking === true}
-            mayWrite={mayWrite}
             onShow={(version) => goWith({ version }, { isSame: true })}
             onRemove={(known) =>
               setDoomed([
@@ -160,115 +167,7 @@ function useSelection(identity: string, listing: Listing): Selection {
   };
 }
 
-interface ActionProps {
-  readonly bucket: string;
-  readonly prefix: string;
-  readonly mayWrite: boolean;
-}
-
-function FolderActions({
-  bucket,
-  prefix,
-  mayWrite,
-  onCreated,
-}: ActionProps & { readonly onCreated: () => void }): JSX.Element {
-  const [isNaming, setNaming] = useState(false);
-  const take = (input: HTMLInputElement): void => {
-    upload(bucket, filesChosen(input, prefix));
-    input.value = '';
-  };
-  return (
-    <>
-      {mayWrite && (
-        <>
-          <Chooser label={t('Upload files')} isMain onChange={take} />
-          <Chooser label={t('Upload folder')} isFolder onChange={take} />
-          <button type="button" aria-label={t('Create folder')} onClick={() => setNaming(true)}>
-            <Icon name="folder" /> <span class="wide-only">{t('Create folder')}</span>
-          </button>
-        </>
-      )}
-      <Link
-        to={addressOf(['settings', bucket])}
-        class="button"
-        aria-label={t('Bucket settings')}
-        title={t('Bucket settings')}
-      >
-        <Icon name="gear" />
-      </Link>
-      {isNaming && <NewFolder bucket={bucket} prefix={prefix} onClose={() => setNaming(false)} onCreated={onCreated} />}
-    </>
-  );
-}
-
-interface ChooserProps {
-  readonly label: string;
-  readonly isMain?: boolean;
-  readonly isFolder?: boolean;
-  readonly onChange: (input: HTMLInputElement) => void;
-}
-
-function Chooser({ label, isMain, isFolder, onChange }: ChooserProps): JSX.Element {
-  const input = useRef<HTMLInputElement>(null);
-  return (
-    <>
-      <button
-        type="button"
-        class={isMain === true ? 'primary' : ''}
-        aria-label={label}
-        onClick={() => input.current?.click()}
-      >
-        <Icon name="upload" /> <span class={isMain === true ? '' : 'wide-only'}>{label}</span>
-      </button>
-      <input
-        ref={input}
-        type="file"
-        hidden
-        multiple
-        aria-label={label}
-        {...(isFolder === true && { webkitdirectory: true })}
-        onChange={(event) => onChange(event.currentTarget)}
-      />
-    </>
-  );
-}
-
-interface DropZoneProps {
-  readonly bucket: string;
-  readonly prefix: string;
-  readonly isOn: boolean;
-  readonly children: JSX.Element | JSX.Element[];
-}
-
-function DropZone({ bucket, prefix, isOn, children }: DropZoneProps): JSX.Element {
-  const [isOver, setOver] = useState(false);
-  const take = (files: readonly NewFile[]): void => upload(bucket, files);
-  const fail = (): void => showToast(t('Some of the files cannot be read. Nothing was uploaded.'));
-  return (
-    <div
-      class={`drop${isOver ? ' over' : ''}`}
-      onDragOver={(event) => {
-        if (!isOn || event.dataTransfer?.types.includes('Files') !== true) return;
-        event.preventDefault();
-        setOver(true);
-      }}
-      onDragLeave={(event) => {
-        if (!(event.relatedTarget instanceof Node) || !event.currentTarget.contains(event.relatedTarget))
-          setOver(false);
-      }}
-      onDrop={(event) => {
-        event.preventDefault();
-        setOver(false);
-        if (isOn && event.dataTransfer !== null) void filesIn(event.dataTransfer, prefix).then(take, fail);
-      }}
-    >
-      {children}
-      {isOver && <p class="drop-note">{t('Drop to upload to {name}', { name: prefix === '' ? bucket : prefix })}</p>}
-    </div>
-  );
-}
-
-function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly isVersioned: boolean }): JSX.Element {
+function Finder({ listing, hasDeleted }: { readonly listing: Listing; readonly hasDeleted: boolean }): JSX.Element {
   const { query } = useRoute();
   const [text, setText] = useState(query.get('find') ?? '');
   const find = (wanted: string, deep: boolean): void => {
@@ -300,7 +199,7 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
               })}
         </span>
       )}
-      {isVersioned && (
+      {hasDeleted && (
         <Checkbox
           label={t('Show deleted objects')}
           value={query.get('deleted') === 'yes'}
@@ -311,21 +210,26 @@ function Finder({ listing, isVersioned }: { readonly listing: Listing; readonly 
   );
 }
 
-interface SelectedProps extends ActionProps {
+interface SelectedProps {
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly may: { readonly download?: boolean; readonly remove?: boolean };
   readonly entries: readonly Entry[];
   readonly onRemove: (entries: readonly Entry[]) => void;
   readonly onClear: () => void;
 }
 
-function Selected({ bucket, prefix, entries, mayWrite, onRemove, onClear }: SelectedProps): JSX.Element {
+function Selected({ bucket, prefix, entries, may, onRemove, onClear }: SelectedProps): JSX.Element {
   const { isBusy, error, run } = useAction();
   return (
     <div class="finder selected" role="toolbar" aria-label={t('Selection')}>
       <b role="status">{t('{count} selected', { count: entries.length })}</b>
-      <button type="button" disabled={isBusy} onClick={() => run(() => download(bucket, prefix, entries))}>
-        <Icon name="download" /> {t('Download')}
-      </button>
-      {mayWrite && (
+      {may.download === true && (
+        <button type="button" disabled={isBusy} onClick={() => run(() => download(bucket, prefix, entries))}>
+          <Icon name="download" /> {t('Download')}
+        </button>
+      )}
+      {may.remove === true && (
         <button type="button" onClick={() => onRemove(entries)}>
           <Icon name="trash" /> {t('Delete')}
         </button>
@@ -340,7 +244,7 @@ function Selected({ bucket, prefix, entries, mayWrite, onRemove, onClear }: Sele
 
 interface ContentsProps {
   readonly listing: Listing;
-  readonly bucketInfo: Bucket | undefined;
+  readonly mayUpload: boolean;
   readonly prefix: string;
   readonly identity: string;
   readonly selection: Selection;
@@ -348,10 +252,12 @@ interface ContentsProps {
   readonly onRemove: (entries: readonly Entry[]) => void;
 }
 
-function Contents({ listing, bucketInfo, prefix, identity, selection, onOpen, onRemove }: ContentsProps): JSX.Element {
+function Contents({ listing, mayUpload, prefix, identity, selection, onOpen, onRemove }: ContentsProps): JSX.Element {
   const [order, setOrder] = useState<{ readonly by: Order; readonly isReversed: boolean }>();
   useEffect(() => setOrder(undefined), [identity]);
   const { entries, isComplete, error } = listing;
+  if (error instanceof CallError && error.code === 'AccessDenied' && entries.length === 0)
+    return <UnlistedFolder bucket={listing.query.bucket} prefix={prefix} mayUpload={mayUpload} />;
   if (error !== undefined && entries.length === 0) return <Problem error={error} onRetry={() => void listing.more()} />;
   if (entries.length === 0 && !isComplete) return <Waiting />;
   if (entries.length === 0) {
@@ -359,7 +265,7 @@ function Contents({ listing, bucketInfo, prefix, identity, selection, onOpen, on
     if (isSearch) return <Empty title={t('No matching objects.')} />;
     return (
       <Empty title={prefix === '' ? t('The bucket is empty.') : t('The folder is empty.')}>
-        {bucketInfo?.access.write !== false && <p>{t('Drag files or folders here to upload them.')}</p>}
+        {mayUpload && <p>{t('Drag files or folders here to upload them.')}</p>}
       </Empty>
     );
   }

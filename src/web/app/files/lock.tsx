@@ -3,12 +3,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { expectUnchanged, readDocument, useDocument } from '../base/documents.js';
 import { fullTime } from '../base/format.js';
+import { onObject, usePermissions } from '../base/permissions.js';
 import { parse, pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { retentionModes, Switch } from '../bucket/parts.js';
 import { textIn } from '../bucket/rules.js';
 import { confirmAction } from '../ui/confirm.js';
-import { Select } from '../ui/controls.js';
+import { Editable, Select } from '../ui/controls.js';
 import { Pending, showToast } from '../ui/notes.js';
 
 interface LockProps {
@@ -19,12 +20,20 @@ interface LockProps {
 }
 
 /** HeadObject is not used: it omits both settings if the user may not read them, which looks as if they were not set. */
-export const Lock = ({ bucket, objectKey, versionId }: LockProps): JSX.Element => (
-  <>
-    <LegalHold path={pathOf(bucket, objectKey, { 'legal-hold': '', versionId })} />
-    <Retention path={pathOf(bucket, objectKey, { retention: '', versionId })} />
-  </>
-);
+export function Lock({ bucket, objectKey, versionId }: LockProps): JSX.Element {
+  const needs = (action: string) => [onObject(action, bucket, objectKey, versionId)];
+  const may = usePermissions({ hold: needs('s3:PutObjectLegalHold'), retain: needs('s3:PutObjectRetention') });
+  return (
+    <>
+      <Editable isAllowed={may.hold}>
+        <LegalHold path={pathOf(bucket, objectKey, { 'legal-hold': '', versionId })} />
+      </Editable>
+      <Editable isAllowed={may.retain}>
+        <Retention path={pathOf(bucket, objectKey, { retention: '', versionId })} />
+      </Editable>
+    </>
+  );
+}
 
 function LegalHold({ path }: { readonly path: string }): JSX.Element {
   const loaded = useDocument(path);

@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { fullTime, size } from '../base/format.js';
 import { call, CallError } from '../base/http.js';
 import { useLoad } from '../base/load.js';
+import { listing, onObject, usePermissions } from '../base/permissions.js';
 import { addressOfObject, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { IconButton } from '../ui/controls.js';
@@ -24,7 +25,6 @@ interface ObjectPanelProps {
   readonly round: number;
   readonly isVersioned: boolean;
   readonly hasObjectLock: boolean;
-  readonly mayWrite: boolean;
   readonly onShow: (versionId: string | undefined) => void;
   readonly onRemove: (facts: { readonly size: number; readonly modifiedMs: number }) => void;
   readonly onChange: () => void;
@@ -32,7 +32,7 @@ interface ObjectPanelProps {
 }
 
 export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
-  const { bucket, objectKey, versionId, round, isVersioned, mayWrite, onShow, onRemove, onChange, onClose } = props;
+  const { bucket, objectKey, versionId, round, isVersioned, onShow, onRemove, onChange, onClose } = props;
   const [isSharing, setSharing] = useState(false);
   const title = useRef<HTMLHeadingElement>(null);
   const path = pathOf(bucket, objectKey, { versionId });
@@ -41,9 +41,20 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
     error,
     reload,
   } = useLoad(async (signal) => (await call(path, { method: 'HEAD', signal })).headers, `${path} ${round}`);
+  const may = usePermissions({
+    remove: [onObject('s3:DeleteObject', bucket, objectKey)],
+    putTags: [onObject('s3:PutObjectTagging', bucket, objectKey, versionId)],
+    deleteTags: [onObject('s3:DeleteObjectTagging', bucket, objectKey, versionId)],
+    listVersions: [listing('s3:ListBucketVersions', bucket, objectKey, true)],
+  });
   useLayoutEffect(() => title.current?.focus(), [objectKey]);
   const name = objectKey.split('/').filter(Boolean).at(-1) ?? '';
   const facts = { size: Number(head?.get('content-length')), modifiedMs: Date.parse(head?.get('last-modified') ?? '') };
+  const removal = may.remove === true && versionId === undefined && (
+    <button type="button" onClick={() => onRemove({ ...facts, size: facts.size || 0 })}>
+      <Icon name="trash" /> {t('Delete')}
+    </button>
+  );
   return (
     <aside
       class="panel"
@@ -68,6 +79,7 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
         ) : (
           <Problem error={error} onRetry={() => void reload()} />
         ))}
+      {error instanceof CallError && error.status === 403 && <div class="panel-actions">{removal}</div>}
       {head === undefined && error === undefined && <Waiting />}
       {head !== undefined && (
         <>
@@ -82,11 +94,7 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
             <button type="button" onClick={() => setSharing(true)}>
               <Icon name="link" /> {t('Share')}
             </button>
-            {mayWrite && versionId === undefined && (
-              <button type="button" onClick={() => onRemove(facts)}>
-                <Icon name="trash" /> {t('Delete')}
-              </button>
-            )}
+            {removal}
           </div>
           <Preview
             key={`${path} ${round}`}
@@ -109,11 +117,15 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
             </Part>
           )}
           <Part title={t('Tags')}>
-            <Tags path={pathOf(bucket, objectKey, { tagging: '', versionId })} />
+            <Tags
+              path={pathOf(bucket, objectKey, { tagging: '', versionId })}
+              mayPut={may.putTags}
+              mayDelete={may.deleteTags}
+            />
           </Part>
         </>
       )}
-      {isVersioned && (
+      {isVersioned && may.listVersions === true && (
         <Part title={t('Versions')}>
           <Versions
             key={round}

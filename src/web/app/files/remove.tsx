@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { size } from '../base/format.js';
 import { useAction, useLoad } from '../base/load.js';
+import { usePermissions } from '../base/permissions.js';
 import { keysBelow, REMOVALS_MAX, removeObjects, versionsIn, type Removal } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { deletionConsequence, readVersioning } from '../base/versioning.js';
@@ -10,6 +11,7 @@ import { Checkbox } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { Pending, showToast } from '../ui/notes.js';
 import type { Entry } from './listing.js';
+import { needsOf } from './needs.js';
 
 interface RemoveProps {
   readonly bucket: string;
@@ -32,6 +34,7 @@ interface Contents {
 
 export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose }: RemoveProps): JSX.Element {
   const [withVersions, setWithVersions] = useState(false);
+  const may = usePermissions({ removeVersions: isVersioned ? needsOf('s3:DeleteObjectVersion', bucket, entries) : [] });
   const contents = useContents(bucket, entries, withVersions);
   const totals = { count: contents.count, size: size(contents.bytes) };
   const deleted = (count: number): string =>
@@ -96,7 +99,7 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
         {!contents.isCounted && contents.error === undefined && ` ${t('Still counting…')}`}
       </p>
       {consequence.value === undefined && <Pending of={consequence} />}
-      {consequence.value !== undefined && isVersioned && (
+      {consequence.value !== undefined && isVersioned && may.removeVersions === true && (
         <Checkbox label={t('Delete all versions')} value={withVersions} disabled={isBusy} onChange={setWithVersions} />
       )}
       {consequence.value !== undefined && !withVersions && <p>{consequence.value}</p>}

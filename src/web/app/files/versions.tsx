@@ -4,6 +4,7 @@ import { expectUnchanged } from '../base/documents.js';
 import { size, time } from '../base/format.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
+import { onObject, usePermissions, type Question } from '../base/permissions.js';
 import { addressOfObject, pathOf, REMOVALS_MAX, removeObjects, versionsIn, type Version } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { exclusionsOf, readVersioning } from '../base/versioning.js';
@@ -29,8 +30,24 @@ async function versionsOf(bucket: string, key: string, signal?: AbortSignal): Pr
 const describe = ({ key, id, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
   [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes), id].join(' · ');
 
+/** The controls of the versions, by `read ID`, `restore ID` and `remove ID`. */
+function controlsOf(bucket: string, versions: readonly Version[]): Record<string, readonly Question[]> {
+  return Object.fromEntries(
+    versions.flatMap(({ key, id }) => {
+      const read = onObject('s3:GetObject', bucket, key, id);
+      return [
+        [`read ${id}`, [read]],
+        [`restore ${id}`, [read, onObject('s3:PutObject', bucket, key)]],
+        [`remove ${id}`, [onObject('s3:DeleteObject', bucket, key, id)]],
+      ];
+    }),
+  );
+}
+
 export function Versions({ bucket, objectKey, shownId, onShow, onChange }: VersionsProps): JSX.Element {
   const { value, error, reload } = useLoad((signal) => versionsOf(bucket, objectKey, signal), `${bucket}/${objectKey}`);
+  const allowed = usePermissions(controlsOf(bucket, value ?? []));
+  const may = (control: string, { id }: Version): boolean => allowed[`${control} ${id}`] === true;
   const action = useAction();
   const changed = async (): Promise<void> => {
     await reload();
@@ -104,9 +121,10 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                 {version.isLatest && ` · ${t('Current version')}`}
               </span>
             </button>
-            {!version.isDeleteMarker && <Download bucket={bucket} version={version} />}
+            {!version.isDeleteMarker && may('read', version) && <Download bucket={bucket} version={version} />}
             {version.isDeleteMarker
-              ? version.isLatest && (
+              ? version.isLatest &&
+                may('remove', version) && (
                   <button
                     type="button"
                     class="quiet"
@@ -116,12 +134,13 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
                     {t('Undelete')}
                   </button>
                 )
-              : !version.isLatest && (
+              : !version.isLatest &&
+                may('restore', version) && (
                   <button type="button" class="quiet" disabled={action.isBusy} onClick={() => restore(version)}>
                     {t('Restore')}
                   </button>
                 )}
-            {!(version.isDeleteMarker && version.isLatest) && (
+            {!(version.isDeleteMarker && version.isLatest) && may('remove', version) && (
               <IconButton icon="trash" label={t('Delete this version')} onClick={() => confirmRemoval(version)} />
             )}
             <code class="hint" title={t('Version ID')}>
@@ -130,7 +149,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
           </li>
         ))}
       </ol>
-      {value.length > 1 && (
+      {value.length > 1 && value.every((version) => may('remove', version)) && (
         <DeleteAll
           bucket={bucket}
           objectKey={objectKey}

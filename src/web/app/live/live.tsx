@@ -112,7 +112,10 @@ function Requests(): JSX.Element {
                 <td>
                   <span class={`state ${status >= 500 ? 'bad' : status >= 400 ? 'warn' : 'good'}`}>{status}</span>
                 </td>
-                <td class="code wrap">{tryDecodeUri(line.path)}</td>
+                <td class="code wrap">
+                  {tryDecodeUri(line.path)}
+                  {line.error !== undefined && <p class="hint">{line.error}</p>}
+                </td>
                 <td class="number">{latency(line.dur / 1e6)}</td>
                 <td class="number narrow-out">{size(line.bytes ?? 0)}</td>
                 <td class="narrow-out code">{line.http?.request.client ?? ''}</td>

@@ -1,5 +1,5 @@
 /** The buttons and inputs that several views use. */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { Icon, type IconName } from './icon.js';
 
 interface ButtonProps {
@@ -73,4 +73,17 @@ export const SearchInput = (props: TextInputProps): JSX.Element => (
     <Icon name="search" />
     <TextInput type="search" {...props} />
   </span>
+);
+
+interface EditableProps {
+  /** undefined while it is not known. */
+  readonly isAllowed: boolean | undefined;
+  readonly children: ComponentChildren;
+}
+
+/** Shows a setting, with its controls disabled if the user may not change it. */
+export const Editable = ({ isAllowed, children }: EditableProps): JSX.Element => (
+  <fieldset class="editable" role="none" disabled={isAllowed === false}>
+    {children}
+  </fieldset>
 );

@@ -11,8 +11,15 @@ import { Pending, Problem } from './notes.js';
 
 type Tag = readonly [key: string, value: string];
 
-/** @param path of the tagging document */
-export function Tags({ path }: { readonly path: string }): JSX.Element {
+interface TagsProps {
+  /** Of the tagging document. */
+  readonly path: string;
+  readonly mayPut?: boolean | undefined;
+  /** Removing the last tag deletes the document. */
+  readonly mayDelete?: boolean | undefined;
+}
+
+export function Tags({ path, mayPut = true, mayDelete = true }: TagsProps): JSX.Element {
   const loaded = useDocument(path);
   const [draft, setDraft] = useState({ key: '', value: '' });
   const action = useAction();
@@ -57,18 +64,23 @@ export function Tags({ path }: { readonly path: string }): JSX.Element {
           {tags.map((tag) => (
             <li key={tag[0]}>
               <b>{tag[0]}</b> {tag[1]}
-              <IconButton icon="close" label={t('Remove tag {name}', { name: tag[0] })} onClick={() => remove(tag)} />
+              {(tags.length === 1 ? mayDelete : mayPut) && (
+                <IconButton icon="close" label={t('Remove tag {name}', { name: tag[0] })} onClick={() => remove(tag)} />
+              )}
             </li>
           ))}
         </ul>
       )}
-      <form class="joined" onSubmit={add}>
-        <TextInput label={t('Tag key')} value={draft.key} onChange={(key) => setDraft({ ...draft, key })} />
-        <TextInput label={t('Tag value')} value={draft.value} onChange={(value) => setDraft({ ...draft, value })} />
-        <button type="submit" disabled={draft.key === '' || action.isBusy}>
-          {t('Add')}
-        </button>
-      </form>
+      {!mayPut && tags.length === 0 && <p class="hint">{t('No tags.')}</p>}
+      {mayPut && (
+        <form class="joined" onSubmit={add}>
+          <TextInput label={t('Tag key')} value={draft.key} onChange={(key) => setDraft({ ...draft, key })} />
+          <TextInput label={t('Tag value')} value={draft.value} onChange={(value) => setDraft({ ...draft, value })} />
+          <button type="submit" disabled={draft.key === '' || action.isBusy}>
+            {t('Add')}
+          </button>
+        </form>
+      )}
     </div>
   );
 }

@@ -35,6 +35,7 @@ export const MESSAGES = {
     '默认对新对象进行服务器端加密。需要配置 KMS。',
   'Ask an administrator to create a bucket or grant you access to one.': '请联系管理员创建存储桶或授予访问权限。',
   'At least 8 characters.': '至少 8 个字符。',
+  'BUCKET or BUCKET/KEY; empty for an action on the server.': 'BUCKET 或 BUCKET/KEY；针对服务器的操作请留空。',
   'Buckets whose policy you are not allowed to read are not marked as public.':
     '您无权读取其策略的存储桶不会被标记为公开。',
   'Cancel this job?': '取消此任务？',
@@ -89,6 +90,8 @@ export const MESSAGES = {
     '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
   '{count|missed write is|missed writes are} queued for healing.': '{count} 次遗漏的写入等待修复。',
+  'No tags.': '没有标签。',
+  'One for each line, such as aws:SourceIp=10.0.0.7.': '每行一个，例如 aws:SourceIp=10.0.0.7。',
   'While the hold is on, no user can delete this version, whatever its retention.':
     '依法保留期间，无论保留设置如何，任何用户都无法删除此版本。',
   'Healing…': '正在修复…',
@@ -288,10 +291,16 @@ export const MESSAGES = {
   'Versions that Object Lock protects are kept, and the newest of them becomes the current version.':
     '受对象锁定保护的版本会被保留，其中最新的版本将成为当前版本。',
   'Waiting for requests…': '正在等待请求…',
+  'Without s3:ForceDeleteBucket, you can delete this bucket only when it is empty.':
+    '没有 s3:ForceDeleteBucket 权限时，只能删除空存储桶。',
+  'Write each condition value as KEY=VALUE.': '每个条件值的格式应为 KEY=VALUE。',
   'Writes fail until {count|more drive is|more drives are} online. Reads still work.':
     '还需 {count} 块磁盘上线才能写入。读取不受影响。',
   'Writes tolerate {writes|more drive failure|more drive failures}; reads tolerate {reads}.':
     '写入还可容忍 {writes} 块磁盘故障，读取还可容忍 {reads} 块。',
+  'You are not allowed to change this.': '您无权更改此项。',
+  'You are not allowed to list this folder.': '您无权列出此文件夹。',
+  'You have access to these folders:': '您可以访问以下文件夹：',
   'You are not allowed to read the versioning configuration. Deletion may be permanent.':
     '您无权读取版本控制配置。删除可能是永久性的。',
   '{action} is not a valid action. Use a name such as s3:GetObject or admin:*.':

@@ -1,0 +1,73 @@
+/** Asks the server which requests it would allow, so that a view offers only the controls that work. */
+import { adminGet } from './admin.js';
+import { json } from './http.js';
+import { useLoad } from './load.js';
+
+export interface Question {
+  readonly request: {
+    readonly action: string;
+    readonly bucket?: string;
+    readonly key?: string;
+    readonly versionId?: string | undefined;
+    readonly conditions?: Readonly<Record<string, readonly string[]>>;
+  };
+  /** The key is a folder, and any new name in it suffices. For CreateBucket, any new bucket does. */
+  readonly isAnyName?: boolean;
+}
+
+export const onBucket = (action: string, bucket: string): Question => ({ request: { action, bucket } });
+
+export const onObject = (action: string, bucket: string, key: string, versionId?: string): Question => ({
+  request: { action, bucket, key, versionId },
+});
+
+export const inFolder = (action: string, bucket: string, prefix: string): Question => ({
+  request: { action, bucket, key: prefix },
+  isAnyName: true,
+});
+
+/** @param isDeep the listing includes subfolders */
+export const listing = (action: string, bucket: string, prefix: string, isDeep = false): Question => ({
+  request: { action, bucket, conditions: { 's3:prefix': [prefix], 's3:delimiter': isDeep ? [] : ['/'] } },
+});
+
+/** With the longest keys, a call stays below the size limit of JSON documents. */
+const PER_CALL = 100;
+/** Of each control. A longer selection is judged by its start. */
+const PER_CONTROL = 200;
+/** Controls beyond this many questions are offered; the server still decides each request. */
+const QUESTIONS_MAX = 1000;
+
+type Controls<Name extends string> = Readonly<Record<Name, readonly Question[]>>;
+
+async function refusedAmong(questions: readonly string[], signal: AbortSignal): Promise<ReadonlySet<string>> {
+  const refused = new Set<string>();
+  for (let at = 0; at < Math.min(questions.length, QUESTIONS_MAX); at += PER_CALL) {
+    const some = questions.slice(at, at + PER_CALL);
+    const body = `{"questions":[${some.join()}]}`;
+    const { allowed } = await json<{ allowed: boolean[] }>('admin/mts/permissions', { method: 'POST', body, signal });
+    for (const [index, question] of some.entries()) if (allowed[index] === false) refused.add(question);
+  }
+  return refused;
+}
+
+/**
+ * For each control, whether all its requests are allowed; undefined until the server has responded. If it fails to, as a
+ * node of an earlier release does, every control is offered.
+ */
+export function usePermissions<Name extends string>(
+  controls: Controls<Name>,
+): Readonly<Partial<Record<Name, boolean>>> {
+  const named = Object.entries<readonly Question[]>(controls).map(
+    ([name, questions]) => [name, questions.slice(0, PER_CONTROL).map((one) => JSON.stringify(one))] as const,
+  );
+  const all = [...new Set(named.flatMap(([, questions]) => questions))];
+  const { value, error } = useLoad((signal) => refusedAmong(all, signal), all.join());
+  const known = value === undefined && error === undefined ? [] : named;
+  const answers = known.map(([name, questions]) => [name, !questions.some((one) => value?.has(one))]);
+  return Object.fromEntries(answers) as Partial<Record<Name, boolean>>;
+}
+
+/** The folders below a prefix in which the user can work. */
+export const usableFolders = async (bucket: string, prefix: string, signal: AbortSignal): Promise<readonly string[]> =>
+  (await adminGet<{ folders: readonly string[] }>('mts/folders', { bucket, prefix }, signal)).folders;

@@ -1,0 +1,34 @@
+/** In place of a listing that the user is denied: the folders below it in which the user can work. */
+import type { JSX } from 'preact';
+import { useLoad } from '../base/load.js';
+import { usableFolders } from '../base/permissions.js';
+import { addressOf, Link } from '../base/route.js';
+import { t } from '../base/text.js';
+import { Empty } from '../ui/notes.js';
+
+interface UnlistedFolderProps {
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly mayUpload: boolean;
+}
+
+export function UnlistedFolder({ bucket, prefix, mayUpload }: UnlistedFolderProps): JSX.Element {
+  const { value: folders = [] } = useLoad((signal) => usableFolders(bucket, prefix, signal), `${bucket}/${prefix}`);
+  return (
+    <Empty title={t('You are not allowed to list this folder.')}>
+      {mayUpload && <p>{t('Drag files or folders here to upload them.')}</p>}
+      {folders.length > 0 && (
+        <>
+          <p>{t('You have access to these folders:')}</p>
+          <ul>
+            {folders.map((folder) => (
+              <li key={folder}>
+                <Link to={addressOf(['files', bucket], { prefix: folder })}>{folder.slice(prefix.length)}</Link>
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
+    </Empty>
+  );
+}
