@@ -66,7 +66,7 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
   ];
   const running = await mtsOn(minio, ['doctor', '--migration', '--json', 'srv']);
   expect(featureRows(running)).toEqual(expect.arrayContaining(stored));
-  expect(featureRows(running).filter((row) => !/^(supported|ignored)/.test(row))).toEqual([
+  expect(featureRows(running).filter((row) => !/^(supported|ignored|differs)/.test(row))).toEqual([
     'blocking server flag: --ftp',
     'unsupported environment variable: MINIO_LOG_DIR',
   ]);

@@ -8,6 +8,8 @@ import { ADMIN_ERRORS } from '../../src/admin/errors.js';
 import { METRIC_GROUPS } from '../../src/admin/prometheus/catalog.js';
 import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
 import { STORAGE_ERROR_CODES, StorageError } from '../../src/base/index.js';
+import { DIFFERENCES } from '../../src/doctor/migration/differences.js';
+import { KEYS_OF_ACTION } from '../../src/iam/policy/action-keys.js';
 import { S3_ERRORS } from '../../src/s3/error-table.js';
 import { toS3Error } from '../../src/s3/errors.js';
 import { operations } from '../../src/s3/operations.js';
@@ -42,6 +44,10 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   's3 operations': () => operations.map((row) => [code(row.operation), requestOf(row)]),
   'admin calls': () => ADMIN_CALLS.map(({ method, path }) => [code(`${method} ${path}`)]),
   'kms calls': () => KMS_CALLS.map(({ method, path }) => [code(`${method} ${path}`)]),
+  'access differences': () => differenceRows('access'),
+  'authentication differences': () => differenceRows('authentication'),
+  'client differences': () => differenceRows('clients'),
+  'condition keys': conditionKeyRows,
   'storage errors': storageErrorRows,
   'metrics v2': () => metricRows('v2'),
   'metrics v3': () => metricRows('v3'),
@@ -61,6 +67,23 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
 };
 
 const code = (text: string): string => `\`${text}\``;
+
+const differenceRows = (wanted: string): Rows =>
+  DIFFERENCES.filter(({ area }) => area === wanted).map(({ subject, onMinio, onMts }) => [subject, onMinio, onMts]);
+
+/** Keys that exist for the same actions share a row. */
+function conditionKeyRows(): Rows {
+  const actionsOf = (key: string): string =>
+    [...KEYS_OF_ACTION].flatMap(([action, keys]) => (keys.includes(key) ? action.slice('s3:'.length) : [])).join(', ');
+  const keys = [...new Set([...KEYS_OF_ACTION.values()].flat())];
+  return [...new Set(keys.map(actionsOf))].map((actions) => [
+    keys
+      .filter((key) => actionsOf(key) === actions)
+      .map(code)
+      .join(', '),
+    actions,
+  ]);
+}
 
 function moduleRows(names: readonly string[]): Rows {
   return names.filter((name) => MODULES.includes(name)).map((name) => [code(name)]);

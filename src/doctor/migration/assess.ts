@@ -8,15 +8,23 @@ import {
   type Environment,
   type StoredSettings,
 } from '../../config/index.js';
-import { narrowingsOf, parseBucketPolicy, parsePolicy, validatePolicy } from '../../iam/index.js';
+import {
+  checkPrincipals,
+  narrowingsOf,
+  parseBucketDenials,
+  parseBucketPolicy,
+  parsePolicy,
+  validatePolicy,
+} from '../../iam/index.js';
 import { givenVariables } from '../../server/index.js';
+import { deploymentOf, DIFFERENCES } from './differences.js';
 import type { BucketInventory, Inventory } from './inventory.js';
 
 /**
  * `ignored`: has no effect, and clients notice nothing. `unsupported`: the feature stops working. `blocking`: mts does
- * not start or serve its users. `unknown`: could not be read.
+ * not start or serve its users. `unknown`: could not be read. `differs`: works differently, which clients may notice.
  */
-export const SUPPORT = ['blocking', 'unsupported', 'unknown', 'ignored', 'supported'] as const;
+export const SUPPORT = ['blocking', 'unsupported', 'unknown', 'differs', 'ignored', 'supported'] as const;
 export type Support = (typeof SUPPORT)[number];
 
 export interface FeatureUse {
@@ -47,6 +55,7 @@ export function assess(inventory: Inventory): FeatureUse[] {
     ...[...(tiers ?? [])].map(([name, type]) => tierUse(name, type)),
     ...[...(policies ?? [])].map(([name, document]) => policyUse('IAM policy', name, document)),
     ...[...(inventory.keyPolicies ?? [])].map(([name, document]) => policyUse('access key policy', name, document)),
+    ...differenceUses(inventory),
     ...(users > 0 ? [use('supported', `IAM users (${users})`)] : []),
     ...(groups > 0 ? [use('supported', `IAM groups (${groups})`)] : []),
     ...(inventory.hasSiteReplication === true ? [use('supported', 'site replication')] : []),
@@ -56,6 +65,16 @@ export function assess(inventory: Inventory): FeatureUse[] {
   return [...merged.values()]
     .flatMap((same) => same.slice(0, 1).map((first) => ({ ...first, usedBy: same.flatMap(({ usedBy }) => usedBy) })))
     .sort((a, b) => SUPPORT.indexOf(a.support) - SUPPORT.indexOf(b.support));
+}
+
+function differenceUses(inventory: Inventory): FeatureUse[] {
+  const deployment = deploymentOf(inventory);
+  return DIFFERENCES.flatMap(({ subject, onMinio, onMts, affects, isLoss }) => {
+    const usedBy = affects?.(deployment);
+    if (usedBy?.length === 0) return [];
+    const note = `MinIO: ${onMinio}. mts: ${onMts.replace(/\[[^\]]*\]\(([^)]*)\)/, 'docs/$1')}`;
+    return use(isLoss ? 'unsupported' : 'differs', subject, usedBy, note);
+  });
 }
 
 function backendUse({ backend }: Inventory): FeatureUse {
@@ -171,6 +190,7 @@ function policyUse(feature: string, name: string, stored: unknown, bucket?: stri
     return use('unsupported', feature, [name], `it grants less than on MinIO. ${narrowings.join('. ')}`);
   try {
     validatePolicy(document, bucket);
+    if (bucket !== undefined) checkPrincipals(parseBucketDenials(document));
     return use('supported', feature, [name]);
   } catch (error) {
     return use(

@@ -23,6 +23,7 @@ const HEADINGS: Readonly<Record<Support, string>> = {
   blocking: 'Blocks the migration',
   unsupported: 'Not supported',
   unknown: 'Not checked',
+  differs: 'Differs from MinIO',
   ignored: 'No effect in mts',
   supported: 'Supported',
 };
