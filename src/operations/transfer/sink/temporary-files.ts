@@ -88,7 +88,8 @@ const NOTHING = Promise.resolve(new Map<string, Temporary[]>());
 
 async function sweep(directory: string, sizeBytes: number): Promise<Map<string, Temporary[]>> {
   const found = new Map<string, Temporary[]>();
-  if ((await stat(directory)).size > Math.max(DIRECTORY_BYTES_MAX, sizeBytes)) return found;
+  const stats = await stat(directory).catch(() => undefined);
+  if (stats === undefined || stats.size > Math.max(DIRECTORY_BYTES_MAX, sizeBytes)) return found;
   // A drop directory can be written but not read.
   for (const name of await readdir(directory).catch(() => [])) {
     const file = isTemporary(name) ? parse(join(directory, name)) : undefined;
