@@ -5,10 +5,11 @@
 import { createHash } from 'node:crypto';
 import { isXmlText } from '../xml/index.js';
 import { connectionError, isS3Error, isUnsupported, S3Error } from './errors.js';
-import { compositeEtag } from './etag.js';
+import { compositeEtag, isEtagMd5 } from './etag.js';
 import { extentOf, mayBeRecoded, objectHead, rangeHeader, refuseRecoded, single } from './object-response.js';
 import { regionOfLocation } from './s3-connection.js';
 import { keyDecoder, unquote } from './s3-entries.js';
+import { isTransient } from './retry.js';
 import { S3Listings } from './s3-listings.js';
 import type { S3Body, S3ClientResponse, S3Request } from './s3-request.js';
 import { encodeStrict } from './sign.js';
@@ -328,6 +329,9 @@ export class S3 extends S3Listings {
         throw new S3Error(error.status, { ...error.fields, Message });
       });
       if (there.etag === compositeEtag(parts.map(({ etag }) => etag))) return there;
+      // Another digest, or another count of parts, belongs to an object of another writer.
+      const [digest, count] = /^[0-9a-f]{32}(?:-(\d+))?$/i.exec(there.etag) ?? [];
+      if (digest !== undefined && (isEtagMd5(there.headers) || Number(count) !== parts.length)) throw error;
       // For other ETag formats, require the same length and, by the server's clock, an object no older than this call.
       const ageMs = Date.parse(there.headers.date ?? '') - (there.modifiedAt?.getTime() ?? Number.NaN);
       if (sizeBytes !== undefined && there.sizeBytes === sizeBytes && ageMs <= Date.now() - startedMs + CLOCK_GRAIN_MS)
@@ -348,7 +352,7 @@ export class S3 extends S3Listings {
   dropUpload(bucket: string, key: string, uploadId: string): Promise<boolean> {
     return this.abortUpload(bucket, key, uploadId, AbortSignal.timeout(CLEANUP_MS)).then(
       () => true,
-      (error: unknown) => isS3Error(error) && error.status < 500,
+      (error: unknown) => isS3Error(error) && !isTransient(error),
     );
   }
 

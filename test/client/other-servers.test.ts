@@ -230,7 +230,8 @@ test.each([
     expect((await finish(s3)).etag).toBe(headers.etag.replaceAll('"', ''));
   });
   const old = { 'content-length': '7', 'last-modified': 'Thu, 01 Jan 2026 00:00:00 GMT' };
-  for (const there of [answer(404), answer(200, '', old)])
+  const other = { ...old, 'last-modified': new Date().toUTCString(), etag: `"${compositeEtag(['bb'])}"` };
+  for (const there of [answer(404), answer(200, '', old), answer(200, '', other)])
     await withServer([refusal(404, 'NoSuchUpload'), there], async (s3) => {
       await expect(finish(s3)).rejects.toMatchObject({ code: 'NoSuchUpload' });
     });

@@ -69,8 +69,8 @@ async function openSource(location: Location, choice: ReadChoice, context: Trans
   const path = resolve(location.text);
   const stats = await stat(path);
   if (stats.isDirectory()) throw new UsageError(`\`${location.text}\` is a folder.`);
-  // Output cannot start again, so a file may grow from the start.
-  if (stats.isFile()) return FileSource.open(path, true);
+  // Output cannot start again, so a file may grow from the start. The files in /proc state a size of 0.
+  if (stats.isFile() && (stats.size > 0 || isPartial(choice))) return FileSource.open(path, true);
   return streamSource(path, createReadStream(path, { signal: context.signal }));
 }
 

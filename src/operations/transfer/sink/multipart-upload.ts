@@ -19,11 +19,19 @@ export async function clearUploads(
   { sessions }: TransferContext,
 ): Promise<Session | undefined> {
   const { resumable, obsolete } = sessions.takeOver(urlOf(target), stamp);
-  for (const session of obsolete) {
-    await target.s3.dropUpload(target.bucket, target.key, session.handle);
-    session.remove();
-  }
+  for (const session of obsolete) await drop(target, session.handle, session);
   return resumable;
+}
+
+/** If the server cannot be reached, the next run aborts the upload. */
+async function drop({ s3, bucket, key }: ObjectLocation, id: string, session: Session | undefined): Promise<void> {
+  if (await s3.dropUpload(bucket, key, id)) session?.remove();
+  else session?.release();
+}
+
+/** An upload that has been aborted can begin again. */
+function rethrow(error: unknown): never {
+  throw isS3Error(error, 'NoSuchUpload') ? new Repeatable(error.message) : error;
 }
 
 export class MultipartUpload {
@@ -62,11 +70,7 @@ export class MultipartUpload {
   sender(partNumber: number): Send {
     const { s3, bucket, key } = this.target;
     const { signal } = this.context;
-    return (body, headers) =>
-      s3.uploadPart(bucket, key, this.id, partNumber, body, { headers, signal }).catch((error: unknown) => {
-        if (!isS3Error(error, 'NoSuchUpload')) throw error;
-        throw new Repeatable(`The upload of \`${urlOf(this.target)}\` was aborted by the server or another client.`);
-      });
+    return (body, headers) => s3.uploadPart(bucket, key, this.id, partNumber, body, { headers, signal }).catch(rethrow);
   }
 
   /** Records a stored part. Without `segment`, a later run sends it again. */
@@ -85,7 +89,7 @@ export class MultipartUpload {
       () => s3.completeUpload(bucket, key, this.id, parts, options),
       signal,
       retry,
-    );
+    ).catch(rethrow);
     this.session?.remove();
     if (etag === compositeEtag(parts.map((part) => part.etag))) return etag;
     // The multipart ETag algorithm varies by server, so verify the length instead, if the user may read it.
@@ -99,9 +103,7 @@ export class MultipartUpload {
   async abort(mayResume: boolean): Promise<void> {
     const { target, session } = this;
     if (mayResume && this.isResumable && this.#parts.size > 0 && session !== undefined) return session.release();
-    // If the server cannot be reached, the next run aborts the upload.
-    if (await target.s3.dropUpload(target.bucket, target.key, this.id)) session?.remove();
-    else session?.release();
+    await drop(target, this.id, session);
   }
 
   /** False if the upload cannot be resumed. */

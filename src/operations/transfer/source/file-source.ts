@@ -89,6 +89,11 @@ export class FileSource implements Source {
 
   async read(): Promise<Buffer> {
     const bytes = await readAt(this.fd, 0, this.sizeBytes);
+    if (this.sizeBytes === 0 && (await readAt(this.fd, 0, 1)).length > 0 && (await fstat(this.fd)).size === 0n)
+      throw new UsageError(
+        `\`${this.name}\` has content but states a size of 0, as the files in /proc do.`,
+        'Pass it to the standard input of `mts pipe`.',
+      );
     if (bytes.length < this.sizeBytes) throw new SourceChanged(this.name);
     return bytes;
   }
