@@ -2,7 +2,7 @@
  * Writes dist/bundles, the scripts that an installation runs: one for each kind of process and thread, and one for each
  * package that is loaded on first use. bin/bundles.js loads them. Only tests import the compiler's output in dist/src.
  */
-import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { basename, dirname, relative } from 'node:path';
 import { build } from 'esbuild';
@@ -10,6 +10,7 @@ import bundles from './bin/bundles.js';
 import { bundlePackages, bundleProgram, packageFiles } from './packaging/bundler.js';
 import { libraryTypes } from './packaging/library-types.js';
 import { licensesOf } from './packaging/licenses.js';
+import { forOldGlibc } from './packaging/old-glibc.js';
 
 const filesIn = (folder, ending) =>
   readdirSync(folder, { recursive: true })
@@ -59,11 +60,18 @@ const packages = await settle(Object.fromEntries(Object.keys(uses).map((name) =>
 rmSync('dist/bundles', { recursive: true, force: true });
 for (const { name, text } of [...programs, ...packages]) write(`dist/bundles/${name}.js`, text);
 for (const file of packageFiles) copyFileSync(file, `dist/bundles/${basename(file)}`);
+const HASHER = 'node_modules/highwayhasher/dist/node/highwayhasher-x86_64-unknown-linux-gnu.node';
+write('dist/bundles/highwayhasher-linux-x64.node', forOldGlibc(readFileSync(HASHER)));
 write('dist/bundles/library.d.ts', libraryTypes());
 // The console has its own build, whose only package is Preact.
 write(
   'dist/bundles/LICENSES',
-  licensesOf(['node_modules/preact', ...packageFiles, ...[...programs, ...packages].flatMap(({ inputs }) => inputs)]),
+  licensesOf([
+    'node_modules/preact',
+    HASHER,
+    ...packageFiles,
+    ...[...programs, ...packages].flatMap(({ inputs }) => inputs),
+  ]),
 );
 bundles.writeCaches();
 

@@ -20,11 +20,9 @@ export default class Du extends MtsCommand<typeof Du> {
   static override flags = {
     depth: Flags.integer({
       char: 'd',
-      description: 'show prefixes down to this depth; 1 shows only the total',
-      default: 1,
-      min: 1,
+      description: 'show prefixes down to this depth; 1 shows only the total, -1 all depths [default: 1]',
     }),
-    recursive: Flags.boolean({ char: 'r', description: 'show prefixes at all depths' }),
+    recursive: Flags.boolean({ char: 'r', description: 'show prefixes at all depths, unless --depth is given' }),
     versions: Flags.boolean({ description: 'include all object versions' }),
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
   };
@@ -36,6 +34,7 @@ export default class Du extends MtsCommand<typeof Du> {
   async run(): Promise<void> {
     const { rewind, versions, recursive, depth } = this.flags;
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
+    const depthMax = (depth === undefined ? recursive : depth < 0) ? Infinity : depth || 1;
     const options: ListingOptions = {
       isRecursive: true,
       withVersions: versions,
@@ -46,13 +45,14 @@ export default class Du extends MtsCommand<typeof Du> {
     for (const target of await this.given()) {
       const location = this.location(target);
       try {
-        if ((await kindOf(location, this.signal)) !== 'folder') {
+        // A prefix that has no objects yet uses no space.
+        const isPrefix = location.kind === 'remote' && location.key.endsWith('/');
+        if (!isPrefix && (await kindOf(location, this.signal)) !== 'folder') {
           throw new Failure(
             `Source \`${target}\` is not a folder.`,
             new UsageError("Only folders are supported by 'du' command."),
           );
         }
-        const depthMax = recursive ? Infinity : depth;
         if (location.kind === 'remote' && location.bucket === '') await this.#sumServer(location, options, depthMax);
         else await this.#sum(location, options, depthMax);
       } catch (error) {

@@ -49,7 +49,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   ];
   static override flags = {
     ...bulkFlags,
-    overwrite: Flags.boolean({ description: 'overwrite entries that differ' }),
+    overwrite: Flags.boolean({ aliases: ['force'], description: 'overwrite entries that differ' }),
     'no-overwrite': Flags.boolean({
       exclusive: ['overwrite'],
       description: 'skip entries that exist in the target, without comparing or reporting them',
@@ -62,7 +62,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }),
     dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
-    'dry-run': Flags.boolean({ description: 'report what would be done without changing anything' }),
+    'dry-run': Flags.boolean({ aliases: ['fake'], description: 'report what would be done without changing anything' }),
     exclude: Flags.string({
       multiple: true,
       multipleNonGreedy: true,

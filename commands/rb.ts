@@ -1,7 +1,7 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/client/index.js';
-import { emptyBucket, kindOf, list, type Location, type RemoteLocation } from '../src/operations/index.js';
+import { emptyBucket, isBucketEmpty, kindOf, type Location, type RemoteLocation } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Rb extends MtsCommand<typeof Rb> {
@@ -68,9 +68,7 @@ export default class Rb extends MtsCommand<typeof Rb> {
 
   async #isEmpty(location: Location): Promise<boolean> {
     if (location.kind === 'local') return (await readdir(location.text)).length === 0;
-    for await (const _entry of list(location, { isRecursive: true, withVersions: true, signal: this.signal }))
-      return false;
-    return true;
+    return isBucketEmpty(location.s3, location.bucket, this.signal);
   }
 
   async #removeBucket({ s3, bucket }: RemoteLocation): Promise<void> {

@@ -41,7 +41,10 @@ export default class Rm extends TransferCommand<typeof Rm> {
     'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
     rewind: Flags.string({ description: 'remove the versions that were current at this point in time' }),
     incomplete: Flags.boolean({ char: 'I', description: 'remove incomplete multipart uploads' }),
-    'dry-run': Flags.boolean({ description: 'report what would be removed without removing anything' }),
+    'dry-run': Flags.boolean({
+      aliases: ['fake'],
+      description: 'report what would be removed without removing anything',
+    }),
     stdin: Flags.boolean({ description: 'read names from standard input, one per line' }),
     bypass: Flags.boolean({ description: 'bypass governance retention' }),
   };

@@ -102,7 +102,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
     ) {
       await this.#statObject(location, { versionId, rewindTo });
     } else {
-      await this.#statPrefix(location);
+      await this.#statMany(location, rewindTo);
     }
   }
 
@@ -122,23 +122,15 @@ export default class Stat extends MtsCommand<typeof Stat> {
     this.#show(await statObject(location, basename(location.key), { versionId, signal: this.signal }));
   }
 
-  /** For a name that is not an object: shows the prefixes and objects that start with it. */
-  async #statPrefix(location: RemoteLocation): Promise<void> {
-    let count = 0;
-    for await (const entry of list(location, { signal: this.signal })) {
-      if (entry.type === 'folder') {
-        this.#show({ name: entry.name, type: 'folder', modifiedAt: new Date(), sizeBytes: 0, etag: '', metadata: {} });
-        count += 1;
-      }
-    }
-    if (count === 0) throw new Error('Object does not exist');
-  }
-
+  /** For a name that is neither an object nor a folder, shows the prefixes and objects that start with it. */
   async #statMany(location: RemoteLocation, rewindTo: Date | undefined): Promise<void> {
     const { recursive, versions } = this.flags;
     const { statObject } = await loadStat();
     const isFolder =
-      location.key !== '' && !location.key.endsWith('/') && (await kindOf(location, this.signal)) !== 'file';
+      (recursive || versions) &&
+      location.key !== '' &&
+      !location.key.endsWith('/') &&
+      (await kindOf(location, this.signal)) === 'folder';
     const inside = isFolder ? { ...location, key: `${location.key}/` } : location;
     const top =
       recursive && location.bucket !== ''
@@ -164,6 +156,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
       });
     };
     let batch: Listed[] = [];
+    let isFound = false;
     const flush = async (): Promise<void> => {
       for (const stat of await Promise.all(batch.map(describe))) this.#show(stat);
       batch = [];
@@ -175,9 +168,11 @@ export default class Stat extends MtsCommand<typeof Stat> {
       rewindTo,
       signal: this.signal,
     })) {
+      isFound = true;
       batch.push(entry);
       if (batch.length === STATS_PARALLEL) await flush();
     }
     await flush();
+    if (!isFound && location.key !== '') throw new Error('Object does not exist');
   }
 }

@@ -1,5 +1,7 @@
+import { realpath } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { Flags } from '@oclif/core';
+import { UsageError } from '../src/base/index.js';
 import { kindOf, list, parseRewind, type Listed, type Location } from '../src/operations/index.js';
 import {
   EXIT_HELP,
@@ -17,7 +19,11 @@ export default class Tree extends MtsCommand<typeof Tree> {
   static override args = targetArguments();
   static override flags = {
     files: Flags.boolean({ char: 'f', description: 'include objects and files' }),
-    depth: Flags.integer({ char: 'd', description: 'number of levels to show below the first', min: 1 }),
+    depth: Flags.integer({
+      char: 'd',
+      description: 'number of levels to show below the first, or -1 for all',
+      min: -1,
+    }),
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
   };
   static override examples = [
@@ -26,13 +32,15 @@ export default class Tree extends MtsCommand<typeof Tree> {
   ];
 
   async run(): Promise<void> {
+    const { depth = -1 } = this.flags;
+    if (depth === 0) throw new UsageError('--depth cannot be 0.', 'Use 1 or more, or -1 for all levels.');
     for (const target of await this.given()) {
       try {
         const location = await this.#asFolder(this.location(target));
         if (this.flags.json) await this.#sayAll(location);
         else {
           this.print(target);
-          await this.#draw(location, '', this.flags.depth ?? Infinity);
+          await this.#draw(location, '', depth < 0 ? Infinity : depth, []);
         }
       } catch (error) {
         throw error instanceof Failure ? error : new Failure(`Unable to tree \`${target}\`.`, error);
@@ -59,10 +67,14 @@ export default class Tree extends MtsCommand<typeof Tree> {
     }
   }
 
-  async #draw(location: Location, indent: string, depth: number): Promise<void> {
+  /** @param above the real paths of the enclosing directories, to which a symbolic link may lead back */
+  async #draw(location: Location, indent: string, depth: number, above: readonly string[]): Promise<void> {
+    const path = location.kind === 'local' ? [await realpath(location.text)] : [];
+    if (path.some((real) => above.includes(real))) return;
     const entries: Listed[] = [];
     for await (const entry of list(location, { rewindTo: this.#rewindTo, signal: this.signal })) {
-      if (entry.type === 'folder' || this.flags.files) entries.push(entry);
+      // A folder object is listed under its own prefix, with an empty name.
+      if (entry.name !== '' && (entry.type === 'folder' || this.flags.files)) entries.push(entry);
     }
     for (const [index, entry] of entries.entries()) {
       const isLast = index === entries.length - 1;
@@ -70,7 +82,7 @@ export default class Tree extends MtsCommand<typeof Tree> {
       this.print(`${indent}${isLast ? '└─ ' : '├─ '}${entry.type === 'folder' ? this.paint.folder(name) : name}`);
       await this.outputReady();
       if (entry.type === 'folder' && depth > 0)
-        await this.#draw(below(location, entry), indent + (isLast ? '   ' : '│  '), depth - 1);
+        await this.#draw(below(location, entry), indent + (isLast ? '   ' : '│  '), depth - 1, [...above, ...path]);
     }
   }
 }

@@ -117,6 +117,12 @@ const packages = {
         ? FRAMEWORK_LOADER
         : transforms.requireLazily(await readFile(path, 'utf8')),
     }));
+    // The AWS CLI ignores the case of the setting names in its files.
+    onLoad({ filter: /@smithy\/core\/dist-es\/.*\/parseIni\.js$/ }, async ({ path }) => {
+      const [before, after] = (await readFile(path, 'utf8')).split('map[currentSection][key] = value');
+      if (after === undefined) throw new Error(`The parser of AWS configuration files has changed in ${path}.`);
+      return { contents: `${before}map[currentSection][key.toLowerCase()] = value${after}` };
+    });
     // Ink would connect to React's developer tools if the variable DEV is set.
     onLoad({ filter: /\/ink\/build\/reconciler\.js$/ }, async ({ path }) => ({
       contents: (await readFile(path, 'utf8')).replaceAll('isDev()', 'false'),

@@ -1,5 +1,6 @@
 /** Credentials from the AWS SDK's providers, which cache them and renew temporary ones before they expire. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { devNull } from 'node:os';
 import type { Readable } from 'node:stream';
 import { errorMessage, UsageError } from '../base/index.js';
 import type { Alias } from './alias.js';
@@ -25,6 +26,43 @@ interface SdkResponse {
   readonly body: Readable;
 }
 
+type Provider = () => Promise<{
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string | undefined;
+  readonly expiration?: Date;
+  /** The SDK's record of the steps that led to the credentials. */
+  readonly $source?: object;
+}>;
+
+/** The order of the AWS CLI. The SDK would prefer a profile to keys and to a web identity in the environment. */
+async function defaultChain(settings: object): Promise<Provider> {
+  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, ...env } = process.env;
+  if (accessKeyId) {
+    const sessionToken = env['AWS_SESSION_TOKEN'] || env['AWS_SECURITY_TOKEN'];
+    const expiry = env['AWS_CREDENTIAL_EXPIRATION'];
+    return () =>
+      secretAccessKey
+        ? Promise.resolve({
+            accessKeyId,
+            secretAccessKey,
+            sessionToken,
+            ...(expiry && { expiration: new Date(expiry) }),
+          })
+        : Promise.reject(new Error('AWS_ACCESS_KEY_ID is set, but AWS_SECRET_ACCESS_KEY is not'));
+  }
+  const { defaultProvider } = await import('@aws-sdk/credential-provider-node');
+  const profile = env['AWS_PROFILE'] || env['AWS_DEFAULT_PROFILE'];
+  const chain: Provider = defaultProvider({ ...settings, ...(profile && { profile }) });
+  if (!env['AWS_WEB_IDENTITY_TOKEN_FILE'] || !env['AWS_ROLE_ARN']) return chain;
+  const webIdentity: Provider = defaultProvider({ ...settings, filepath: devNull, configFilepath: devNull });
+  return async () => {
+    const found = await chain();
+    // Only a profile that assumes a role comes before the web identity.
+    return Object.keys(found.$source ?? {}).some((step) => step.includes('ASSUME_ROLE')) ? found : webIdentity();
+  };
+}
+
 /**
  * Returns a function that resolves to the current credentials, or throws UsageError. STS is called in `region`
  * unless the profile names another.
@@ -38,16 +76,12 @@ export async function awsCredentials(
   const { name, awsProfile: profile } = alias;
   const clientConfig = { requestHandler: requestHandler(options) };
   const parentClientConfig = { region, ...(profile !== undefined && { profile }) };
+  const settings = { clientConfig, parentClientConfig };
   // The default chain would replace a missing profile with the role of the machine.
-  const provide =
+  const provide: Provider =
     profile === undefined
-      ? (await import('@aws-sdk/credential-provider-node')).defaultProvider({ clientConfig, parentClientConfig })
-      : (await import('@aws-sdk/credential-provider-ini')).fromIni({
-          profile,
-          clientConfig,
-          parentClientConfig,
-          ignoreCache: true,
-        });
+      ? await defaultChain(settings)
+      : (await import('@aws-sdk/credential-provider-ini')).fromIni({ ...settings, profile, ignoreCache: true });
   let last: Credentials | undefined;
   return async () => {
     const found = await provide().catch((error: unknown) => {

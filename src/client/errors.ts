@@ -2,7 +2,7 @@
  * Client errors, which commands turn into messages. S3 errors keep every field of the server's response; the messages
  * for network failures are defined here.
  */
-import { isTransientStatus } from '../base/index.js';
+import { isTransientStatus, UsageError } from '../base/index.js';
 import { child, parseResponse, textOf } from './xml.js';
 
 /** The fields of an S3 `<Error>` document, named as mc's JSON names them. */
@@ -57,12 +57,16 @@ export function isS3Error(error: unknown, ...codes: readonly string[]): error is
   return error instanceof S3Error && (codes.length === 0 || codes.includes(error.code));
 }
 
+/** The server did not know the query of a request, and responded as if there were none. */
+export class IgnoredOperation extends UsageError {}
+
 /** True if the service lacks the operation. Services differ in the status and the code with which they say so. */
-export const isUnsupported = (error: unknown): error is S3Error =>
-  error instanceof S3Error &&
-  (error.status === 501 ||
-    error.status === 405 ||
-    /^X?(?:NotImplemented|NotSupported|Unsupported(?:Operation)?|MethodNotAllowed)$/.test(error.code));
+export const isUnsupported = (error: unknown): boolean =>
+  error instanceof IgnoredOperation ||
+  (error instanceof S3Error &&
+    (error.status === 501 ||
+      error.status === 405 ||
+      /^X?(?:NotImplemented|NotSupported|Unsupported(?:Operation)?|MethodNotAllowed)$/.test(error.code)));
 
 /** For responses without a body (HEAD) or with a non-XML body. */
 const STATUS_WORDS: Readonly<Record<number, readonly [code: string, message: string]>> = {

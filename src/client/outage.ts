@@ -4,7 +4,7 @@
  */
 import { isInterruptedCode, isUnreachableCode } from '../base/index.js';
 import { ConnectionError, S3Error } from './errors.js';
-import type { Verdict } from './retry.js';
+import type { RetryDecision } from './retry.js';
 
 /** 520 to 524 are Cloudflare's statuses for an origin that is down. */
 const OUTAGE_STATUSES: ReadonlySet<unknown> = new Set([502, 503, 504, 520, 521, 522, 523, 524]);
@@ -52,7 +52,7 @@ export class OutageClock {
   }
 
   /** Returns the function that judges the failures of one request, which starts now. */
-  watch(method: string): (error: unknown) => Verdict | undefined {
+  watch(method: string): (error: unknown) => RetryDecision | undefined {
     const { limitMs, onWait } = this.options;
     const service = this.#serviceOf(method);
     const startedMs = performance.now();

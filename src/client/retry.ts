@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isTransientCode, isTransientStatus, withJitter, type Backoff } from '../base/index.js';
 
 /** Overrides the count of attempts, and bounds the delay before the next. */
-export type Verdict = 'give-up' | { readonly isCounted: boolean; readonly minMs: number; readonly maxMs: number };
+export type RetryDecision = 'give-up' | { readonly isCounted: boolean; readonly minMs: number; readonly maxMs: number };
 
 export interface RetryPolicy extends Backoff {
   /** Including the first. */
@@ -11,10 +11,10 @@ export interface RetryPolicy extends Backoff {
   /** Limits the transient errors that are retried. */
   readonly isRetried?: (error: unknown) => boolean;
   /** Judges a failure that may be part of an outage. */
-  readonly judge?: ((error: unknown) => Verdict | undefined) | undefined;
+  readonly judge?: ((error: unknown) => RetryDecision | undefined) | undefined;
 }
 
-export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 5_000 };
+export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 10_000 };
 
 const CAUSES_MAX = 5;
 
@@ -50,18 +50,18 @@ export async function withRetry<T>(
     } catch (error) {
       signal?.throwIfAborted();
       if (!(error instanceof Error)) throw error;
-      const verdict = policy.judge?.(error);
-      if (verdict === undefined && !isTransient(error)) throw error;
+      const decision = policy.judge?.(error);
+      if (decision === undefined && !isTransient(error)) throw error;
       const before = Math.max(1, ...chainOf(error).map((level) => attemptsBefore.get(level) ?? 0));
-      if (verdict === 'give-up') failures = Infinity;
-      else if (verdict?.isCounted !== false) failures += before;
-      const isRefused = verdict === undefined && policy.isRetried?.(error) === false;
-      if (verdict === 'give-up' || failures >= policy.attempts || isRefused) {
+      if (decision === 'give-up') failures = Infinity;
+      else if (decision?.isCounted !== false) failures += before;
+      const isRefused = decision === undefined && policy.isRetried?.(error) === false;
+      if (decision === 'give-up' || failures >= policy.attempts || isRefused) {
         attemptsBefore.set(error, failures);
         throw error;
       }
       const delayMs = withJitter(backoffMs((retries += before), policy), Math.random());
-      const { minMs = 0, maxMs = Infinity } = verdict ?? {};
+      const { minMs = 0, maxMs = Infinity } = decision ?? {};
       await sleep(Math.min(Math.max(delayMs, minMs), maxMs), undefined, { signal });
     }
   }

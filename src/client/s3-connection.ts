@@ -47,6 +47,7 @@ const RESENDS_MAX = 2;
 /** Except during an outage, a request fails at once if the server cannot be reached. */
 const REQUEST_RETRY: RetryPolicy = {
   ...RETRY_DEFAULT,
+  maxMs: 5_000,
   isRetried: (error) => !isUnreachable(error),
 };
 /** Redirects and corrected regions followed for one request. */

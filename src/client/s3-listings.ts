@@ -3,7 +3,7 @@
  * unexpected or missing its marker must never be treated as complete.
  */
 import { compareKeys, LIST_KEYS_MAX, UsageError } from '../base/index.js';
-import { isS3Error } from './errors.js';
+import { IgnoredOperation, isS3Error } from './errors.js';
 import { knownSize, knownTime, objectHead } from './object-response.js';
 import { S3Connection } from './s3-connection.js';
 import { inVersionOrder, keyDecoder, objectEntry, partEntry, uploadEntry, versionEntry } from './s3-entries.js';
@@ -112,7 +112,7 @@ export class S3Listings extends S3Connection {
       'ListBucketResult',
     );
     if (child(root, 'Contents') !== undefined)
-      throw new UsageError(
+      throw new IgnoredOperation(
         `${this.alias.url} does not support listing versions: it returned an object listing of \`${bucket}\` ` +
           'instead.',
         'Omit the flags that require versions.',

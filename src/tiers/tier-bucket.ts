@@ -1,7 +1,7 @@
 /** The remote bucket of one S3-compatible tier. Loaded on first use. Methods throw what the S3 client throws. */
 import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { isS3Error, knownSize, readText, S3, type CompletedPart, type S3Body } from '../client/index.js';
+import { isS3Error, knownSize, readText, S3, type CompletedPart, type Marker, type S3Body } from '../client/index.js';
 import type { Tier } from '../format/index.js';
 import type { ByteRange, TierObject, TierUpload } from '../store/index.js';
 import { prefixOf } from './location.js';
@@ -96,9 +96,7 @@ export class TierBucket {
   /** Deletes every version of an object; its name is unique. An object that does not exist counts as deleted. */
   async remove({ object, versionId, uploadSize = 0 }: TierObject, signal: AbortSignal): Promise<void> {
     const key = this.#prefix + object;
-    if (uploadSize > PART_BYTES_MIN)
-      for (const upload of (await this.#s3.listUploads(this.#bucket, { prefix: key, signal })).entries)
-        if (upload.key === key) await this.#deleting(this.#s3.abortUpload(this.#bucket, key, upload.uploadId, signal));
+    if (uploadSize > PART_BYTES_MIN) await this.#abortUploads(key, signal);
     if (versionId !== '') await this.#deleting(this.#s3.delete(this.#bucket, key, { versionId, signal }));
     for (let count = 0; count < VERSIONS_MAX; count++) {
       const head = await this.#s3.head(this.#bucket, key, { signal }).catch((error: unknown) => {
@@ -109,6 +107,16 @@ export class TierBucket {
       await this.#deleting(this.#s3.delete(this.#bucket, key, { versionId: head.versionId, signal }));
     }
     throw new Error(`${key} still exists after ${VERSIONS_MAX} deletions`);
+  }
+
+  async #abortUploads(key: string, signal: AbortSignal): Promise<void> {
+    let marker: Marker | undefined;
+    do {
+      const page = await this.#s3.listUploads(this.#bucket, { prefix: key, marker, signal });
+      for (const upload of page.entries)
+        if (upload.key === key) await this.#deleting(this.#s3.abortUpload(this.#bucket, key, upload.uploadId, signal));
+      marker = page.next;
+    } while (marker !== undefined);
   }
 
   async #deleting(request: Promise<unknown>): Promise<void> {

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { S3 } from '../../src/client/s3.js';
+import type { S3Options } from '../../src/client/s3-connection.js';
 
 export interface ReceivedRequest {
   readonly method: string;
@@ -18,6 +19,7 @@ export async function withServer(
   replies: readonly Reply[],
   use: (s3: S3, asked: readonly ReceivedRequest[]) => Promise<void>,
   alias: Partial<S3['alias']> = {},
+  options: S3Options = {},
 ): Promise<void> {
   const asked: ReceivedRequest[] = [];
   const server = createServer((request, response) => {
@@ -31,16 +33,19 @@ export async function withServer(
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
-  const s3 = new S3({
-    name: 'x',
-    url: `http://127.0.0.1:${port}`,
-    accessKey: 'ak',
-    secretKey: 'sk',
-    api: 's3v4',
-    path: 'auto',
-    source: '',
-    ...alias,
-  });
+  const s3 = new S3(
+    {
+      name: 'x',
+      url: `http://127.0.0.1:${port}`,
+      accessKey: 'ak',
+      secretKey: 'sk',
+      api: 's3v4',
+      path: 'auto',
+      source: '',
+      ...alias,
+    },
+    options,
+  );
   try {
     await use(s3, asked);
   } finally {

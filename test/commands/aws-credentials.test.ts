@@ -117,3 +117,13 @@ test.each([{ credentialProvider: 'aws', accessKey: 'key' }, { awsProfile: 'backu
     expect(() => parseAlias('x', { url: 'http://localhost', ...fields }, '', 'It')).toThrow('"credentialProvider"');
   },
 );
+
+test('keys in the environment come before a profile, whose setting names may be in upper case', async () => {
+  const { url, accessKey, secretKey } = h.server;
+  const keys = `AWS_ACCESS_KEY_ID=${accessKey}\nAWS_SECRET_ACCESS_KEY=${secretKey}\n`;
+  h.file('.aws/credentials', `[upper]\n${keys}[wrong]\naws_access_key_id=a\naws_secret_access_key=b\n`);
+  const ok = { code: 0, stderr: '' };
+  expect(await run(['alias', 'set', 'chain', url, '--aws-credentials'], { AWS_PROFILE: 'upper' })).toMatchObject(ok);
+  const env = { AWS_PROFILE: 'wrong', AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey };
+  expect(await run(['ls', 'chain'], env)).toMatchObject(ok);
+});

@@ -2,7 +2,7 @@
  * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
  * directory or prefix, so views need not know where an entry came from.
  */
-import { lstat, opendir, stat } from 'node:fs/promises';
+import { lstat, opendir, realpath, stat } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isErrno } from '../../base/index.js';
@@ -165,7 +165,11 @@ async function* listFolder(
   above: string,
   options: ListingOptions,
   startsWith = '',
+  enclosing: readonly string[] = [],
 ): AsyncGenerator<Listed> {
+  // A symbolic link may lead back to an enclosing directory.
+  const real = await realpath(path).catch(() => path);
+  if (enclosing.includes(real)) return;
   // A subdirectory may have been deleted since its parent was read.
   const names = await namesIn(path).catch((error: unknown) => {
     if (above !== '' && isErrno(error, 'ENOENT')) return [];
@@ -180,7 +184,7 @@ async function* listFolder(
     const isWalked = name.endsWith('/') && options.isRecursive === true;
     if (!isWalked || options.withFolders === true) yield localEntry(full, above + name, stats);
     if (isWalked && (options.followsLinks !== false || (await isRealDirectory(full))))
-      yield* listFolder(full, above + name, options);
+      yield* listFolder(full, above + name, options, '', [...enclosing, real]);
   }
 }
 

@@ -18,7 +18,6 @@ export interface Checksum {
   readonly name: ChecksumName;
   /** For CreateMultipartUpload: CRC64NVME covers the whole object, the others are composed of the parts'. */
   readonly uploadHeaders: Readonly<Record<string, string>>;
-  readonly completeHeaders: Readonly<Record<string, string>>;
   /** Reads `source` to its end. */
   compute(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<ComputedChecksum>;
 }
@@ -36,11 +35,11 @@ export function parseChecksum(text: string | undefined): Checksum | undefined {
   }
   const isWhole = name === 'CRC64NVME';
   const isKept = name !== 'MD5';
-  const type = isWhole ? 'FULL_OBJECT' : 'COMPOSITE';
+  // The default type is not named, because Garage refuses the header in a completion without a checksum.
+  const type = isWhole ? { 'x-amz-checksum-type': 'FULL_OBJECT' } : {};
   return {
     name,
-    uploadHeaders: isKept ? { 'x-amz-checksum-algorithm': name, 'x-amz-checksum-type': type } : {},
-    completeHeaders: isKept ? { 'x-amz-checksum-type': type } : {},
+    uploadHeaders: isKept ? { 'x-amz-checksum-algorithm': name, ...type } : {},
     compute: async (source) => {
       const hex = await digestOf(name.toLowerCase() as Lowercase<ChecksumName>, source);
       const value = Buffer.from(hex, 'hex').toString('base64');

@@ -11,6 +11,6 @@ export { PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } from './parts.js';
 export { copyFromInput, copyToStream, type ReadChoice } from './streams.js';
 export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
 export { parseRateLimit, throttled } from './rate-limit.js';
-export { emptyBucket, removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
+export { removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
 export { emptyTotals, runTransfers, type RunOptions, type TransferListener, type TransferTotals } from './run.js';
 export { ServerUnreachable, untilUnreachable } from './unreachable.js';

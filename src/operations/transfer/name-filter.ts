@@ -1,7 +1,7 @@
 /**
  * `--include` and `--exclude`. A pattern matches the whole name relative to the source directory or prefix; `*` and `?`
  * also match slashes. A name is selected if it matches no exclude pattern and, if there are include patterns, one of
- * those. The order of the flags does not matter.
+ * those. Commands refuse an order of the flags in which the AWS CLI would select other names.
  */
 
 export interface NamePatterns {
@@ -23,7 +23,7 @@ export class NameFilter {
     this.#included = include.map(compilePattern);
     this.#excluded = effective.map(compilePattern);
     this.#excludedTrees = effective.filter((pattern) => pattern.endsWith('*')).map(compilePattern);
-    this.#includedPrefixes = include.map((pattern) => pattern.replace(/[*?].*/s, ''));
+    this.#includedPrefixes = include.map((pattern) => unescaped(pattern).replace(/[*?].*/s, ''));
   }
 
   selects(name: string): boolean {
@@ -43,13 +43,16 @@ export class NameFilter {
   }
 }
 
+/** The AWS CLI's form of a plain bracket. */
+const unescaped = (pattern: string): string => pattern.replaceAll('[[]', '[');
+
 /** Compiles a pattern; everything but `*` and `?` stands for itself. */
 export function compilePattern(pattern: string): RegExp {
-  const source = pattern
+  const source = unescaped(pattern)
     .replace(/[.+^${}()|[\]\\]/g, '\\$&')
     .replaceAll('*', '.*')
     .replaceAll('?', '.');
-  return new RegExp(`^${source}$`, 's');
+  return new RegExp(`^${source}$`, 'su');
 }
 
 /** True when one of the patterns matches the whole name. */

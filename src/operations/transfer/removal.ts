@@ -5,7 +5,7 @@
 import { lstat, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
-import { isS3Error, knownTime, type S3, type VersionEntry } from '../../client/index.js';
+import { isS3Error, knownTime, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
 import type { NameFilter } from './name-filter.js';
@@ -97,22 +97,6 @@ async function* removeRemote(location: RemoteLocation, options: RemoteRemoval): 
   else if (options.isRecursive || options.isVersions || options.rewindMs !== undefined)
     yield* removeMany(location, options);
   else yield* removeOne(location, options);
-}
-
-/** Removes all versions and incomplete uploads so that the bucket can be deleted. Throws the first failure. */
-export async function emptyBucket(s3: S3, bucket: string, signal: AbortSignal): Promise<void> {
-  const location: RemoteLocation = { kind: 'remote', text: bucket, alias: s3.alias.name, s3, bucket, key: '' };
-  const options = {
-    isRecursive: true,
-    isVersions: true,
-    isNonCurrent: false,
-    isDryRun: false,
-    isBypassing: false,
-    signal,
-  };
-  for (const isIncomplete of [false, true]) {
-    for await (const { error } of removeLocation(location, { ...options, isIncomplete })) if (error) throw error;
-  }
 }
 
 async function* removeOne(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {

@@ -10,6 +10,7 @@ import { defaultConfigDir, Session, type Location, type LocationUse } from '../.
 import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
+import { refuseAmbiguousFilters } from './filter-flags.js';
 import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
 import { completeWrites, Output } from '../output/output.js';
@@ -118,11 +119,13 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     }
     // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
-    this.#flagNames = new Set(parsed.raw.flatMap((token) => (token.type === 'flag' ? [token.flag] : [])));
+    const given = parsed.raw.filter((token) => token.type === 'flag');
+    this.#flagNames = new Set(given.map(({ flag }) => flag));
     this.terminal = describeTerminal(this.flags['no-color']);
     this.#output.hasColors = this.terminal.hasColour && !this.flags.json;
     this.paint = await loadPalette(this.#output.hasColors);
     this.session = new Session(this.#sessionOptions());
+    refuseAmbiguousFilters(given, this.#arguments);
   }
 
   /** The command as typed: `alias set`. */

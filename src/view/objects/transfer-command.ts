@@ -52,6 +52,7 @@ export const ageFlags = {
 export const bulkFlags = {
   ...writeFlags,
   ...ageFlags,
+  md5: Flags.boolean({ hidden: true, exclusive: ['checksum'], description: 'the same as --checksum MD5' }),
   preserve: Flags.boolean({
     char: 'a',
     description: 'store file mode, owner and timestamps with objects, and restore them on download',
@@ -92,6 +93,7 @@ interface TransferFlags {
   readonly attr?: readonly string[] | undefined;
   readonly tags?: readonly string[] | undefined;
   readonly checksum?: string | undefined;
+  readonly md5?: boolean | undefined;
   readonly 'storage-class'?: string | undefined;
   readonly 'disable-multipart'?: boolean;
   readonly preserve?: boolean;
@@ -162,7 +164,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     const { parseChecksum, parseRateLimit, transferContext } = await loadTransfers();
     return transferContext(this.session.aliases.dir, this.signal, {
       isMultipartDisabled: flags['disable-multipart'] ?? false,
-      checksum: parseChecksum(flags.checksum),
+      checksum: parseChecksum(flags.md5 === true ? 'MD5' : flags.checksum),
       uploadLimit: parseRateLimit(flags['limit-upload'], '--limit-upload'),
       downloadLimit: parseRateLimit(flags['limit-download'], '--limit-download'),
       ...parts,

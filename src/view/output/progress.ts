@@ -1,7 +1,6 @@
 /**
  * The progress line of transfers: caption, bytes, bar, rate and time left. Drawn only on a terminal.
  */
-import cliProgress from 'cli-progress';
 import stringWidth from 'string-width';
 import { escapeControls } from '../../base/index.js';
 import { formatPreciseSize } from './size.js';
@@ -66,32 +65,50 @@ function shorten(text: string, width: number): string {
   return `…${characters.join('')}`;
 }
 
-/** A progress line on a terminal's stream. */
-export class ProgressDisplay {
-  readonly #bar: cliProgress.SingleBar;
-  readonly #rate = new RateMeter();
-  #state: ProgressState = { caption: '', movedBytes: 0, sizeBytes: 0, itemCount: 0, doneCount: 0 };
+const ERASE_LINE = '\r\u001b[K';
 
-  constructor(stream: NodeJS.WriteStream) {
-    this.#bar = new cliProgress.SingleBar({
-      stream,
-      fps: REDRAWS_PER_SECOND,
-      hideCursor: true,
-      clearOnComplete: false,
-      format: () => progressLine(this.#state, this.#rate.bytesPerSecond(), stream.columns || 80),
-    });
-    this.#bar.start(1, 0);
+/** A progress line on a terminal's stream. Anything else that the process writes to the terminal appears above it. */
+export class ProgressDisplay {
+  readonly #rate = new RateMeter();
+  readonly #timer = setInterval(() => this.#draw(), 1000 / REDRAWS_PER_SECOND).unref();
+  readonly #write: (text: string) => void;
+  readonly #restorers: (() => void)[];
+  #state: ProgressState = { caption: '', movedBytes: 0, sizeBytes: 0, itemCount: 0, doneCount: 0 };
+  /** The text on the screen. */
+  #shown = '';
+
+  constructor(private readonly stream: NodeJS.WriteStream) {
+    this.#write = stream.write.bind(stream);
+    this.#restorers = [process.stdout, process.stderr].filter(({ isTTY }) => isTTY).map((each) => this.#yieldTo(each));
   }
 
   update(state: ProgressState): void {
     this.#state = state;
     this.#rate.add(performance.now(), state.movedBytes);
-    this.#bar.setTotal(Math.max(1, state.sizeBytes));
-    this.#bar.update(state.movedBytes);
   }
 
   /** Draws the last state and ends the line. */
   close(): void {
-    this.#bar.stop();
+    clearInterval(this.#timer);
+    for (const restore of this.#restorers.splice(0)) restore();
+    this.#draw();
+    this.#write('\n');
+  }
+
+  #draw(): void {
+    const line = progressLine(this.#state, this.#rate.bytesPerSecond(), this.stream.columns || 80);
+    if (line !== this.#shown) this.#write(`\r${line}\u001b[K`);
+    this.#shown = line;
+  }
+
+  /** Erases the line before each write to `other`, until the returned function is called. */
+  #yieldTo(other: NodeJS.WriteStream): () => void {
+    const write = other.write.bind(other);
+    other.write = ((...values: Parameters<typeof write>): boolean => {
+      if (this.#shown !== '') this.#write(ERASE_LINE);
+      this.#shown = '';
+      return write(...values);
+    }) as typeof write;
+    return () => (other.write = write);
   }
 }

@@ -100,7 +100,7 @@ export class ObjectSink implements Sink {
 
   async commit(): Promise<string> {
     if (this.#upload === undefined) return this.#etag;
-    const headers = { ...this.context.checksum?.completeHeaders, ...writeCondition(this.options.keepsExisting) };
+    const headers = writeCondition(this.options.keepsExisting);
     return this.#upload.complete(this.#sizeBytes, headers).catch(this.#explain);
   }
 
