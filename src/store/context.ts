@@ -1,5 +1,13 @@
 /** The context shared by all store operations, and object lookup: pool, set, path and lock. */
-import { StorageError, isStorageError, withLimit, type Clock, type Log, type Random } from '../base/index.js';
+import {
+  StorageError,
+  isStorageError,
+  orUndefined,
+  withLimit,
+  type Clock,
+  type Log,
+  type Random,
+} from '../base/index.js';
 import {
   choosePool,
   halfOf,
@@ -240,13 +248,16 @@ async function lookInPools<T>(
 }
 
 /**
- * The time of a new version. While objects move, the versions of a key can be in several pools, and a transaction sees
- * only those of its own set. The caller holds the key's lock.
+ * The time of a new version. The versions of a key can be in several pools, after a move or concurrent first writes,
+ * and a transaction sees only those of its own set. The caller holds the key's lock.
  */
 export async function nextModTime(context: StoreContext, { bucket, key, path }: ObjectRef): Promise<bigint> {
   const nowNs = context.clock.nextModTimeNs();
-  if (context.deployment.pools.length === 1 || movingPools(await context.leavingPools()).length === 0) return nowNs;
-  const latestNs = (await locate(context, { bucket, key, path }, { inline: false }))?.version.modTimeNs;
+  if (context.deployment.pools.length === 1) return nowNs;
+  const isMoving = movingPools(await context.leavingPools()).length > 0;
+  const looking = locate(context, { bucket, key, path }, { inline: false });
+  // Unless objects move, an offline pool is too unlikely to have the key to stop the writes to the others.
+  const latestNs = (await (isMoving ? looking : orUndefined(looking, 'read-quorum')))?.version.modTimeNs;
   return latestNs === undefined || latestNs < nowNs ? nowNs : latestNs + 1n;
 }
 

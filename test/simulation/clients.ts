@@ -233,6 +233,7 @@ export class Clients {
         effect: { kind: 'read', value: reply.value.get(key) },
         startMs,
         endMs: world.nowMs,
+        isListing: true,
         through: `${process.incarnation.name} list`,
       });
     }

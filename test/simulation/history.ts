@@ -25,6 +25,8 @@ export interface Operation {
   readonly endMs: number;
   /** When the client heard that the outcome is open. */
   readonly openMs?: number;
+  /** True for a listing, which may show the old state until a change in progress is acknowledged. */
+  readonly isListing?: boolean;
   /** For people: the node that was asked. */
   readonly through: string;
 }
@@ -136,7 +138,9 @@ const STEPS_MAX = 400_000;
 
 /** Whether the operations of one key can be put into one order (Wing and Gong's search, remembering what led nowhere). */
 export function isLinearizable(all: readonly Operation[]): 'yes' | 'no' | 'unknown' {
-  const operations = [...withoutIdle(all)].sort((a, b) => a.startMs - b.startMs || a.endMs - b.endMs);
+  const operations = [...withoutIdle(all)]
+    .map((operation) => withEarliestStart(operation, all))
+    .sort((a, b) => a.startMs - b.startMs || a.endMs - b.endMs);
   const isPure = operations.map(({ effect }) => effect.kind === 'read' || effect.kind === 'read-version');
   const done = new Array<boolean>(operations.length).fill(false);
   const failed = new Set<string>();
@@ -194,6 +198,15 @@ export function isLinearizable(all: readonly Operation[]): 'yes' | 'no' | 'unkno
     return false;
   };
   return search({ versions: [], open: [], below: [] }) ? 'yes' : steps > STEPS_MAX ? 'unknown' : 'no';
+}
+
+/** A listing counts from the start of the changes that were in progress when it began. */
+function withEarliestStart(operation: Operation, all: readonly Operation[]): Operation {
+  if (operation.isListing !== true) return operation;
+  const starts = all.flatMap(({ effect, startMs, endMs }) =>
+    !effect.kind.startsWith('read') && endMs !== Infinity && endMs > operation.startMs ? [startMs] : [],
+  );
+  return { ...operation, startMs: Math.min(operation.startMs, ...starts) };
 }
 
 /** Leaves out what nobody knows to have happened and nobody saw anything of. */
