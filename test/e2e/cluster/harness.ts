@@ -21,6 +21,8 @@ export interface ClusterOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Everything over TLS: requests, and what nodes say to each other. */
   readonly isTls?: boolean;
+  /** True if the test calls `setClock`. */
+  readonly setsClocks?: boolean;
   /** Path of a MinIO binary, whose servers these are then. */
   readonly minio?: string;
   /** Default: `WAIT_MS`. */
@@ -53,6 +55,18 @@ export async function outcomeOf<T>(
     const { name, $metadata } = error as { name: string; $metadata?: { httpStatusCode?: number } };
     return { code: name, ...($metadata?.httpStatusCode !== undefined && { status: $metadata.httpStatusCode }) };
   }
+}
+
+/** The option of Node.js that makes `Date.now` follow the offset in a file. */
+function clockOption(file: string): string {
+  const source = `import { existsSync, readFileSync } from 'node:fs';
+    const [file, now] = [${JSON.stringify(file)}, Date.now];
+    let [readMs, aheadMs] = [0, 0];
+    Date.now = () => {
+      if (now() - readMs > 100) [readMs, aheadMs] = [now(), existsSync(file) ? Number(readFileSync(file)) : 0];
+      return now() + aheadMs;
+    };`;
+  return `--import=data:text/javascript;base64,${Buffer.from(source).toString('base64')}`;
 }
 
 export class TestCluster implements AsyncDisposable {
@@ -201,6 +215,7 @@ export class TestNode {
         MINIO_ROOT_PASSWORD: SECRET_KEY,
         MINIO_CI_CD: '1',
         ...(minio !== undefined && NO_MINIO_CONSOLE),
+        ...(this.cluster.options.setsClocks === true && { NODE_OPTIONS: clockOption(this.#clockFile) }),
         ...this.cluster.options.env,
         ...more.env,
       },
@@ -317,6 +332,15 @@ export class TestNode {
 
   thaw(): void {
     for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGCONT');
+  }
+
+  /** Within 100 ms, and after restarts, its wall clock is this far ahead. */
+  setClock(aheadMs: number): void {
+    writeFileSync(this.#clockFile, String(Math.round(aheadMs)));
+  }
+
+  get #clockFile(): string {
+    return join(this.cluster.root, `clock-${this.machine}`);
   }
 
   /** Drive 1, 2, ... */

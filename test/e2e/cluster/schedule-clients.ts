@@ -50,6 +50,9 @@ export class ScheduleClients {
   readonly counts = new Map<string, number>();
   /** Version ids that puts were answered with. */
   readonly #versions = new Map<string, { readonly versionId: string; readonly value: string }[]>();
+  /** Set while nodes stop only if the maintenance probe allows it: the others must then serve every request. */
+  keepsQuorum = false;
+  readonly restarting = new Set<TestNode>();
   #lastNumber = 0;
 
   constructor(
@@ -60,12 +63,12 @@ export class ScheduleClients {
     readonly seed: number,
   ) {}
 
-  /** One client, until the time (of `performance`) is over. All keys are read; those that are `changed` are. */
+  /** One client, until the faults are over. All keys are read; those that are `changed` are. */
   async run(
     chance: Chance,
-    { untilMs, changed }: { readonly untilMs: number; readonly changed: readonly string[] },
+    { isOver, changed }: { readonly isOver: () => boolean; readonly changed: readonly string[] },
   ): Promise<void> {
-    while (performance.now() < untilMs) {
+    while (!isOver()) {
       await sleep(chance.between(0, 60));
       const node = chance.pick(this.nodes);
       const bucket = chance.pick(this.buckets);
@@ -107,7 +110,7 @@ export class ScheduleClients {
   /** True where it was acknowledged. */
   async put(node: TestNode, bucket: BucketUnderTest, key: string, size: number): Promise<boolean> {
     const { bytes, etag } = this.#content(size, (md5) => md5);
-    return this.#change(node, bucket, key, { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder }, async () => {
+    return this.change(node, bucket, key, { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder }, async () => {
       const { VersionId } = await node.client.send(
         new PutObjectCommand({ Bucket: bucket.name, Key: key, Body: bytes }),
       );
@@ -134,10 +137,10 @@ export class ScheduleClients {
       ({ UploadId } = await node.client.send(new CreateMultipartUploadCommand(name)));
       ({ ETag } = await other.client.send(new UploadPartCommand({ ...name, UploadId, PartNumber: 1, Body: bytes })));
     } catch (error) {
-      this.#checkError('part', `${bucket.name}/${key}`, error, ['NoSuchUpload']);
+      this.#checkError(UploadId === undefined ? node : other, 'part', `${bucket.name}/${key}`, error, ['NoSuchUpload']);
       return false;
     }
-    return this.#change(
+    return this.change(
       other,
       bucket,
       key,
@@ -158,7 +161,7 @@ export class ScheduleClients {
 
   /** True where it was answered. */
   get(node: TestNode, bucket: BucketUnderTest, key: string, versionId?: string): Promise<string | undefined | false> {
-    return this.#read(
+    return this.read(
       node,
       bucket,
       key,
@@ -194,19 +197,20 @@ export class ScheduleClients {
           effect: { kind: 'read', value: found.get(key) },
           startMs,
           endMs,
+          isListing: true,
           through: `node ${node.machine} list`,
         });
       this.#count('list ok');
       return true;
     } catch (error) {
-      this.#checkError('list', bucket.name, error);
+      this.#checkError(node, 'list', bucket.name, error);
       return false;
     }
   }
 
   async #remove(node: TestNode, bucket: BucketUnderTest, key: string): Promise<void> {
     const effect: Effect = { kind: 'delete', keepsOlder: bucket.keepsOlder, marker: `!${++this.#lastNumber}` };
-    await this.#change(node, bucket, key, effect, () =>
+    await this.change(node, bucket, key, effect, () =>
       node.client.send(new DeleteObjectCommand({ Bucket: bucket.name, Key: key })),
     );
   }
@@ -217,7 +221,7 @@ export class ScheduleClients {
     if (known.length === 0) return;
     const { versionId, value } = chance.pick(known);
     if (chance.is(0.3)) {
-      await this.#change(node, bucket, key, { kind: 'remove-version', value }, () =>
+      await this.change(node, bucket, key, { kind: 'remove-version', value }, () =>
         node.client.send(new DeleteObjectCommand({ Bucket: bucket.name, Key: key, VersionId: versionId })),
       );
       return;
@@ -236,7 +240,7 @@ export class ScheduleClients {
     });
   }
 
-  async #change(
+  async change(
     node: TestNode,
     bucket: BucketUnderTest,
     key: string,
@@ -253,13 +257,13 @@ export class ScheduleClients {
       return true;
     } catch (error) {
       this.history.add({ ...common, endMs: Infinity, openMs: performance.now() });
-      this.#checkError(effect.kind, common.key, error, allowed);
+      this.#checkError(node, effect.kind, common.key, error, allowed);
       return false;
     }
   }
 
   /** Gives the etag, undefined where there is no object, false where there was no answer. */
-  async #read(
+  async read(
     node: TestNode,
     bucket: BucketUnderTest,
     key: string,
@@ -287,19 +291,21 @@ export class ScheduleClients {
         add(undefined);
         return undefined;
       }
-      this.#checkError('get', `${bucket.name}/${key}`, error);
+      this.#checkError(node, 'get', `${bucket.name}/${key}`, error);
       return false;
     }
   }
 
   /** Errors that a client may get while things are broken; any other is a mistake of the server's. */
-  #checkError(what: string, name: string, reason: unknown, allowed: readonly string[] = []): void {
+  #checkError(node: TestNode, what: string, name: string, reason: unknown, allowed: readonly string[] = []): void {
     const error = reason as S3Error;
     const status = error.$metadata?.httpStatusCode;
     const words = [error.name, error.code, error.message].filter((word) => word !== undefined);
     const isBroken = (status === undefined || status === 200) && words.some((word) => BROKEN.has(word));
     this.#count(`${what} ${isBroken ? 'lost' : 'refused'}`);
-    if (isBroken || status === 503 || allowed.includes(error.name ?? '')) return;
+    // A node that is starting or stopping refuses requests.
+    const mayRefuse = !this.keepsQuorum || this.restarting.has(node);
+    if (isBroken || (status === 503 && mayRefuse) || allowed.includes(error.name ?? '')) return;
     this.violations.push(`${what} of ${name} failed: ${status ?? ''} ${words.join(' ')}`);
   }
 

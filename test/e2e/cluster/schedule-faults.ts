@@ -1,4 +1,4 @@
-/** What befalls a running cluster, planned from a seed: processes killed, stopped or standing still, a drive away and back or lost, drives swapped, rotten bits. */
+/** What befalls a running cluster, planned from a seed: processes killed, stopped or standing still, a drive away and back or lost, drives swapped, rotten bits, clocks that jump. */
 import { closeSync, existsSync, fstatSync, openSync, readSync, readdirSync, renameSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,7 +7,8 @@ import type { Chance } from '../../simulation/world.js';
 import { wipe } from '../server-process.js';
 import type { TestCluster, TestNode } from './harness.js';
 
-type FaultKind = 'kill' | 'kill-all' | 'stop' | 'freeze' | 'rename' | 'swap' | 'rot' | 'rot-kept';
+type FaultKind =
+  'kill' | 'kill-all' | 'stop' | 'freeze' | 'rename' | 'swap' | 'rot' | 'rot-kept' | 'successive' | 'clock-jump';
 
 interface Fault {
   readonly atMs: number;
@@ -46,6 +47,8 @@ export class ScheduleFaults {
       readonly parity: number;
       readonly buckets: readonly string[];
       readonly keptBelow: string;
+      /** True if only clocks go wrong, so that every outage is the operator's. */
+      readonly isMaintenance: boolean;
     },
   ) {
     const drives = cluster.nodes.flatMap((node) => node.drives);
@@ -74,6 +77,7 @@ export class ScheduleFaults {
     await Promise.all(this.#under);
     for (const node of this.cluster.nodes) {
       node.thaw();
+      node.setClock(0);
       if (!node.isRunning) node.launch();
     }
   }
@@ -91,12 +95,14 @@ export class ScheduleFaults {
       swap: 0.5 * weight(),
       rot: weight(),
       'rot-kept': weight(),
+      successive: weight(),
+      'clock-jump': weight(),
     };
     const faults: Fault[] = [];
     for (let atMs = chance.between(100, 1000); atMs < options.lengthMs; atMs += chance.between(100, 1800)) {
       faults.push({
         atMs,
-        kind: chance.weighted(weights),
+        kind: options.isMaintenance ? 'clock-jump' : chance.weighted(weights),
         node: chance.pick(this.cluster.nodes),
         downMs: chance.between(50, 2000),
       });
@@ -114,6 +120,20 @@ export class ScheduleFaults {
       case 'kill-all':
         await Promise.all(this.cluster.nodes.map((one) => one.kill()));
         await this.#later(downMs, () => this.cluster.nodes.forEach((one) => this.#start(one)));
+        break;
+      case 'successive': {
+        // The node returns only when the next is down, so that it is healed from the fewest drives.
+        const next = this.cluster.node((node.machine % this.cluster.nodes.length) + 1);
+        await node.kill();
+        await this.#later(downMs, () => undefined);
+        await next.kill();
+        this.#start(node);
+        await this.#later(2000 + downMs, () => this.#start(next));
+        break;
+      }
+      case 'clock-jump':
+        // Within the 15 minutes that a signature allows.
+        node.setClock(this.chance.pick([-1, 0, 1]) * this.chance.pick([2000, 120_000]));
         break;
       case 'freeze':
         node.freeze();

@@ -12,6 +12,7 @@ import { ACCESS_KEY, MTS, SECRET_KEY } from '../server-process.js';
 import type { TestCluster } from './harness.js';
 import { ScheduleClients, type BucketUnderTest } from './schedule-clients.js';
 import { ScheduleFaults, objectFiles } from './schedule-faults.js';
+import { ScheduleMetadata } from './schedule-metadata.js';
 
 /** Of a set of six drives. */
 const PARITY = 3;
@@ -52,23 +53,35 @@ export async function runSchedule(cluster: TestCluster, seed: number): Promise<S
       );
   }
   for (const [key, size] of KEPT) await clients.put(cluster.node(1), plain, key, size);
+  const metadata = new ScheduleMetadata(clients, new Chance(seed * 1000 + CLIENTS));
+  await metadata.prepare(cluster.node(1));
+  const isMaintenance = seed % 4 === 0;
   const lengthMs = chance.between(2000, 6000);
   const faults = new ScheduleFaults(cluster, chance, {
     lengthMs,
     parity: PARITY,
     buckets: buckets.map(({ name }) => name),
     keptBelow: `${plain.name}/kept`,
+    isMaintenance,
   });
   const disks = cluster.nodes.flatMap(({ drives }) => drives.map(diskOf));
   const isKept = (): boolean => disks.every(({ path }) => objectFiles(join(path, plain.name, 'kept')).length === 5);
   if (!(await becomes(isKept, 10_000))) throw new Error(`what is to be kept is not on all drives\n${cluster.output}`);
 
-  const untilMs = performance.now() + lengthMs;
+  let hasEnded = false;
+  const isOver = (): boolean => hasEnded;
+  clients.keepsQuorum = isMaintenance;
   const work = Array.from({ length: CLIENTS }, (_, number) =>
-    clients.run(new Chance(seed * 1000 + number), { untilMs, changed: KEYS }),
+    clients.run(new Chance(seed * 1000 + number), { isOver, changed: KEYS }),
   );
-  await faults.run();
+  work.push(metadata.run(isOver));
+  try {
+    await Promise.all([faults.run(), sleep(lengthMs), isMaintenance && maintain(cluster, clients, new Chance(-seed))]);
+  } finally {
+    hasEnded = true;
+  }
   await Promise.all(work);
+  clients.keepsQuorum = false;
   await faults.end();
   const findings = await conclude(
     cluster,
@@ -76,11 +89,29 @@ export async function runSchedule(cluster: TestCluster, seed: number): Promise<S
     disks,
     disks.find(({ path }) => path === faults.victim)!,
   );
+  for (const node of cluster.nodes)
+    if (!(await metadata.readAll(node))) findings.push(`metadata cannot be read through node ${node.machine}`);
   const counts = new Map([
     ...clients.counts,
     ...[...faults.counts].map(([kind, times]) => [`fault ${kind}`, times] as const),
   ]);
   return { seed, findings: [...findings, ...clients.violations, ...clients.history.contradictions()], counts };
+}
+
+/** An operator restarts each node as soon as its maintenance probe allows it, and replaces some drives meanwhile. */
+async function maintain(cluster: TestCluster, clients: ScheduleClients, chance: Chance): Promise<void> {
+  for (const node of cluster.nodes) {
+    await node.seesOthers(HEALED_MS);
+    clients.restarting.add(node);
+    await (chance.is(0.5) ? node.kill() : node.stop());
+    for (const number of [1, 2]) if (chance.is(0.3)) node.empty(number);
+    await sleep(chance.between(200, 1500));
+    await node.start();
+    // Like a load balancer that waits for the node's own probe.
+    await becomes(async () => (await node.health('cluster')) === 200, READABLE_MS);
+    await sleep(500);
+    clients.restarting.delete(node);
+  }
 }
 
 /** The faults are over: everything can be read, everything is healed, and the drives agree. */

@@ -10,7 +10,7 @@ import { runSchedule } from './schedule.js';
 describe('three nodes with two drives each, under load with kills, stops, pauses, drive loss and bitrot', () => {
   let cluster: TestCluster;
   beforeAll(async () => {
-    cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
+    cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, setsClocks: true });
     await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
   });
   afterAll(() => cluster[Symbol.asyncDispose]());

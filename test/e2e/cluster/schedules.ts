@@ -54,6 +54,6 @@ async function end(): Promise<void> {
 
 async function renew(): Promise<void> {
   await end();
-  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
+  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, setsClocks: true });
   await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
 }
