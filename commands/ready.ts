@@ -19,7 +19,7 @@ export default class Ready extends MtsCommand<typeof Ready> {
   static override flags = {
     'cluster-read': Flags.boolean({ description: 'wait for read quorum only' }),
     maintenance: Flags.boolean({
-      description: 'wait until the responding node can be taken offline without losing quorum',
+      description: 'wait until the other nodes can serve every request without the responding node',
     }),
   };
   static override examples = [

@@ -18,20 +18,19 @@ groups:
           severity: critical
         annotations:
           summary: Erasure set {{ $labels.set }} of pool {{ $labels.pool }} rejects writes.
-          action: Run `mts cluster status ALIAS` and bring the offline drives or nodes back.
+          action: Run `mts cluster status ALIAS` to see which drives are offline, read-only or full.
 
       - alert: MtsNoDriveTolerance
         # Sets of one or two drives have no tolerance even when they are healthy.
         expr: >-
-          min by (job, pool, set) (minio_cluster_health_erasure_set_online_drives)
-            == max by (job, pool, set) (minio_cluster_health_erasure_set_write_quorum)
-          and on (job) max by (job) (minio_cluster_drive_offline_total) > 0
+          min by (job, pool, set) (mts_erasure_set_write_tolerance) == 0
+          and max by (job, pool, set) (mts_erasure_set_degraded) == 1
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: Erasure set {{ $labels.set }} of pool {{ $labels.pool }} will reject writes if one more drive fails.
-          action: Run `mts cluster status ALIAS` and replace the offline drives.
+          action: Run `mts cluster status ALIAS` and repair the drives or links that it names.
 
       - alert: MtsNodeOffline
         expr: max by (job) (minio_cluster_nodes_offline_total) > 0
@@ -50,6 +49,53 @@ groups:
         annotations:
           summary: '{{ $value }} drives are offline.'
           action: Run `mts cluster status ALIAS` to see which, and how to fix them.
+
+      - alert: MtsDriveNotWritable
+        expr: min by (job, server, drive) (mts_drive_writable) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Drive {{ $labels.drive }} of {{ $labels.server }} is read-only or full, or denies write access.
+          action: Run `mts doctor ALIAS` for the cause and the fix.
+
+      - alert: MtsLinkBroken
+        expr: max by (job, server) (mts_node_broken_links) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.server }} cannot reach {{ $value }} nodes that are online.'
+          action: Run `mts cluster status ALIAS` to see which, and check the network between them.
+
+      - alert: MtsMissedWritesNotHealed
+        expr: max by (job, server, drive) (mts_drive_missed_writes) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Drive {{ $labels.drive }} of {{ $labels.server }} still lacks {{ $value }} writes.
+          action: Run `mts heal ALIAS` to see what blocks healing.
+
+      - alert: MtsRebuildStalled
+        expr: >-
+          max by (job, server, drive) (mts_drive_rebuilding) == 1
+          unless on (job, server) changes(mts_drive_rebuild_versions_done[30m]) > 0
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: The rebuild of drive {{ $labels.drive }} of {{ $labels.server }} makes no progress.
+          action: Run `mts heal ALIAS` to see what blocks it.
+
+      - alert: MtsRebuildNotFinished
+        expr: max by (job, server, drive) (mts_drive_rebuilding) == 1
+        for: 24h
+        labels:
+          severity: warning
+        annotations:
+          summary: Drive {{ $labels.drive }} of {{ $labels.server }} has been rebuilding for more than a day.
+          action: Run `mts heal ALIAS` for the time left and for failed objects.
 
       - alert: MtsDriveSpaceLow
         expr: min by (job, server, drive) (minio_node_drive_free_bytes / minio_node_drive_total_bytes) < 0.1

@@ -13,7 +13,7 @@ import {
 import { PeerError, type Peer, type PeerService } from '../net/index.js';
 import type { Store } from '../store/index.js';
 import { DRIVE_ANSWER_MS, driveReport, spaceOf, withDriveTimeout, withTrouble } from './local-report.js';
-import { refusalOf, type DriveSpace, type HealthReport } from './node-report.js';
+import { refusalOf, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
 import { hostOf, REPORT_MS } from './peer-nodes.js';
 
 export interface NodeHealthOptions {
@@ -63,11 +63,17 @@ export class NodeHealth {
     const hasJournal = journal !== undefined && journal !== 'late';
     const ids = new Set(drives.map(({ id }) => id));
     const problems = new Map(healing.problems().map((problem) => [problem.driveId, problem]));
+    const catchUpOf = ({ poolIndex, setIndex }: DriveReport): Pick<DriveReport, 'catchUpMs'> => {
+      const set = hasJournal
+        ? journal.find((one) => one.poolIndex === poolIndex && one.setIndex === setIndex)
+        : undefined;
+      return set?.remainingMs === undefined ? {} : { catchUpMs: set.remainingMs };
+    };
     return {
       endpoint: self,
       state: 'online',
       reason: hasJournal ? '' : "did not report the drives' missed writes in time; retry the request",
-      drives: drives.map((drive) => withTrouble(drive, problems.get(drive.id))),
+      drives: drives.map((drive) => ({ ...withTrouble(drive, problems.get(drive.id)), ...catchUpOf(drive) })),
       heals: healing.driveHeals().filter(({ driveId }) => ids.has(driveId)),
       journal: hasJournal ? journal : [],
       ...(this.#isStopping && { isStopping: true }),
@@ -131,7 +137,7 @@ export class NodeHealth {
           refusesWrites: this.#refusal(refusalOf(drive), drive.space),
           missedWrites: missed.get(key),
           isHindered: drive.trouble !== undefined,
-          remainingMs: heal?.job?.etaMs,
+          remainingMs: drive.isHealing ? heal?.job?.etaMs : drive.catchUpMs,
         });
       }
     const sets = this.#sets(({ poolIndex, setIndex, drives }, slot) => {
@@ -176,7 +182,7 @@ function nodeFacts(report: HealthReport, nodeCount: number): NodeFacts {
     isOnline: state === 'online' && isStopping !== true,
     unreachableNodes: Object.entries(connections ?? {}).flatMap(([node, isUp]) => (isUp ? [] : node)),
     unusedDrives,
-    unreported: reason !== '' ? 'its missed writes' : lacksConnections ? 'its connections' : undefined,
+    unreported: reason !== '' ? 'missed writes' : lacksConnections ? 'connections' : undefined,
   };
 }
 

@@ -40,6 +40,7 @@ export const DRIVE_STATES: Readonly<Record<DriveCondition, WireDriveState>> = {
   old: 'unknown',
   foreign: 'unknown',
   doubled: 'unknown',
+  misplaced: 'unknown',
 };
 
 export interface DriveReport {
@@ -64,6 +65,8 @@ export interface DriveReport {
   readonly trouble?: DriveProblem['kind'];
   /** Nodes of older releases report it only in `calls`: use `refusalOf`. */
   readonly refusesWrites?: DriveInfo['refusesWrites'];
+  /** The estimated time until its missed writes are healed; set only while that is in progress. */
+  readonly catchUpMs?: number;
   /** How long the query waited; set only if the drive did not respond. */
   readonly unansweredMs?: number;
   /** undefined if the drive did not respond. */
@@ -183,8 +186,11 @@ export interface Nodes {
   readonly isDistributed: boolean;
   ownReport(): Promise<NodeReport>;
   reports(): Promise<readonly NodeReport[]>;
-  /** Sends a service action to the other nodes before this one performs it. `error` is set if sending failed. */
-  announce(action: ServiceAction): Promise<readonly { readonly host: string; readonly error?: string }[]>;
+  /** Sends a service action to the other nodes, or to one of them. `error` is set if sending failed. */
+  announce(
+    action: ServiceAction,
+    only?: string,
+  ): Promise<readonly { readonly host: string; readonly error?: string }[]>;
   /** Streams from the other nodes until the signal aborts, reconnecting to nodes that go offline. */
   follow(what: StreamKind, options: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
   /** The first successful response from another node; undefined if none runs that heal. */

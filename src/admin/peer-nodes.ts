@@ -24,7 +24,7 @@ import {
 export const REPORT_MS = 3000;
 const ANNOUNCE_MS = 3000;
 /** Delays a service action until the response is sent, because a stopping node disconnects at once. */
-const ANSWERED_MS = 100;
+export const ANSWERED_MS = 100;
 const HEAL_MS = 10_000;
 const FOLLOW_AGAIN_MS = 2000;
 /** Events that may wait for a slow connection; further ones are lost. */
@@ -34,13 +34,15 @@ interface ServedFacts {
   readonly service: PeerService;
   readonly report: () => Promise<NodeReport>;
   readonly control: ServiceControl;
+  /** Called at once when the node is told to stop or restart. */
+  readonly onLeaving: () => void;
   readonly sequences: HealSequences | undefined;
   readonly tracer: Tracer;
   readonly log: RecentLog;
 }
 
 /** Serves the admin requests of the other nodes. */
-export function serveAdmin({ service, report, control, sequences, tracer, log }: ServedFacts): void {
+export function serveAdmin({ service, report, control, onLeaving, sequences, tracer, log }: ServedFacts): void {
   service.handle('admin.report', () => report());
   service.handle('admin.service', ({ payload }) => {
     if (typeof payload !== 'string' || !Object.hasOwn(control, payload))
@@ -48,6 +50,7 @@ export function serveAdmin({ service, report, control, sequences, tracer, log }:
         'drive-not-found',
         `this node does not support the action ${JSON.stringify(payload)}: it runs an older release`,
       );
+    if (payload === 'restart' || payload === 'stop') onLeaving();
     setTimeout(() => control[payload as ServiceAction](), ANSWERED_MS);
     return true;
   });
@@ -129,16 +132,18 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
     isDistributed: true,
     ownReport: report,
     reports: async () => Promise.all([report(), ...peers.map(ask)]),
-    announce: (action) =>
+    announce: (action, only) =>
       Promise.all(
-        peers.map(async (peer) => {
-          try {
-            await peer.call('admin.service', action, { deadlineMs: ANNOUNCE_MS });
-            return { host: peer.node };
-          } catch (error) {
-            return { host: peer.node, error: errorMessage(error) };
-          }
-        }),
+        peers
+          .filter(({ node }) => only === undefined || node === only)
+          .map(async (peer) => {
+            try {
+              await peer.call('admin.service', action, { deadlineMs: ANNOUNCE_MS });
+              return { host: peer.node };
+            } catch (error) {
+              return { host: peer.node, error: errorMessage(error) };
+            }
+          }),
       ),
     follow: (what, options, push, signal) => {
       for (const peer of peers) void followPeer(peer, what, options, push, signal);

@@ -68,7 +68,7 @@ import {
 import { POOL_CALLS } from './calls/pools.js';
 import { BUCKET_CALLS } from './calls/bucket-calls.js';
 import { replicationDiff, replicationFailures, replicationStatusCall, verifyReplication } from './calls/replication.js';
-import { service } from './calls/service.js';
+import { restartNode, service } from './calls/service.js';
 import { SITE_CALLS, withSiteResync } from './calls/sites.js';
 import { consoleLog, realtimeMetrics, trace } from './calls/streams.js';
 import {
@@ -375,6 +375,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'POST', path: 'mts/simulate-policy', name: 'SimulatePolicy', needs: ['GetPolicy'], call: simulatePolicy },
   { method: 'POST', path: 'mts/permissions', name: 'OwnPermissions', needs: [], call: ownPermissions },
   { method: 'GET', path: 'mts/folders', name: 'OwnFolders', needs: [], call: ownFolders },
+  { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   { method: 'POST', path: 'mts/batch-dry-run', name: 'DryRunBatchJob', needs: ['StartBatchJob'], call: dryRunBatchJob },

@@ -1,5 +1,6 @@
 /** Drives and heals as admin clients read them. Durations are nanoseconds, times RFC 3339, sizes bytes. */
 import type { DriveCalls } from '../drive/index.js';
+import { percentOf } from '../jobs/index.js';
 import type { DriveHealStatus } from '../store/index.js';
 import { refusalOf, type DriveReport } from './node-report.js';
 import { deviceNumbers } from './resource-meter.js';
@@ -53,6 +54,7 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
       ...(refusal === 'denied' && { denied: true }),
       ...(refusal === 'full' && { full: true }),
       ...(drive.trouble !== undefined && { trouble: drive.trouble }),
+      ...(drive.catchUpMs !== undefined && { catchUp: nanoseconds(drive.catchUpMs) }),
       ...latencyOf(drive),
     },
   };
@@ -80,6 +82,7 @@ function wireCalls(calls: DriveCalls): object {
 }
 
 function wireHealInfo(heal: DriveHealStatus): object {
+  const { job } = heal;
   return {
     id: heal.driveId,
     heal_id: heal.healId,
@@ -108,5 +111,9 @@ function wireHealInfo(heal: DriveHealStatus): object {
     finished: heal.isFinished,
     // MinIO's number for "a fresh drive".
     reason: 0,
+    // The estimates of the rebuild's job, so that every view shows the same.
+    ...(job !== undefined && {
+      mts: { percent: percentOf(job), remaining: job.etaMs === undefined ? undefined : nanoseconds(job.etaMs) },
+    }),
   };
 }

@@ -39,7 +39,7 @@ export interface NodeFacts {
   readonly unreachableNodes?: readonly string[] | undefined;
   /** Endpoints of other nodes' drives that it takes for offline or rebuilding. */
   readonly unusedDrives?: readonly string[] | undefined;
-  /** What it did not report, such as `its missed writes`. */
+  /** What it did not report, such as `missed writes`. */
   readonly unreported?: string | undefined;
 }
 

@@ -42,10 +42,8 @@ export function stopVerdict(facts: ClusterFacts, node: string, need: 'read' | 'w
     // As in MinIO, any rebuild counts: it may need this node's shards of the objects that have less parity.
     ...sets.flatMap(({ drives }) => drives.filter((drive) => drive.node !== node && isRebuilding(drive)).map(rebuild)),
     ...facts.sets.flatMap((set) => (set.pool === 0 ? lockObstacles(set, node, others, need) : [])),
-    ...facts.nodes.flatMap(({ name, isOnline, unreported }): Obstacle[] =>
-      isOnline && unreported !== undefined ? [{ kind: 'unknown', reason: `${name} did not report ${unreported}` }] : [],
-    ),
   ];
+  if (found.length === 0) found.push(...unknowns(facts.nodes));
   const permanent = found.find(({ kind }) => kind === 'layout');
   const obstacles = permanent ? [permanent] : [...new Map(found.map((one) => [one.reason, one])).values()];
   const waits = obstacles.flatMap(({ remainingMs }) => remainingMs ?? []);
@@ -107,6 +105,17 @@ function lockObstacles(set: SetFacts, node: string, others: readonly NodeFacts[]
   return others.flatMap((viewer) => {
     const lost = viewer.isOnline ? online.filter(({ name }) => cannotReach(viewer, name)) : [];
     return online.length - lost.length >= quorum ? [] : lost.map(({ name }) => link(viewer, name));
+  });
+}
+
+function unknowns(nodes: readonly NodeFacts[]): Obstacle[] {
+  const online = nodes.filter(({ isOnline }) => isOnline);
+  return [...new Set(online.flatMap(({ unreported }) => unreported ?? []))].map((what) => {
+    const names = online.flatMap(({ name, unreported }) => (unreported === what ? name : []));
+    return {
+      kind: 'unknown',
+      reason: `${names.length === nodes.length ? 'the nodes' : names.join(', ')} did not report ${what}`,
+    };
   });
 }
 

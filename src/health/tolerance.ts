@@ -28,6 +28,9 @@ export interface ClusterHealth {
   readonly health: Health;
   readonly canRead: boolean;
   readonly canWrite: boolean;
+  /** Of the worst set that requests depend on. */
+  readonly readFailuresLeft: number;
+  readonly writeFailuresLeft: number;
   /** Writes fail, and free space would restore them. */
   readonly isOutOfSpace: boolean;
   /** In the order of the facts. */
@@ -85,7 +88,11 @@ export function clusterHealth({ nodes, sets }: ClusterFacts): ClusterHealth {
   const isWhole =
     all.every(({ tolerance }) => tolerance.health === 'healthy') &&
     nodes.every((node) => node.isOnline && (node.unreachableNodes ?? []).length === 0);
+  const written = inUse.filter(({ facts }) => !canWrite || !fullPools.has(facts.pool));
+  const least = (counts: readonly number[]): number => (counts.length === 0 ? 0 : Math.min(...counts));
   return {
+    readFailuresLeft: least(inUse.map(({ tolerance }) => tolerance.readFailuresLeft)),
+    writeFailuresLeft: least(written.map(({ tolerance }) => tolerance.writeFailuresLeft)),
     health: !canRead ? 'no-reads' : !canWrite ? 'no-writes' : isWhole ? 'healthy' : 'degraded',
     canRead,
     canWrite,

@@ -6,7 +6,7 @@ export { JOBS_PREFIX, isTransient, readStored, tryLease, type JobContext } from 
 export { jobStatusSchema } from './documents.js';
 export { JobManager } from './job-manager.js';
 export { readOnlyJobs } from './read-only.js';
-export { jobStatus, type SetRecord } from './status.js';
+export { jobStatus, percentOf, type SetRecord } from './status.js';
 export { TaskGroup } from './task-group.js';
 export { TaskRun, newRecord, type TaskRecord } from './task.js';
 export { Throttle, type Speed } from './throttle.js';

@@ -79,3 +79,12 @@ function etaMs(total: Amount, processed: Amount, rate: Amount): number | undefin
     .map((unit) => ((total[unit] - processed[unit]) / rate[unit]) * 1000);
   return estimates.length === 0 ? undefined : Math.round(Math.max(...estimates));
 }
+
+/** The smaller of the shares by objects and by bytes. Totals are estimates, so only a completed job reaches 100. */
+export function percentOf({ state, done, total }: JobStatus): number | undefined {
+  if (state === 'completed') return 100;
+  const shares = (['objects', 'bytes'] as const)
+    .filter((unit) => total[unit] > 0)
+    .map((unit) => done[unit] / total[unit]);
+  return shares.length === 0 ? undefined : Math.min(99, Math.floor(Math.min(...shares) * 100));
+}

@@ -13,6 +13,8 @@ export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadTraceView = () => import('./admin/trace.js');
 export * from './admin/cluster-summary.js';
+export * from './admin/drive-names.js';
+export { restartEventText, stopText } from './admin/maintenance.js';
 export { aliasBlock, aliasObject } from './objects/alias.js';
 export { ACCESS_KEY_PROMPT, prompt, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './cli/secrets.js';
 export * from './identities/access-key-flags.js';

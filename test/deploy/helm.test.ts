@@ -73,6 +73,7 @@ it('serves an existing claim as one node, without a disruption budget', () => {
   const { volumeClaimTemplates, template } = statefulSetOf(resources).spec;
   expect(resources.map(({ kind }) => kind)).toEqual(['Service', 'Service', 'StatefulSet']);
   expect(volumeClaimTemplates).toBeUndefined();
+  expect([template.spec.containers[0].lifecycle, template.spec.terminationGracePeriodSeconds]).toEqual([undefined, 60]);
   expect(template.spec.volumes).toContainEqual({ name: 'export', persistentVolumeClaim: { claimName: 'minio' } });
   expect(template.spec.containers[0].args.at(-1)).toBe('/export');
 });
@@ -128,6 +129,11 @@ it('starts a cluster of four nodes with TLS, whose pods become ready only with a
 
   const request = `curl -fsSk --aws-sigv4 aws:amz:us-east-1:s3 -u ${ROOT_SECRET['rootUser']}:${ROOT_SECRET['rootPassword']} -H x-amz-content-sha256:UNSIGNED-PAYLOAD --retry 9 https://127.0.0.1:9000/files`;
   expect(await first.exec(`${request} -X PUT && ${request}/key -X PUT -d content`)).toMatchObject({ code: 0 });
+  const hook = set.spec.template.spec.containers[0].lifecycle?.preStop.exec.command[2] ?? 'false';
+  expect(set.spec.template.spec.terminationGracePeriodSeconds).toBe(86_460);
+  expect(await first.exec(hook)).toMatchObject({ code: 0 });
   expect(await first.stop()).toBe(0);
+  // The next pod's hook must wait while the first is missing. Its pause is replaced, to show which one it reaches.
+  expect(await second.exec(`sleep() { echo "$1"; exit; }\n${hook}`)).toMatchObject({ stdout: '2\n' });
   expect(await fourth.exec(`${request}/key`)).toMatchObject({ code: 0, stdout: 'content' });
 });

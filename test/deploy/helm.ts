@@ -23,6 +23,7 @@ interface Probe {
 
 export interface PodContainer extends Record<'startupProbe' | 'readinessProbe' | 'livenessProbe', Probe> {
   readonly args: readonly string[];
+  readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: readonly string[] } } };
   readonly env: readonly {
     readonly name: string;
     readonly value?: string;
@@ -41,6 +42,7 @@ export interface StatefulSet extends Resource {
     readonly template: {
       readonly spec: {
         readonly securityContext: { readonly runAsUser: number; readonly fsGroup: number };
+        readonly terminationGracePeriodSeconds: number;
         readonly containers: readonly [PodContainer];
         readonly volumes: readonly object[];
       };

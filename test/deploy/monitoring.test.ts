@@ -162,6 +162,9 @@ it('a healthy cluster fills every panel of the dashboard and fires no alert', as
   };
   await expect.poll(unfilled, { ...POLL, interval: 1000 }).toEqual([]);
   await expect.poll(firing, POLL).toEqual([]);
+  for (const name of ['mts_drive_writable', 'mts_drive_missed_writes', 'mts_drive_rebuilding'])
+    await expect.poll(() => prometheus.query(name), POLL).toHaveLength(4);
+  await expect.poll(() => prometheus.query('mts_node_broken_links == 0'), POLL).toHaveLength(3);
   for (const name of ['minio_inter_node_traffic_sent_bytes', 'minio_inter_node_traffic_received_bytes'])
     await expect.poll(() => prometheus.query(`${name} > 0`), POLL).toHaveLength(3);
 });
@@ -222,6 +225,39 @@ fires(['MtsDriveSpaceLow', 'MtsDriveInodesLow'], 'the file system is 95% full', 
 fires(['MtsNodeOffline', 'MtsDriveOffline', 'MtsNoDriveTolerance'], 'a node dies', () => nodes[2]?.end('SIGKILL'));
 fires(['MtsWriteQuorumLost'], 'a second node dies', () => nodes[1]?.end('SIGKILL'));
 fires(['MtsScrapeFailing'], 'the last node dies', () => nodes[0]?.end('SIGKILL'));
+
+/** These need hours, or faults that would disturb the other tests, so promtool evaluates them on recorded series. */
+const RECORDED = [
+  ['MtsDriveNotWritable', 'mts_drive_writable', '0x1500', '1x1500'],
+  ['MtsLinkBroken', 'mts_node_broken_links', '1x1500', '0x1500'],
+  ['MtsMissedWritesNotHealed', 'mts_drive_missed_writes', '7x1500', '0x1440 7x60'],
+  ['MtsRebuildNotFinished', 'mts_drive_rebuilding', '1x1500', '0x100 1x1400'],
+  ['MtsRebuildStalled', 'mts_drive_rebuild_versions_done', '0+9x1400 12600x100', '0+9x1500'],
+] as const;
+tested.push(...RECORDED.map(([alert]) => alert));
+
+it('the alerts about lasting faults fire for those only', () => {
+  const tests = RECORDED.flatMap(([alert, metric, faulty, ordinary]) =>
+    [faulty, ordinary].map((values) => ({
+      interval: '1m',
+      input_series: Object.entries({ mts_drive_rebuilding: '1x1500', [metric]: values }).map(([name, series]) => ({
+        series: `${name}{job="j",server="s",drive="d"}`,
+        values: series,
+      })),
+      promql_expr_test: [
+        {
+          expr: `count(ALERTS{alertname="${alert}",alertstate="firing"})`,
+          eval_time: '1490m',
+          exp_samples: values === faulty ? [{ labels: '{}', value: 1 }] : [],
+        },
+      ],
+    })),
+  );
+  const file = join(prometheus.folder, 'recorded.yml');
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], evaluation_interval: '5m', tests }));
+  const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  expect(status, stdout + stderr).toBe(0);
+});
 
 it('every alert has a test', () => {
   const alerts = [...shipped('alerts.yml').matchAll(/- alert: (\w+)/g)].map(([, name]) => name);

@@ -58,7 +58,9 @@ podDisruptionBudget:
   enabled: true
   maxUnavailable: 1
 
-# Time for a restarted node to heal the writes that it missed, before a rolling update stops the next one.
+# How long a pod that is replaced or evicted keeps running while the other nodes cannot serve without it. 0: no wait.
+maintenanceWaitSeconds: 86400
+# The least time between a node's return and the replacement of the next one.
 minReadySeconds: 60
 
 # Needs the Prometheus Operator.

@@ -26,6 +26,11 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
     (buckets === undefined || buckets.length === 0 || buckets.some(({ name }) => counted.buckets.has(name)));
   const uncounted = !isCounted && { error: 'object usage has not been calculated yet' };
   const drives = reports.flatMap((report) => report.drives);
+  const inUse = context.pools.inUse?.() ?? context.deployment;
+  const retiredPools = context.deployment.pools.flatMap(({ index }) =>
+    inUse.pools.some((pool) => pool.index === index) ? [] : index,
+  );
+  const extensions = Object.entries({ warnings, replication, retiredPools }).filter(([, list]) => list.length > 0);
   return {
     json: {
       mode: 'online',
@@ -58,9 +63,7 @@ export async function serverInfo(context: AdminContext, request: AdminRequest): 
       },
       servers: reports.map((report) => server(context, request, report)),
       pools: pools(context, drives, usage),
-      ...(warnings.length + replication.length > 0 && {
-        mts: { ...(warnings.length > 0 && { warnings }), ...(replication.length > 0 && { replication }) },
-      }),
+      ...(extensions.length > 0 && { mts: Object.fromEntries(extensions) }),
     },
   };
 }
@@ -142,6 +145,9 @@ function server(context: AdminContext, request: AdminRequest, report: NodeReport
     ilm_expiry_in_progress: (report.scanner?.totals?.expiring ?? 0) > 0,
     mts: {
       time: wireTime(report.nowMs),
+      ...(report.state === 'online' && { started: wireTime(report.startedMs) }),
+      ...(report.isStopping === true && { stopping: true }),
+      ...((report.unusedDrives ?? []).length > 0 && { unusedDrives: report.unusedDrives }),
       ...(report.clockOffsetMs !== undefined && { clockOffset: Math.round(report.clockOffsetMs * 1e6) }),
       ...(report.roundTripMs !== undefined && { roundTrip: Math.round(report.roundTripMs * 1e6) }),
       ...(report.reason !== '' && { reason: report.reason }),

@@ -1,5 +1,5 @@
 /** `mts/jobs`: every background job of the deployment in one form, including the scanner and drive rebuilds. */
-import type { JobStatus } from '../../jobs/index.js';
+import { percentOf, type JobStatus } from '../../jobs/index.js';
 import { S3Error } from '../../s3/index.js';
 import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../context.js';
 import { AdminError, invalidArgument } from '../errors.js';
@@ -129,13 +129,4 @@ function summary(job: JobStatus, request: AdminRequest): object {
 function details(job: JobStatus, request: AdminRequest): object {
   const { error, counters, failures, tasks } = job;
   return { ...summary(job, request), error: error || undefined, counters, failures, tasks };
-}
-
-/** The smaller of the shares by objects and by bytes. Totals are estimates, so only a completed job reaches 100. */
-function percentOf({ state, done, total }: JobStatus): number | undefined {
-  if (state === 'completed') return 100;
-  const shares = (['objects', 'bytes'] as const)
-    .filter((unit) => total[unit] > 0)
-    .map((unit) => done[unit] / total[unit]);
-  return shares.length === 0 ? undefined : Math.min(99, Math.floor(Math.min(...shares) * 100));
 }

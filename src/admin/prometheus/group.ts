@@ -1,4 +1,5 @@
 /** How metrics are declared. One declaration serves both API versions, `?list` and docs/metrics.md. */
+import type { ClusterFacts } from '../../health/index.js';
 import type { AdminContext } from '../context.js';
 import type { NodeReport } from '../node-report.js';
 
@@ -14,6 +15,8 @@ export interface Scrape {
   nodes(): Promise<readonly NodeReport[]>;
   /** Every node of the cluster, including those that are offline. */
   cluster(): Promise<readonly NodeReport[]>;
+  /** The input of the health model, from `cluster`. */
+  health(): Promise<ClusterFacts>;
   /** The buckets that the endpoint covers; undefined if they cannot be listed. */
   buckets(): Promise<readonly string[] | undefined>;
 }

@@ -51,6 +51,7 @@ function scrapeOf(context: AdminContext, isLocal: boolean, bucket?: string): Scr
   return {
     context,
     cluster,
+    health: once(async () => context.health.factsOf(await cluster())),
     nodes: once(async () =>
       isLocal ? [await context.nodes.ownReport()] : (await cluster()).filter(({ state }) => state === 'online'),
     ),

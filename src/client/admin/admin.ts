@@ -141,6 +141,11 @@ export class Admin {
     return this.#json('POST', 'service', { query: { action, 'dry-run': String(isDryRun), type: '2' } });
   }
 
+  /** Only mts. Fails with XMinioAdminNodeNotStoppable unless the cluster can serve without the node. */
+  async restartNode(node: string, signal?: AbortSignal): Promise<void> {
+    await this.#json('POST', 'mts/restart-node', { query: { node }, signal, attempts: ONE_ATTEMPT });
+  }
+
   /** Events until the signal aborts or the server ends the stream. */
   async *trace({
     types,

@@ -23,6 +23,8 @@ export interface WireHealInfo {
   readonly current_bucket?: string;
   readonly current_object?: string;
   readonly finished?: boolean;
+  /** The server's own estimates. */
+  readonly mts?: { readonly percent?: number; readonly remaining?: number };
 }
 
 export interface WireDrive {
@@ -51,7 +53,10 @@ export interface WireDrive {
     readonly remark?: string;
     readonly misplaced?: boolean;
     readonly readOnly?: boolean;
+    readonly denied?: boolean;
     readonly full?: boolean;
+    /** The estimated time until its missed writes are healed. */
+    readonly catchUp?: number;
     /** Why healing cannot finish: `denied`, `full`, `small` or `failing`. `remark` describes the fix. */
     readonly trouble?: string;
     readonly latency?: number;
@@ -101,6 +106,10 @@ export interface WireServer {
   readonly mts?: {
     readonly unreadable?: readonly UnreadableObject[];
     readonly time?: string;
+    readonly started?: string;
+    readonly stopping?: boolean;
+    /** Other nodes' drives that it takes for offline or rebuilding. */
+    readonly unusedDrives?: readonly string[];
     readonly clockOffset?: number;
     readonly roundTrip?: number;
     readonly reason?: string;
@@ -200,6 +209,8 @@ export interface ServerInfo {
   readonly mts?: {
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];
+    /** Indexes of the pools whose decommission is complete. */
+    readonly retiredPools?: readonly number[];
     /** Only from a node that has not started: the nodes that it cannot reach. */
     readonly waitingFor?: readonly string[];
   };

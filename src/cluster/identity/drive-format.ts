@@ -27,10 +27,10 @@ const FS_HINT =
 /** Reads the format of a drive that has no identity attached. Never rejects. */
 export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
-    const isRootDevice = (await drive.info()).isRootDevice;
+    const { isRootDevice, usedBytes, freeBytes } = await drive.info();
     if (await hasRustFsData(drive)) return { kind: 'rustfs' };
     const bytes = await readIfThere(drive, FORMAT_PATH);
-    if (bytes === undefined) return { kind: 'unformatted', isRootDevice };
+    if (bytes === undefined) return { kind: 'unformatted', isRootDevice, totalBytes: usedBytes + freeBytes };
     const answer = formatResponseOf(bytes, isRootDevice);
     if (answer.kind !== 'formatted' || answer.driveId !== '') return answer;
     const evidence = await slotEvidence(drive, answer.format);
@@ -62,10 +62,12 @@ export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): Form
   return { kind: 'formatted', format, driveId, isEmpty: false, isRootDevice, ...(!isCurrent && { oldGeneration }) };
 }
 
-/** True if the drive has no buckets. */
+/** True if the drive has no buckets, users or settings. */
 export async function isEmptyDrive(drive: Drive): Promise<boolean> {
   const volumes = await drive.listVolumes().catch(() => undefined);
-  return volumes?.length === 0;
+  if (volumes?.length !== 0) return false;
+  const names = await drive.listDir(SYSTEM_VOLUME, '').catch(() => undefined);
+  return names?.includes('config/') === false;
 }
 
 /** Formats an empty drive. Throws drive-foreign if a formatted disk has replaced it in the meantime. */

@@ -53,22 +53,26 @@ export function planPool(layout: NamedLayout, given: readonly FormatResponse[], 
   const readable = answers.filter((answer) => answer.kind === 'formatted');
   if (readable.length === 0) {
     refuseUnlessAllNew(layout, answers);
-    refuseVanishedMounts(layout, answers, options);
+    refuseVanishedMounts(layout, answers, answers, options);
     return { kind: 'format-new' };
   }
   const format = referenceFormat(layout, answers);
   checkGeometry(layout, answers, format);
   const agreeing = readable.filter((answer) => sameFormat(answer.format, format));
-  const isFirstFormatting =
-    agreeing.length < halfOf(layout.drives.length) &&
-    answers.every(
-      (answer) =>
-        answer.kind === 'unformatted' ||
-        (answer.kind === 'formatted' && answer.isEmpty && sameFormat(answer.format, format)),
-    );
+  const isUnused = answers.every(
+    (answer) =>
+      answer.kind === 'unformatted' ||
+      (answer.kind === 'formatted' && answer.isEmpty && sameFormat(answer.format, format)),
+  );
+  const isFirstFormatting = isUnused && agreeing.length < halfOf(layout.drives.length);
   if (!isFirstFormatting && agreeing.length < halfOf(layout.drives.length))
     refuseQuorum(layout, answers, agreeing.length);
-  return { kind: 'start', format, drives: planDrives(layout, answers, format, options), isFirstFormatting };
+  return {
+    kind: 'start',
+    format,
+    drives: planDrives(layout, answers, format, { ...options, isUnused }),
+    isFirstFormatting,
+  };
 }
 
 /** One drive is enough: RustFS has then served the pool, also if other drives were offline. */
@@ -126,6 +130,12 @@ function referenceFormat(layout: NamedLayout, answers: readonly FormatResponse[]
     (group) =>
       `${group.paths.join(', ')}: deployment ${group.format.deploymentId} of ${driveCountOf(group.format)} drives`,
   );
+  if (new Set(sorted.map((group) => group.format.deploymentId)).size === 1 && largest?.format.deploymentId !== '')
+    throw new UsageError(
+      `the drives of "${layout.commandLine}" belong to different pools of one deployment, none with a majority ` +
+        `(${sorted.map((group) => group.paths.join(', ')).join('; ')})`,
+      'mount each drive at a path of its own pool; `mts format inspect` with all drives shows where each belongs',
+    );
   throw new UsageError(
     `the drives of "${layout.commandLine}" belong to different deployments, none with a majority (${sides.join('; ')})`,
     'specify the drives of only one deployment',

@@ -27,7 +27,7 @@ export type FormatResponse =
       /** For a drive whose ID was erased: the slot derived from its objects. */
       readonly evidence?: SlotPosition;
     }
-  | { readonly kind: 'unformatted'; readonly isRootDevice: boolean }
+  | { readonly kind: 'unformatted'; readonly isRootDevice: boolean; readonly totalBytes?: number }
   /** The directory does not exist. */
   | { readonly kind: 'missing' }
   /** format.json of a drive without erasure coding, e.g. "FS format version 1 (2016 to 2018)". */

@@ -6,9 +6,17 @@ import {
   type PoolFormat,
   type SlotPosition,
 } from './pool-format.js';
-import { isOnOwnDevice, vanishedMount, type PlanOptions } from './root-device.js';
+import { withoutEmptySets } from './empty-set.js';
+import { vanishedMount, type PlanOptions } from './root-device.js';
 
-export type DriveCondition = 'ok' | 'unformatted' | 'missing' | 'old' | 'damaged' | 'offline' | 'foreign' | 'doubled';
+/** `misplaced`: it belongs to another pool of this deployment. */
+export type DriveCondition =
+  'ok' | 'unformatted' | 'missing' | 'old' | 'damaged' | 'offline' | 'foreign' | 'doubled' | 'misplaced';
+
+interface DrivePlanOptions extends PlanOptions {
+  /** No drive of the pool has ever stored anything: its first formatting was interrupted. */
+  readonly isUnused: boolean;
+}
 
 /** The plan for the drive at one argument position. */
 export interface DrivePlan {
@@ -31,14 +39,14 @@ export function planDrives(
   layout: NamedLayout,
   answers: readonly FormatResponse[],
   format: PoolFormat,
-  options: PlanOptions,
+  options: DrivePlanOptions,
 ): DrivePlan[] {
   const ids = format.sets.flat();
   const owners = slotOwners(answers, format, ids);
   const order = provenOrder(layout, owners, format);
   const freeSlots = ids.flatMap((_, slot) => (owners[slot] === undefined ? [slot] : []));
   const others = answers.length - owners.filter((position) => position !== undefined).length;
-  return answers.map((answer, position) => {
+  const plans = answers.map((answer, position): DrivePlan => {
     const path = layout.drives[position] ?? '';
     const owned = owners.indexOf(position);
     if (owned >= 0) {
@@ -74,9 +82,11 @@ export function planDrives(
         isToFormat: false,
         remark: doubled(path, layout.drives[twin] ?? ''),
       };
-    const mates = expected === undefined ? [] : matesOf(expected, owners, answers, layout.setSize);
+    const inSet = expected === undefined ? [] : matesOf(expected, owners, answers, layout.setSize);
+    const mates = options.isUnused && inSet.length === 0 ? answers : inSet;
     return { path, ...slotPosition, isMisplaced: false, ...planDrive(answer, path, format, expected, mates, options) };
   });
+  return options.isUnused ? plans : withoutEmptySets(plans, layout.setSize, options.poolIndex ?? 0);
 }
 
 /**
@@ -142,18 +152,24 @@ function planDrive(
   format: PoolFormat,
   expected: number | undefined,
   mates: readonly FormatResponse[],
-  options: PlanOptions,
+  options: DrivePlanOptions,
 ): Pick<DrivePlan, 'condition' | 'isToFormat' | 'remark'> {
   const out = (condition: DriveCondition, remark: string) => ({ condition, isToFormat: false, remark });
   switch (answer.kind) {
     case 'formatted':
+      if (answer.format.deploymentId === format.deploymentId && format.deploymentId !== '')
+        return out(
+          'misplaced',
+          `drive ${path} belongs to another pool of this deployment and is not used at this path; keep its data ` +
+            'and mount it at a path of its own pool, which `mts format inspect` with all drives shows',
+        );
       return out(
         'foreign',
         `drive ${path} belongs to deployment ${answer.format.deploymentId || 'without an ID'}, not to this ` +
           `deployment (${format.deploymentId}); nothing is written to it: attach the correct drive or wipe this ` +
           'one',
       );
-    case 'unformatted':
+    case 'unformatted': {
       if (expected === undefined) {
         return out(
           'unformatted',
@@ -161,18 +177,15 @@ function planDrive(
             'order; specify the drives in the order they were formatted in',
         );
       }
-      if (answer.isRootDevice && !options.allowRootDrive && mates.some(isOnOwnDevice)) {
-        return out(
-          'unformatted',
-          `${vanishedMount(path)}; nothing is written to it: mount the drive, or set MINIO_CI_CD=1 to allow ` +
-            'drives on the root device',
-        );
-      }
+      const mount = vanishedMount(path, answer, mates, options);
+      if (mount !== undefined)
+        return out('unformatted', `${mount.problem}; nothing is written to it: mount the drive, or ${mount.override}`);
       return {
         condition: 'unformatted',
         isToFormat: true,
         remark: `drive ${path} has no format.json; it gets the identity of the previous drive and must be healed`,
       };
+    }
     case 'missing':
       return out(
         'missing',

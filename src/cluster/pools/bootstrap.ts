@@ -149,7 +149,10 @@ async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeployment
     const obstacle = await pool.plan(options.waiting?.isFirst ?? true);
     if (obstacle !== undefined) obstacles.push(obstacle);
   }
-  if (pools.every((pool) => pool.isPlanned)) await checkKnownPools(pools, options);
+  if (pools.every((pool) => pool.isPlanned)) {
+    await checkKnownPools(pools, options);
+    for (const pool of pools) pool.checkMounts(pools);
+  }
   return obstacles;
 }
 

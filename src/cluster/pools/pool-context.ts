@@ -1,10 +1,11 @@
 /** A pool's dependencies on the server. */
 import type { Clock, Random } from '../../base/index.js';
 import type { DriveClaims } from '../../drive/index.js';
+import type { PlanOptions } from '../identity/root-device.js';
 import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { DriveAccess } from './open-drives.js';
 
-export interface PoolContext extends DriveAccess {
+export interface PoolContext extends DriveAccess, PlanOptions {
   /** Creates the directory of a new drive, with its parents. */
   readonly makeFolder: (endpoint: DriveEndpoint) => Promise<void>;
   /** Removes a directory that was created for a failed start. */
@@ -18,8 +19,6 @@ export interface PoolContext extends DriveAccess {
   readonly onFormatted?: () => void;
   /** Prevents other servers from using this node's drives. */
   readonly claims?: DriveClaims | undefined;
-  /** Drives on the root device may always be formatted (MINIO_CI_CD). */
-  readonly allowRootDrive: boolean;
   /** Nothing is formatted, migrated or test-written: the drives are opened as they are. */
   readonly isReadOnly?: boolean;
   readonly clock: Clock;

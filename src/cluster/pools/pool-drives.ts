@@ -3,6 +3,7 @@ import { errorMessage, UsageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
 import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
+import { refuseVanishedMounts } from '../identity/root-device.js';
 import { positionOf, type DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.js';
 import type { StorageClasses } from '../parity.js';
@@ -131,7 +132,15 @@ export class PoolDrives {
       await this.#makeFolder(endpoint);
       this.#made = [...this.#made, endpoint];
     }
-    this.#plan = this.#decide(await this.#drives.readFormats());
+    this.#responses = await this.#drives.readFormats();
+    this.#plan = this.#decide(this.#responses);
+  }
+
+  /** Throws a UsageError if this pool is new and, compared with all pools, has a drive that looks like a missing mount. */
+  checkMounts(pools: readonly PoolDrives[]): void {
+    if (this.#plan?.kind !== 'format-new') return;
+    const others = pools.flatMap((pool) => pool.#responses);
+    refuseVanishedMounts(this.#named, this.#responses, others, this.context);
   }
 
   /** Removes the directories created for a failed start. */
@@ -236,7 +245,7 @@ export class PoolDrives {
   }
 
   #decide(answers: readonly FormatResponse[]): PoolPlan {
-    const plan = planPool(this.#named, answers, { allowRootDrive: this.context.allowRootDrive });
+    const plan = planPool(this.#named, answers, { ...this.context, poolIndex: this.index });
     if (this.context.isReadOnly !== true) return plan;
     if (plan.kind === 'format-new')
       throw new UsageError(

@@ -52,7 +52,7 @@ function remedyFor(drive: DriveView, isUnmounted: boolean, alias: string): Remed
     command: shell`mount ${path}`,
   });
   const wrong = (problem: string): Remedy => ({
-    severity: state === 'misplaced' ? 'warning' : 'critical',
+    severity: state === 'misplaced' && drive.isWritable ? 'warning' : 'critical',
     problem,
     advice: 'Find out where the drive belongs, and mount it there.',
     command: shell`mts format inspect ${path}`,

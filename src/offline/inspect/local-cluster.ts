@@ -86,6 +86,7 @@ async function viewOf(drive: FormatReport['drives'][number]): Promise<DriveView>
     slot: drive.slot ?? -1,
     state,
     isWritable: state === 'online' || state === 'healing',
+    ...((state === 'full' || state === 'read-only') && { refusesWrites: state }),
     isReadable: state === 'online' || state === 'full' || state === 'read-only',
     remark: drive.remark,
     isHindered: false,

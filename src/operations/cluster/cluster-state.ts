@@ -1,7 +1,9 @@
 /** Derives the state of a cluster, and what it means for reads and writes, from the admin responses of mts or MinIO. */
 import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive, WireServer } from '../../client/admin/types.js';
-import type { ClusterState, DriveView, NodeView, SetHealth, SetView } from './cluster-views.js';
+import { clusterHealth, setTolerance, stopVerdict, type ClusterHealth, type NodeFacts } from '../../health/index.js';
+import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
 import { driveView, slowThresholds } from './drive-view.js';
+import { isOnline, setFacts } from './health-facts.js';
 
 export interface ClusterInfo {
   readonly info: ServerInfo;
@@ -11,118 +13,122 @@ export interface ClusterInfo {
 }
 
 export function clusterState({ info, storage, background, nowMs }: ClusterInfo): ClusterState {
-  const servers = info.servers ?? [];
+  // MinIO lists the responding node last.
+  const servers = [...(info.servers ?? [])].sort((a, b) =>
+    a.endpoint.localeCompare(b.endpoint, 'en', { numeric: true }),
+  );
+  const nodes = servers.map((server) => nodeFacts(server, servers));
   const wired = drivesOf(servers, storage, background);
   const missed = missedChanges(servers);
+  const totals = info.backend?.totalSets ?? storage?.Backend?.TotalSets ?? [];
   const slowAt = slowThresholds(wired.map(({ drive }) => drive));
   const drives = wired.map(({ drive, node }) =>
-    driveView(drive, node, slowAt(drive), missed.get(drive.endpoint) ?? 0, nowMs),
+    driveView(drive, {
+      node,
+      slowAtMs: slowAt(drive),
+      missedChanges: missed.get(drive.endpoint) ?? 0,
+      hasPools: totals.length > 1,
+      nowMs,
+    }),
   );
-  const totals = info.backend?.totalSets ?? storage?.Backend?.TotalSets ?? [];
   const sizes = info.backend?.totalDrivesPerSet ?? storage?.Backend?.DrivesPerSet ?? [];
   const parity = info.backend?.standardSCParity ?? storage?.Backend?.StandardSCParity ?? 0;
   const sets = totals.flatMap((count, pool) =>
     Array.from({ length: count }, (_, set) =>
-      setView({
-        pool,
-        set,
-        size: sizes[pool] ?? 0,
-        parity,
-        drives: drives.filter((drive) => drive.pool === pool && drive.set === set),
-      }),
+      setView(
+        {
+          pool,
+          set,
+          size: sizes[pool] ?? 0,
+          parity,
+          drives: drives.filter((drive) => drive.pool === pool && drive.set === set),
+          ...(info.mts?.retiredPools?.includes(pool) === true && { isRetired: true }),
+        },
+        nodes,
+      ),
     ),
   );
   const unreadable = new Map(
     servers.flatMap(({ mts }) => mts?.unreadable ?? []).map((object) => [`${object.bucket}/${object.key}`, object]),
   );
   const isCounted = info.objects?.error === undefined;
-  return summarize({
-    deploymentId: info.deploymentID ?? '',
-    // MinIO lists the responding node last.
-    nodes: servers
-      .map((server) => nodeView(server, drives))
-      .sort((a, b) => a.endpoint.localeCompare(b.endpoint, 'en', { numeric: true })),
-    sets,
-    strays: drives.filter((drive) => !sets.some(({ pool, set }) => pool === drive.pool && set === drive.set)),
-    parity,
-    buckets: info.buckets?.count,
-    objects: isCounted ? info.objects?.count : undefined,
-    usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
-    ...(info.mts?.waitingFor !== undefined && { waitingFor: info.mts.waitingFor }),
-    ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
-    ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
-    ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
-  });
+  return summarize(
+    {
+      deploymentId: info.deploymentID ?? '',
+      nodes: servers.map((server) => nodeView(server, drives, nodes)),
+      sets,
+      strays: drives.filter((drive) => !sets.some(({ pool, set }) => pool === drive.pool && set === drive.set)),
+      parity,
+      buckets: info.buckets?.count,
+      objects: isCounted ? info.objects?.count : undefined,
+      usedByObjectsBytes: isCounted ? info.usage?.size : undefined,
+      ...(info.mts?.waitingFor !== undefined && { waitingFor: info.mts.waitingFor }),
+      ...(info.mts?.warnings !== undefined && { warnings: info.mts.warnings }),
+      ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
+      ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
+    },
+    nodes,
+  );
 }
+
+type Derived =
+  'drivesOnline' | 'drivesOffline' | 'rawTotalBytes' | 'rawUsedBytes' | 'maintenance' | keyof ClusterHealth;
 
 /** Computes the cluster-wide totals and health. */
 export function summarize(
-  parts: Omit<
-    ClusterState,
-    'drivesOnline' | 'drivesOffline' | 'health' | 'isOutOfSpace' | 'rawTotalBytes' | 'rawUsedBytes'
-  >,
+  parts: Omit<ClusterState, Exclude<Derived, 'sets'>>,
+  nodes: readonly NodeFacts[] = [],
 ): ClusterState {
   const slots = parts.sets.flatMap(({ drives }) => drives);
   const drivesOnline = slots.filter(isOnline).length;
-  const hasNodeInTrouble = parts.nodes.some(({ state, reason }) => state !== 'online' || reason !== '');
-  const order: readonly SetHealth[] = ['healthy', 'degraded', 'no-writes', 'no-reads'];
-  const worst = Math.max(
-    hasNodeInTrouble || parts.strays.length > 0 || parts.unreadable !== undefined ? 1 : 0,
-    ...parts.sets.map(({ health }) => order.indexOf(health)),
-  );
+  const facts = { nodes, sets: parts.sets.map(setFacts) };
+  const { health, isOutOfSpace, readFailuresLeft, writeFailuresLeft } = clusterHealth(facts);
+  // These need attention, but do not change what the sets tolerate.
+  const hasWarning =
+    parts.nodes.some(({ reason }) => reason !== '') ||
+    parts.sets.some((set) => set.health !== 'healthy') ||
+    parts.strays.length > 0 ||
+    parts.unreadable !== undefined;
+  const isCluster = nodes.length > 1 && parts.sets.length > 0 && parts.waitingFor === undefined;
   return {
     ...parts,
     drivesOnline,
     drivesOffline: slots.length - drivesOnline,
-    health: parts.waitingFor === undefined ? (order[worst] ?? 'healthy') : 'no-reads',
-    isOutOfSpace: parts.sets.some(
-      ({ health, drives, writeFailuresLeft }) =>
-        health === 'no-writes' && drives.filter(({ state }) => state === 'full').length >= -writeFailuresLeft,
-    ),
-    rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
-    rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),
-  };
-}
-
-type SetFacts = Pick<SetView, 'pool' | 'set' | 'size' | 'parity' | 'drives'>;
-
-/** Computes an erasure set's quorums and health. Empty slots are filled with offline drives. */
-export function setView({ pool, set, size, parity, drives }: SetFacts): SetView {
-  const bySlot = Array.from(
-    { length: size },
-    (_, slot) => drives.find((drive) => drive.slot === slot) ?? absentDrive(pool, set, slot),
-  );
-  const data = size - parity;
-  const writeQuorum = data === parity ? data + 1 : data;
-  const online = bySlot.filter(isOnline).length;
-  const readable = bySlot.filter(({ isReadable }) => isReadable);
-  // Missed writes exist only on the other drives. The affected objects are unknown, so assume the worst case; they are
-  // still readable.
-  const whole = readable.filter(({ missedChanges, isHindered }) => missedChanges === 0 && !isHindered);
-  const readFailuresLeft = readable.length < data ? readable.length - data : Math.max(0, whole.length - data);
-  const writeFailuresLeft = bySlot.filter(({ isWritable }) => isWritable).length - writeQuorum;
-  const isWhole = bySlot.every(
-    ({ state, missedChanges, isHindered }) => state === 'online' && missedChanges === 0 && !isHindered,
-  );
-  return {
-    pool,
-    set,
-    size,
-    parity,
-    readQuorum: data,
-    writeQuorum,
-    online,
-    healing: bySlot.filter(({ state }) => state === 'healing').length,
+    health: parts.waitingFor !== undefined ? 'no-reads' : health === 'healthy' && hasWarning ? 'degraded' : health,
     readFailuresLeft,
     writeFailuresLeft,
-    health: readFailuresLeft < 0 ? 'no-reads' : writeFailuresLeft < 0 ? 'no-writes' : isWhole ? 'healthy' : 'degraded',
-    drives: bySlot,
+    isOutOfSpace,
+    rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
+    rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),
+    ...(isCluster && { maintenance: nodes.flatMap((node) => (node.isOnline ? stopVerdict(facts, node.name) : [])) }),
   };
 }
 
-/** True if the drive responds, even if it has other problems. */
-function isOnline({ isReadable, isWritable, state }: DriveView): boolean {
-  return isReadable || isWritable || state === 'healing' || state === 'full';
+type SetParts = Pick<SetView, 'pool' | 'set' | 'size' | 'parity' | 'drives' | 'isRetired'>;
+
+/** Computes an erasure set's quorums and health. Empty slots are filled with offline drives. */
+export function setView({ drives: given, ...parts }: SetParts, nodes: readonly NodeFacts[] = []): SetView {
+  const drives = Array.from(
+    { length: parts.size },
+    (_, slot) => given.find((drive) => drive.slot === slot) ?? absentDrive(parts.pool, parts.set, slot),
+  );
+  const tolerance = setTolerance(setFacts({ ...parts, drives }), nodes);
+  const hasWarning = tolerance.health === 'healthy' && drives.some(({ state }) => state !== 'online');
+  return { ...parts, ...tolerance, ...(hasWarning && { health: 'degraded' }), drives };
+}
+
+/** MinIO does not report missed writes, and a node of mts says so if it could not read its heal journal in time. */
+function nodeFacts({ endpoint, state, network, mts }: WireServer, servers: readonly WireServer[]): NodeFacts {
+  const others = servers.flatMap((other) => (other.endpoint === endpoint ? [] : other.endpoint));
+  const lacksJournal = mts?.journal === undefined || mts.reason !== undefined;
+  const lacksConnections = others.some((other) => network?.[other] === undefined);
+  return {
+    name: endpoint,
+    isOnline: state === 'online' && mts?.stopping !== true,
+    unreachableNodes: others.filter((other) => (network?.[other] ?? 'online') !== 'online'),
+    unusedDrives: mts?.unusedDrives,
+    unreported: lacksJournal ? 'missed writes' : lacksConnections ? 'connections' : undefined,
+  };
 }
 
 function absentDrive(pool: number, set: number, slot: number): DriveView {
@@ -193,7 +199,20 @@ const SLOW_NODE_MS = 100;
 /** Object lock, lifecycle rules and temporary credentials depend on the clocks. */
 const SKEWED_CLOCK_MS = 60_000;
 
-function nodeView(server: WireServer, drives: readonly DriveView[]): NodeView {
+/** The online nodes that an online node cannot reach. */
+function brokenLinks(endpoint: string, nodes: readonly NodeFacts[]): string | undefined {
+  const own = nodes.find((node) => node.name === endpoint && node.isOnline);
+  const lost = nodes.flatMap((node) =>
+    node.isOnline && own?.unreachableNodes?.includes(node.name) === true ? node.name : [],
+  );
+  return lost.length === 0
+    ? undefined
+    : `cannot reach ${lost.join(', ')}: check the network and firewalls between them`;
+}
+
+function nodeView(server: WireServer, drives: readonly DriveView[], nodes: readonly NodeFacts[]): NodeView {
+  const fault =
+    server.mts?.reason ?? (server.mts?.stopping === true ? 'it is stopping' : brokenLinks(server.endpoint, nodes));
   const roundTripMs = (server.mts?.roundTrip ?? 0) / 1e6;
   const slowness =
     roundTripMs < SLOW_NODE_MS
@@ -210,11 +229,11 @@ function nodeView(server: WireServer, drives: readonly DriveView[]): NodeView {
   return {
     endpoint: server.endpoint,
     state: server.state === 'online' || server.state === 'initializing' ? server.state : 'offline',
-    reason: server.mts?.reason ?? skew ?? slowness,
+    reason: fault ?? skew ?? slowness,
     version: server.version ?? '',
     uptimeMs: (server.uptime ?? 0) * 1000,
     clockOffsetMs,
-    ...(skew !== undefined && server.mts?.reason === undefined && { isClockSkewed: true }),
+    ...(skew !== undefined && fault === undefined && { isClockSkewed: true }),
     drivesOnline: own.filter(isOnline).length,
     drivesTotal: own.length,
     pools: server.poolNumbers ?? (server.poolNumber === undefined ? [] : [server.poolNumber]),

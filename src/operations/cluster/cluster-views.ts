@@ -1,5 +1,6 @@
 /** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
 import type { ServerInfo, UnreadableObject } from '../../client/admin/types.js';
+import type { Health, SetTolerance, StopVerdict, WriteRefusal } from '../../health/index.js';
 
 export type DriveState =
   | 'online'
@@ -44,6 +45,8 @@ export interface DriveView {
   readonly state: DriveState;
   /** The drive accepts writes. */
   readonly isWritable: boolean;
+  /** Why it does not, although it is online. */
+  readonly refusesWrites?: WriteRefusal;
   /** The drive is online and has the data it should have. */
   readonly isReadable: boolean;
   readonly remark: string;
@@ -54,26 +57,22 @@ export interface DriveView {
   readonly freeBytes: number | undefined;
   /** Writes missed while offline and not yet healed. */
   readonly missedChanges: number;
+  /** The estimated time until those are healed. */
+  readonly catchUpMs?: number;
   /** Mean over roughly the last minute. */
   readonly latencyMs: number | undefined;
   readonly healing: DriveHealing | undefined;
 }
 
-export type SetHealth = 'healthy' | 'degraded' | 'no-writes' | 'no-reads';
+export type SetHealth = Health;
 
-export interface SetView {
+export interface SetView extends SetTolerance {
   readonly pool: number;
   readonly set: number;
   readonly size: number;
   readonly parity: number;
-  readonly readQuorum: number;
-  readonly writeQuorum: number;
-  readonly online: number;
-  readonly healing: number;
-  /** Further drive failures that reads or writes can tolerate; negative if they already fail. */
-  readonly readFailuresLeft: number;
-  readonly writeFailuresLeft: number;
-  readonly health: SetHealth;
+  /** Its pool is decommissioned, so no request needs its drives. */
+  readonly isRetired?: true;
   /** By slot. */
   readonly drives: readonly DriveView[];
 }
@@ -104,6 +103,11 @@ export interface ClusterState {
   readonly drivesOnline: number;
   readonly drivesOffline: number;
   readonly health: SetHealth;
+  /** Of the worst set that requests depend on. */
+  readonly readFailuresLeft: number;
+  readonly writeFailuresLeft: number;
+  /** Whether each online node can be stopped. Absent without several nodes. */
+  readonly maintenance?: readonly StopVerdict[];
   readonly parity: number;
   readonly buckets: number | undefined;
   readonly objects: number | undefined;

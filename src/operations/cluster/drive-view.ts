@@ -1,5 +1,6 @@
 /** Classifies a drive from what the admin API reports of it. */
 import type { WireDrive, WireHealInfo } from '../../client/admin/types.js';
+import { exhausted, type WriteRefusal } from '../../health/index.js';
 import type { DriveHealing, DriveState, DriveView } from './cluster-views.js';
 
 /** A drive is slow if its latency exceeds both this multiple of the median of its set, and this minimum. */
@@ -26,17 +27,22 @@ function latencyOf({ metrics, mts }: WireDrive): number | undefined {
   return count === 0 ? undefined : calls.reduce((total, call) => total + (call.acc_time_ns ?? 0), 0) / count / 1e6;
 }
 
-/** As in MinIO, a drive with less than 1% free space accepts no more data. */
-const FULL_FRACTION = 0.99;
+interface DriveContext {
+  readonly node: string;
+  readonly slowAtMs: number;
+  readonly missedChanges: number;
+  /** The deployment has several pools. */
+  readonly hasPools: boolean;
+  readonly nowMs: number;
+}
 
 export function driveView(
   drive: WireDrive,
-  node: string,
-  slowAtMs: number,
-  missedChanges: number,
-  nowMs: number,
+  { node, slowAtMs, missedChanges, hasPools, nowMs }: DriveContext,
 ): DriveView {
   const latencyMs = latencyOf(drive);
+  const isOnline = drive.state === 'ok';
+  const refusesWrites = isOnline ? refusalOf(drive, hasPools) : undefined;
   const state = stateOf(drive, latencyMs !== undefined && latencyMs > slowAtMs);
   return {
     endpoint: drive.endpoint,
@@ -46,17 +52,14 @@ export function driveView(
     set: drive.set_index,
     slot: drive.disk_index,
     state,
-    isWritable:
-      ['online', 'healing', 'slow', 'misplaced', 'denied'].includes(state) &&
-      (state !== 'misplaced' || drive.state === 'ok'),
-    isReadable:
-      // A drive whose heal is blocked still lacks data.
-      drive.healing !== true &&
-      (['online', 'slow', 'full', 'read-only', 'denied'].includes(state) ||
-        (state === 'misplaced' && drive.state === 'ok')),
-    remark: drive.mts?.remark ?? remarkOn(drive, state, missedChanges),
+    isWritable: isOnline && refusesWrites === undefined,
+    ...(refusesWrites !== undefined && { refusesWrites }),
+    // A drive whose heal is blocked still lacks data.
+    isReadable: isOnline && drive.healing !== true,
+    remark: remarkOn(drive, state, missedChanges),
     isHindered: drive.mts?.trouble !== undefined,
     missedChanges,
+    ...(missedChanges > 0 && drive.mts?.catchUp !== undefined && { catchUpMs: drive.mts.catchUp / 1e6 }),
     totalBytes: drive.totalspace,
     usedBytes: drive.usedspace,
     freeBytes: drive.availspace,
@@ -66,14 +69,37 @@ export function driveView(
   };
 }
 
-/** The fallback if the server sends no remark. */
+function refusalOf(drive: WireDrive, hasPools: boolean): WriteRefusal | undefined {
+  const { mts } = drive;
+  if (mts?.readOnly === true) return 'read-only';
+  if (mts?.denied === true) return 'denied';
+  const isFull =
+    mts?.full === true || mts?.trouble === 'full' || lacking(drive, hasPools || mts === undefined) !== undefined;
+  return isFull ? 'full' : undefined;
+}
+
+function lacking(drive: WireDrive, keepsReserve: boolean): ReturnType<typeof exhausted> {
+  const { usedspace: usedBytes = 0, availspace: freeBytes = 0 } = drive;
+  const { used_inodes: usedInodes = 0, free_inodes: freeInodes = 0 } = drive;
+  return exhausted({ usedBytes, freeBytes, usedInodes, freeInodes }, keepsReserve);
+}
+
+/** A fault comes before missed writes, which cannot be healed until it is fixed. */
 function remarkOn(drive: WireDrive, state: DriveState, missedChanges: number): string {
-  if (state === 'full' && lacksInodes(drive))
+  if (state === 'read-only')
+    return 'the file system is read-only: check the kernel log for I/O errors, then remount it read-write or replace the drive';
+  if (drive.mts?.remark !== undefined && (state !== 'denied' || drive.mts.trouble !== undefined))
+    return drive.mts.remark;
+  if (state === 'denied') return "the server may not write to .minio.sys: give the drive's files to the server's user";
+  if (state === 'full' && lacking(drive, true) === 'inodes')
     return (
       'the file system has free space but no free inodes: delete files, or replace it with a file system that ' +
       'has more inodes'
     );
-  if (missedChanges > 0) return `missed ${missedChanges} write${missedChanges === 1 ? '' : 's'}; healing is pending`;
+  if (missedChanges > 0) {
+    const outlook = state === 'full' ? 'free some space so that they can be healed' : 'healing is pending';
+    return `missed ${missedChanges} write${missedChanges === 1 ? '' : 's'}; ${outlook}`;
+  }
   if (drive.state !== 'ok') return drive.state === state ? '' : drive.state;
   return state === 'misplaced'
     ? 'served from its current position; MinIO requires the drive to be in its original position'
@@ -84,27 +110,18 @@ function stateOf(drive: WireDrive, isSlow: boolean): DriveState {
   const { state, mts } = drive;
   if (state !== 'ok') {
     const condition = mts?.condition;
-    if (condition === 'foreign' || condition === 'doubled') return condition;
+    if (condition === 'foreign' || condition === 'doubled' || condition === 'misplaced') return condition;
     if (state === 'unformatted' || state === 'offline' || state === 'faulty' || state === 'corrupt') return state;
     // MinIO's term for a drive whose identity belongs to another slot.
     if (state.includes('inconsistent')) return 'misplaced';
     return state === 'missing' || state === 'permission-denied' || state === 'root-mount' ? 'offline' : 'unknown';
   }
-  if (mts?.trouble === 'denied') return 'denied';
-  if (drive.healing === true) return mts?.trouble === 'full' ? 'full' : 'healing';
   if (mts?.readOnly === true) return 'read-only';
-  if (mts?.full === true || isAlmostFull(drive) || lacksInodes(drive)) return 'full';
+  if (mts?.trouble === 'denied' || mts?.denied === true) return 'denied';
+  if (drive.healing === true) return mts?.trouble === 'full' ? 'full' : 'healing';
+  if (mts?.full === true || lacking(drive, true) !== undefined) return 'full';
   if (mts?.misplaced === true) return 'misplaced';
   return isSlow ? 'slow' : 'online';
-}
-
-function isAlmostFull({ totalspace = 0, availspace = 0, usedspace = 0 }: WireDrive): boolean {
-  return usedspace + availspace > 0 && totalspace > 0 && usedspace / (usedspace + availspace) >= FULL_FRACTION;
-}
-
-/** File systems without a fixed inode count report zero. */
-function lacksInodes({ used_inodes: used = 0, free_inodes: free = 0 }: WireDrive): boolean {
-  return used > 0 && used / (used + free) >= FULL_FRACTION;
 }
 
 function healingOf(info: WireHealInfo | undefined, nowMs: number): DriveHealing {
@@ -137,6 +154,10 @@ function healingOf(info: WireHealInfo | undefined, nowMs: number): DriveHealing 
     bytesTotal,
     bytesPerSecond,
     remainingMs: known === undefined || known === 0 ? undefined : (elapsedMs * (1 - known)) / known,
+    ...(info?.mts !== undefined && {
+      percent: info.mts.percent,
+      remainingMs: info.mts.remaining === undefined ? undefined : info.mts.remaining / 1e6,
+    }),
     current: [info?.current_bucket, info?.current_object].filter((name) => name !== undefined && name !== '').join('/'),
   };
 }

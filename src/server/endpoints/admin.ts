@@ -121,7 +121,16 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     freeze: () => gate.shut(),
     unfreeze: () => gate.open(),
   };
-  if (cluster !== undefined) serveAdmin({ service: cluster.service, report, control: service, sequences, tracer, log });
+  if (cluster !== undefined)
+    serveAdmin({
+      service: cluster.service,
+      report,
+      control: service,
+      onLeaving: () => health.leave(),
+      sequences,
+      tracer,
+      log,
+    });
   const nodes =
     cluster === undefined
       ? soleNode(endpoint, report)

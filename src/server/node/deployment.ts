@@ -23,6 +23,8 @@ export interface DeploymentSettings {
   readonly reducedClass?: string | undefined;
   /** MINIO_CI_CD: allows drives on the root device, wherever the other drives are. */
   readonly allowRootDrive: boolean;
+  /** MINIO_ROOTDRIVE_THRESHOLD_SIZE. */
+  readonly rootThresholdBytes?: number | undefined;
   /** Opens the drives without modifying them and rejects every write. */
   readonly isReadOnly?: boolean | undefined;
   /** Permanently removed pools, as they were last specified. */
@@ -47,7 +49,15 @@ export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleByTimers };
 
 /** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
 export function openNodeDeployment(
-  { standardClass, reducedClass, allowRootDrive, isReadOnly = false, withoutPools, stopped }: DeploymentSettings,
+  {
+    standardClass,
+    reducedClass,
+    allowRootDrive,
+    rootThresholdBytes,
+    isReadOnly = false,
+    withoutPools,
+    stopped,
+  }: DeploymentSettings,
   { layout, drives, peers, onWaiting, ...tools }: DeploymentTools,
 ): Promise<OpenedDeployment> {
   const folders = new NewDirectories();
@@ -56,6 +66,8 @@ export function openNodeDeployment(
     standardClass,
     reducedClass,
     allowRootDrive,
+    // As in MinIO, a single drive can be anywhere.
+    rootThresholdBytes: layout.pools.flatMap((pool) => pool.drives).length > 1 ? rootThresholdBytes : undefined,
     withoutPools,
     isReadOnly,
     layouts: layout.pools,

@@ -28,6 +28,7 @@ import {
   type Environment,
   type OldConfig,
 } from '../settings/index.js';
+import { rootThresholdBytes } from '../settings/root-drive.js';
 
 interface RunOptions {
   /** Drive arguments; MINIO_VOLUMES is used if there are none. */
@@ -133,6 +134,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     standardClass: environment['MINIO_STORAGE_CLASS_STANDARD'],
     reducedClass: environment['MINIO_STORAGE_CLASS_RRS'],
     allowRootDrive: isSwitchedOn(environment['MINIO_CI_CD']),
+    rootThresholdBytes: rootThresholdBytes(environment),
     isReadOnly: options.isReadOnly,
     withoutPools: options.withoutPools,
     log,

@@ -98,6 +98,11 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
     ['MINIO_SHUTDOWN_TIMEOUT', 'time that requests in flight get to finish at shutdown; default 30s'],
     ['MINIO_IDENTITY_TLS_ENABLE', 'set to `on` to authenticate clients with certificates issued by a CA in `CAs`'],
     ['MINIO_CI_CD', 'set to `on` to allow drives on the root file system'],
+    [
+      'MINIO_ROOTDRIVE_THRESHOLD_SIZE',
+      'an empty drive on a file system of at most this size, such as `100GiB`, is taken for a missing mount and not formatted',
+    ],
+    ['MINIO_ROOTDISK_THRESHOLD_SIZE', 'older name of MINIO_ROOTDRIVE_THRESHOLD_SIZE'],
   ),
   ...rows(
     'refused',
@@ -143,8 +148,6 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
     ['MINIO_UPDATE', 'mts does not update itself', { fulfilledBy: 'off' }],
     ['MINIO_UPDATE_MINISIGN_PUBKEY', 'mts does not update itself'],
     ['MINIO_PUBLIC_IPS', 'used only with etcd'],
-    ['MINIO_ROOTDRIVE_THRESHOLD_SIZE', 'use MINIO_CI_CD to allow drives on the root file system'],
-    ['MINIO_ROOTDISK_THRESHOLD_SIZE', 'use MINIO_CI_CD to allow drives on the root file system'],
     ['MINIO_STS_DURATION', 'temporary credentials last for the requested duration, or one hour by default'],
     ...[
       'CONN_USER_TIMEOUT',

@@ -7,12 +7,15 @@ import { outcomeOf } from '../outcomes.js';
 import { DriveHeal, type DriveHealOptions } from './drive-heal.js';
 import { healJob } from './heal-job.js';
 import { Retries } from './retries.js';
+import { countSet, RECOUNT_BELOW, type SetCount } from './set-count.js';
 import { readTracker, statusOf } from './tracker-file.js';
 import type { DriveHealStatus } from './types.js';
 
 export class DriveHeals {
   readonly #trackers = new Map<Drive, HealingTracker>();
   readonly #heals = new Map<Drive, DriveHeal>();
+  /** Replace the scanner's totals while a set has rebuilds. */
+  readonly #counts = new Map<ErasureSet, SetCount>();
   readonly #retries = new Map<ErasureSet, Retries>();
 
   constructor(
@@ -22,13 +25,13 @@ export class DriveHeals {
 
   status(): DriveHealStatus[] {
     const { clock, node, problems } = this.options;
-    return allSets(this.deployment).flatMap(({ drives }) =>
-      drives.flatMap((drive): DriveHealStatus[] => {
+    return allSets(this.deployment).flatMap((set) =>
+      set.drives.flatMap((drive): DriveHealStatus[] => {
         if (drive === undefined) return [];
         const heal = this.#heals.get(drive);
         const tracker = heal?.tracker ?? this.#trackers.get(drive);
         if (tracker === undefined) return [];
-        const status = statusOf(tracker, heal?.failures ?? []);
+        const status = { ...statusOf(tracker, heal?.failures ?? []), ...this.#counts.get(set) };
         const live = { node, task: heal?.record, problem: problems.of(drive)?.reason };
         return [drive.isLocal ? { ...status, job: healJob(status, live, clock.now()) } : status];
       }),
@@ -38,6 +41,7 @@ export class DriveHeals {
   /** Checks all drives of a set and runs the rebuilds that are due; resolves when they have ended. */
   async round(set: ErasureSet, signal: AbortSignal): Promise<void> {
     await this.#readTrackers(set);
+    if (!set.drives.some((drive) => drive?.isLocal === true && set.isHealing(drive))) this.#counts.delete(set);
     const retries = await this.#nextRound(set);
     for (const [slot, drive] of set.drives.entries()) {
       if (signal.aborted) return;
@@ -45,10 +49,17 @@ export class DriveHeals {
         continue;
       const heal = new DriveHeal(this.options, set, slot, drive);
       this.#heals.set(drive, heal);
-      await heal.run(signal);
+      const ended = new AbortController();
+      await Promise.all([heal.run(signal).finally(() => ended.abort()), this.#count(set, ended.signal)]);
       if (this.options.problems.isBlocked(drive)) retries.failed(drive.endpoint);
       else retries.succeeded(drive.endpoint);
     }
+  }
+
+  async #count(set: ErasureSet, signal: AbortSignal): Promise<void> {
+    if (this.#counts.has(set) || this.options.total().objects >= RECOUNT_BELOW) return;
+    const count = await countSet(set, this.options.listBuckets, signal);
+    if (count !== undefined) this.#counts.set(set, count);
   }
 
   /** Blocked rebuilds are retried with backoff, and immediately when the drive's free space changes. */

@@ -53,6 +53,8 @@ export class Journal {
   readonly #retries = new Map<ErasureSet, Retries>();
   /** The number of drives that were not online in the last round. */
   readonly #offline = new Map<ErasureSet, number>();
+  /** The latest round in each set, for the estimate of its end. */
+  readonly #progress = new Map<ErasureSet, { readonly startedMs: number; readonly total: number; healed: number }>();
   #quickRounds = 0;
 
   constructor(private readonly options: JournalOptions) {}
@@ -63,6 +65,7 @@ export class Journal {
       allSets(this.options.deployment).map(async (set) => ({
         poolIndex: set.poolIndex,
         setIndex: set.setIndex,
+        remainingMs: this.#remainingMs(set),
         drives: [...(await this.#pending(set, ({ isLocal }) => isLocal))].map(([slot, { count, isAll }]) => {
           const drive = set.drives[slot];
           return {
@@ -75,6 +78,12 @@ export class Journal {
         }),
       })),
     );
+  }
+
+  #remainingMs(set: ErasureSet): number | undefined {
+    const { startedMs = 0, total = 0, healed = 0 } = this.#progress.get(set) ?? {};
+    if (healed === 0 || healed >= total) return undefined;
+    return Math.round(((performance.now() - startedMs) * (total - healed)) / healed);
   }
 
   /** The pause before the next round. Drives that go or return, and missed writes, are signs of more missed writes. */
@@ -116,6 +125,8 @@ export class Journal {
     this.#retriesOf(set).nextRound(
       set.drives.map((drive) => drive && `${drive.state} ${this.options.problems.of(drive)?.reason ?? ''}`).join(),
     );
+    const total = back.reduce((sum, [slot, { count }]) => sum + (slots.has(slot) ? count : 0), 0);
+    this.#progress.set(set, { startedMs: performance.now(), total, healed: 0 });
     let isMoving = slots.size > 0;
     let brought = 0;
     while (isMoving && !signal.aborted) {
@@ -176,7 +187,11 @@ export class Journal {
       else retries.succeeded(key);
       return count;
     });
-    for await (const count of work) forgotten += count;
+    const progress = this.#progress.get(set);
+    for await (const count of work) {
+      forgotten += count;
+      if (progress !== undefined) progress.healed += count;
+    }
     return { forgotten, isMore };
   }
 

@@ -202,6 +202,8 @@ export interface DataUsage {
 export interface JournalStatus {
   readonly poolIndex: number;
   readonly setIndex: number;
+  /** The estimated time until this server's drives have caught up; set only while they are being healed. */
+  readonly remainingMs?: number | undefined;
   /** Only drives that miss something. */
   readonly drives: readonly {
     readonly slot: number;

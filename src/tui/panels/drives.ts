@@ -1,6 +1,6 @@
 /** Pools, sets and drives: a line or a cell of the map for each drive. */
 import { plural } from '../../base/index.js';
-import { endOf, formatCallTime, formatPercent, formatSize, HEALTH_LABELS } from '../../view/index.js';
+import { distinctNames, endOf, formatCallTime, formatPercent, formatSize, HEALTH_LABELS } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
 import { bar } from '../bars.js';
 import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
@@ -26,6 +26,7 @@ export function drivesPanel(state: State, { width, height }: PanelBox): PanelCon
   const at = lines.findIndex((line) => chosen !== undefined && idsOfLine(line).includes(chosen));
   const first = firstShown(lines.length, at, height - 1);
   const hasFacts = width >= Math.max(WIDE_COLUMNS, DRIVE_FACTS_COLUMNS + pathColumns(state));
+  const nameOf = driveNames(state, width - (hasFacts ? DRIVE_FACTS_COLUMNS : 24));
   return {
     title: listTitle(
       'Drives',
@@ -35,17 +36,27 @@ export function drivesPanel(state: State, { width, height }: PanelBox): PanelCon
     lines:
       lines.length === 0
         ? emptyList(state.filters.drives, 'The server did not report its drives.')
-        : lines.slice(first, first + height - 1).map((line) => driveLine(line, mark, width, hasFacts)),
+        : lines.slice(first, first + height - 1).map((line) => driveLine(line, mark, width, hasFacts, nameOf)),
   };
 }
 
 /** @param mark id of the row that is marked */
-function driveLine(line: DriveLine, mark: string | undefined, width: number, hasFacts: boolean): Line {
+function driveLine(
+  line: DriveLine,
+  mark: string | undefined,
+  width: number,
+  hasFacts: boolean,
+  nameOf: (endpoint: string) => string,
+): Line {
   switch (line.kind) {
     case 'set':
       return marked(setRow(line.group, width), line.group.id === mark, width);
     case 'drive':
-      return marked(driveRow(line.item.drive, width, hasFacts), line.item.id === mark, width);
+      return marked(
+        driveRow(line.item.drive, nameOf(line.item.drive.endpoint), hasFacts),
+        line.item.id === mark,
+        width,
+      );
     case 'cells':
       return fit(
         line.items.flatMap((item) => cell(item.drive, item.id === mark)),
@@ -75,12 +86,11 @@ function setRow({ set }: DriveGroup, width: number): Line {
   ];
 }
 
-function driveRow(drive: DriveView, width: number, hasFacts: boolean): Line {
+function driveRow(drive: DriveView, name: string, hasFacts: boolean): Line {
   const { letter, tone } = DRIVE_MARKS[drive.state];
   const state = span(stateText(drive).padEnd(12), tone);
   const head = [span(`${slotText(drive)} `), span(letter, tone), span(' '), state];
-  if (!hasFacts)
-    return [...head, span(` ${usedText(drive).padStart(4)} `), span(shortDrive(drive.endpoint, width - 24))];
+  if (!hasFacts) return [...head, span(` ${usedText(drive).padStart(4)} `), span(name)];
   return [
     ...head,
     ...usedBar(drive),
@@ -90,7 +100,7 @@ function driveRow(drive: DriveView, width: number, hasFacts: boolean): Line {
       ),
     ),
     span((drive.latencyMs === undefined ? '' : formatCallTime(drive.latencyMs)).padEnd(8), 'dim'),
-    span(shortDrive(drive.endpoint, width - DRIVE_FACTS_COLUMNS)),
+    span(name),
   ];
 }
 
@@ -162,4 +172,13 @@ export function driveDetail(state: State): string {
     ...(latencyMs === undefined ? [] : [`${formatCallTime(latencyMs)} latency`]),
     ...(healing === undefined ? [] : [`${plural(healing.itemsHealed, 'version')} healed`]),
   ].join('; ');
+}
+
+/** Shortens each drive's name to `width` columns, unless two drives would then look the same. */
+export function driveNames({ value: { cluster } }: State, width: number): (endpoint: string) => string {
+  const drives = [...(cluster?.sets ?? []).flatMap((set) => set.drives), ...(cluster?.strays ?? [])];
+  return distinctNames(
+    drives.map(({ endpoint }) => endpoint),
+    (endpoint) => shortDrive(endpoint, width),
+  );
 }

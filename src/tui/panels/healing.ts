@@ -6,7 +6,7 @@ import { bar } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { fit, line, span, type Line } from '../line.js';
 import type { HealJob, State } from '../state.js';
-import { shortDrive } from './drives.js';
+import { driveNames } from './drives.js';
 import type { PanelContent } from './panel.js';
 
 const BAR_COLUMNS = 8;
@@ -24,7 +24,7 @@ export function healingPanel(state: State, { width, height }: PanelBox): PanelCo
   ].join(', ');
   const lines = [
     ...(drives.length === 0 ? [line('No drive is being healed.', 'dim')] : []),
-    ...drives.map((drive) => driveRow(drive, width)),
+    ...drives.map((drive) => driveRow(drive, state, width)),
     ...[...state.heals].reverse().map((job) => jobRow(job, state.nowMs)),
     line(passing, itemsFailed > 0 ? 'warn' : 'plain'),
     line(scannerText(state)),
@@ -39,7 +39,7 @@ export function healingPanel(state: State, { width, height }: PanelBox): PanelCo
   };
 }
 
-function driveRow({ endpoint, healing }: DriveView, width: number): Line {
+function driveRow({ endpoint, healing }: DriveView, state: State, width: number): Line {
   const { percent, bytesPerSecond = 0, remainingMs, itemsFailed = 0 } = healing ?? {};
   const rest = [
     percent === undefined ? 'healing' : `${Math.floor(percent)}%`,
@@ -47,7 +47,7 @@ function driveRow({ endpoint, healing }: DriveView, width: number): Line {
     ...(bytesPerSecond > 0 ? [`${formatTightSize(Math.round(bytesPerSecond))}/s`] : []),
     ...(itemsFailed > 0 ? [`${itemsFailed} failed`] : []),
   ].join(' ');
-  const name = shortDrive(endpoint, Math.max(12, width - BAR_COLUMNS - rest.length - 4));
+  const name = driveNames(state, Math.max(12, width - BAR_COLUMNS - rest.length - 4))(endpoint);
   return [span('H ', 'warn'), span(`${name} `), span(bar((percent ?? 0) / 100, BAR_COLUMNS), 'warn'), span(` ${rest}`)];
 }
 

@@ -16,9 +16,11 @@ export function jobsPanel({ value: { jobs = [] } }: State, { width, height }: Pa
 }
 
 function jobRow({ kind, state, percent, done, failed, rate, etaSeconds, description }: JobSummary): Line {
+  // The healing panel has the estimates of a rebuild, which come from another request.
+  const isRebuild = kind === 'heal' && description.startsWith('drive ');
   const info = [
-    ...(percent === undefined || state === 'completed' ? [] : [`${percent}%`]),
-    ...(etaSeconds === undefined ? [] : [`${formatRemaining(etaSeconds * 1000)} left`]),
+    ...(percent === undefined || isRebuild || state === 'completed' ? [] : [`${percent}%`]),
+    ...(etaSeconds === undefined || isRebuild ? [] : [`${formatRemaining(etaSeconds * 1000)} left`]),
     ...(failed.objects > 0 ? [`${failed.objects} failed`] : []),
     plural(done.objects, 'version'),
     ...(rate.objects > 0 ? [`${Math.ceil(rate.objects)}/s`] : []),

@@ -1,4 +1,4 @@
-import { formatRoughDuration } from '../../view/index.js';
+import { formatRoughDuration, stopText } from '../../view/index.js';
 import type { NodeView } from '../../operations/index.js';
 import { NODE_MARKS } from '../drive-marks.js';
 import type { PanelBox } from '../layout.js';
@@ -54,6 +54,7 @@ export function nodeDetail(state: State): string {
   const node = nodeItems(state).find(({ endpoint }) => endpoint === chosenId('nodes', state));
   if (node === undefined) return '';
   const { clockOffsetMs } = node;
+  const verdict = state.value.cluster?.maintenance?.find((one) => one.node === node.endpoint);
   return [
     `${node.endpoint}: ${node.state}`,
     ...(node.reason === '' ? [] : [node.reason]),
@@ -62,5 +63,6 @@ export function nodeDetail(state: State): string {
       ? []
       : [`clock ${clockOffsetMs < 0 ? '-' : '+'}${(Math.abs(clockOffsetMs) / 1000).toFixed(3)}s`]),
     ...(node.version === '' ? [] : [node.version]),
+    ...(verdict === undefined ? [] : [stopText(verdict)]),
   ].join('; ');
 }

@@ -2,14 +2,9 @@
 import stringWidth from 'string-width';
 import { plural, sanitize } from '../../base/index.js';
 import type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from '../../operations/index.js';
-import {
-  drivesSentence,
-  endOf,
-  formatPercent,
-  HEALTH_LABELS,
-  toleranceSentence,
-  usageSentence,
-} from './cluster-summary.js';
+import { drivesSentence, formatPercent, HEALTH_LABELS, toleranceSentence, usageSentence } from './cluster-summary.js';
+import { distinctNames, endOf } from './drive-names.js';
+import { maintenanceSentences } from './maintenance.js';
 import { formatCallTime, formatRemaining, formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import type { Paint, Palette } from '../output/terminal.js';
@@ -19,8 +14,14 @@ const CLOCK_WARNING_MS = 1000;
 /** From this width on, remarks go on the drive's own line. */
 const WIDE_COLUMNS = 120;
 
+type NameOf = (endpoint: string) => string;
+
 /** Lines of at most `width` columns. */
 export function clusterText(state: ClusterState, width: number, paint: Palette): string {
+  const nameOf = distinctNames(
+    [...state.sets.flatMap(({ drives }) => drives), ...state.strays].map(({ endpoint }) => endpoint),
+    (endpoint) => endOf(endpoint, width >= WIDE_COLUMNS ? 60 : 34),
+  );
   return [
     headLines(state, paint).join('\n'),
     ...(state.warnings ?? []).map((warning) =>
@@ -30,9 +31,12 @@ export function clusterText(state: ClusterState, width: number, paint: Palette):
     ),
     ...(state.unreadable === undefined ? [] : [unreadableLines(state.unreadable, paint).join('\n')]),
     ...(state.nodes.length === 0 ? [] : [nodeLines(state.nodes, width, paint).join('\n')]),
+    ...(state.maintenance === undefined ? [] : [maintenanceLines(state.maintenance, width).join('\n')]),
     ...(state.replication === undefined ? [] : [replicationLines(state.replication, width, paint).join('\n')]),
-    ...state.sets.map((set) => setLines(set, width, paint).join('\n')),
-    ...(state.strays.length === 0 ? [] : [['Unassigned drives', ...driveLines(state.strays, width, paint)].join('\n')]),
+    ...state.sets.map((set) => setLines(set, nameOf, width, paint).join('\n')),
+    ...(state.strays.length === 0
+      ? []
+      : [['Unassigned drives', ...driveLines(state.strays, nameOf, width, paint)].join('\n')]),
   ].join('\n\n');
 }
 
@@ -88,13 +92,20 @@ function nodeLines(nodes: readonly NodeView[], width: number, paint: Palette): s
   return ['Nodes', ...withNotes(columns(rows, width), isWide ? [] : nodes.map(({ reason }) => reason), width)];
 }
 
+function maintenanceLines(verdicts: NonNullable<ClusterState['maintenance']>, width: number): string[] {
+  const lines = maintenanceSentences(verdicts).flatMap((sentence) =>
+    wrap(sentence.split(' '), width - 4, ' ').map((line, index) => cut(`${index === 0 ? '  ' : '    '}${line}`, width)),
+  );
+  return ['Maintenance', ...lines];
+}
+
 function clockText({ clockOffsetMs }: NodeView, paint: Palette): string {
   if (clockOffsetMs === undefined) return '';
   const text = `clock ${clockOffsetMs < 0 ? '-' : '+'}${(Math.abs(clockOffsetMs) / 1000).toFixed(Math.abs(clockOffsetMs) < 100 ? 3 : 1)}s`;
   return Math.abs(clockOffsetMs) >= CLOCK_WARNING_MS ? paint.bad(text) : text;
 }
 
-function setLines(set: SetView, width: number, paint: Palette): string[] {
+function setLines(set: SetView, nameOf: NameOf, width: number, paint: Palette): string[] {
   const { size, parity, online, healing, readQuorum, writeQuorum, readFailuresLeft, writeFailuresLeft } = set;
   const info = [
     `${size - parity}+${parity} drives`,
@@ -105,16 +116,16 @@ function setLines(set: SetView, width: number, paint: Palette): string[] {
   return [
     `Pool ${set.pool + 1}, set ${set.set + 1}: ${healthPaint(set.health, paint)(HEALTH_LABELS[set.health])}`,
     ...wrap(info, width - 2).map((line) => `  ${line}`),
-    ...driveLines(set.drives, width, paint),
+    ...driveLines(set.drives, nameOf, width, paint),
   ];
 }
 
-function driveLines(drives: readonly DriveView[], width: number, paint: Palette): string[] {
+function driveLines(drives: readonly DriveView[], nameOf: NameOf, width: number, paint: Palette): string[] {
   const isWide = width >= WIDE_COLUMNS;
   const rows = drives.map((drive) => [
     dot(drive.state, paint),
     drive.slot < 0 ? '-' : String(drive.slot + 1),
-    endOf(drive.endpoint === '' ? '(none)' : drive.endpoint, isWide ? 60 : 34),
+    drive.endpoint === '' ? '(none)' : nameOf(drive.endpoint),
     statePaint(drive.state, paint)(stateText(drive)),
     drive.totalBytes === undefined
       ? ''

@@ -10,14 +10,14 @@ export function drivesSentence({ drivesOnline, drivesOffline }: ClusterState): s
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function toleranceSentence({ sets, health, waitingFor, isOutOfSpace }: ClusterState): string {
+export function toleranceSentence(state: ClusterState): string {
+  const { sets, health, waitingFor, isOutOfSpace, readFailuresLeft: reads, writeFailuresLeft: writes } = state;
   if (waitingFor !== undefined) {
     const more = waitingFor.length > 2 ? ` and ${waitingFor.length - 2} more` : '';
     return `Not started: waiting for ${waitingFor.slice(0, 2).join(', ') || 'usable drives'}${more}.`;
   }
   if (sets.length === 0) return 'The server did not report its erasure set layout.';
-  const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
-  const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
+  const isRefusing = sets.some(({ drives }) => drives.some(({ refusesWrites }) => refusesWrites !== undefined));
   if (health === 'no-reads')
     return (
       `Below read quorum: some objects cannot be read until ${plural(-reads, 'more drive')} ` +
@@ -28,7 +28,7 @@ export function toleranceSentence({ sets, health, waitingFor, isOutOfSpace }: Cl
   if (health === 'no-writes')
     return (
       `Below write quorum: writes fail until ${plural(-writes, 'more drive')} ${-writes === 1 ? 'is' : 'are'} ` +
-      `back online. Reads tolerate ${plural(reads, 'more drive failure')}.`
+      `${isRefusing ? 'writable again' : 'back online'}. Reads tolerate ${plural(reads, 'more drive failure')}.`
     );
   return `Writes tolerate ${plural(writes, 'more drive failure')}, reads ${reads}.`;
 }
@@ -66,9 +66,3 @@ export const HEALTH_LABELS: Readonly<Record<SetHealth, string>> = {
   'no-writes': 'below write quorum',
   'no-reads': 'below read quorum',
 };
-
-/** Truncates the start of a text whose end is the distinctive part, as that of a drive's path: `…/export1`. */
-export function endOf(text: string, width: number): string {
-  const characters = [...text];
-  return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
-}

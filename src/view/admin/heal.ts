@@ -269,7 +269,14 @@ export function backgroundHealText(
 ): string {
   const all = state.sets.flatMap((set) => set.drives);
   const drives = all.filter((drive) => drive.state === 'healing');
-  const hindered = all.filter(({ isHindered }) => isHindered).map(({ remark }) => `${paint.bad('!')} ${remark}`);
+  const faults = unhealableDrives(state).map(
+    ({ endpoint, state: word, remark }) =>
+      `${paint.bad('!')} ${remark.includes(endpoint) ? remark : `drive ${endpoint} is ${word}${remark === '' ? '' : `: ${remark}`}`}`,
+  );
+  const behind = all
+    .filter((drive) => drive.missedChanges > 0 && drive.state !== 'healing' && !isUnhealable(drive))
+    .map(({ endpoint, missedChanges }) => `Healing ${plural(missedChanges, 'missed write')} on ${endpoint}`);
+  const pending = [...behind, ...(faults.length > 0 ? ['Healing waits until these are fixed:'] : []), ...faults];
   const done =
     background.itemsHealed === 0
       ? []
@@ -278,15 +285,22 @@ export function backgroundHealText(
             `${formatSize(background.bytesHealed)}`,
         ];
   if (drives.length === 0)
-    return [...(hindered.length > 0 ? hindered : ['No active healing is detected for new drives.']), ...done].join(
-      '\n',
-    );
+    return [...(pending.length > 0 ? pending : ['No active healing is detected for new drives.']), ...done].join('\n');
   return [
     `Healing ${plural(drives.length, 'drive')}:`,
     ...drives.map((drive) => driveBlock(drive, paint)),
-    ...hindered,
+    ...pending,
     ...done,
   ].join('\n');
+}
+
+const isUnhealable = ({ isHindered, isWritable, isReadable, missedChanges, state }: DriveView): boolean =>
+  isHindered || (!isWritable && (state !== 'full' || !isReadable || missedChanges > 0));
+
+/** The drives that healing cannot reach or write to. A full drive counts only if it lacks something. */
+export function unhealableDrives({ sets, strays }: ClusterState): DriveView[] {
+  const drives = [...sets.flatMap((set) => (set.isRetired === true ? [] : set.drives)), ...strays];
+  return drives.filter((drive) => drive.endpoint !== '' && isUnhealable(drive));
 }
 
 function driveBlock({ endpoint, pool, set, healing }: DriveView, paint: Palette): string {

@@ -68,7 +68,7 @@ describe('drives without any format', () => {
     expect(() => plan([unformatted, unformatted, bare, unformatted])).toThrow('/d3 is on the root device');
     expect(plan([unformatted, unformatted, bare, unformatted], 4, true).kind).toBe('format-new');
     expect(plan([bare, bare, bare, bare]).kind).toBe('format-new');
-    expect(plan([unformatted, unformatted, bare, bare], 2).kind).toBe('format-new');
+    expect(() => plan([unformatted, unformatted, bare, bare], 2)).toThrow('/d3 is on the root device');
   });
 });
 
@@ -261,4 +261,49 @@ describe('any combination of drives', () => {
       { numRuns: 3000 },
     );
   });
+});
+
+describe('a missing mount', () => {
+  const pool = format(2, 4);
+  const toFormat = (answers: FormatResponse[]): number[] =>
+    started(answers, 4, true).drives.flatMap(({ isToFormat }, index) => (isToFormat ? index : []));
+  const second = (...answers: FormatResponse[]): FormatResponse[] => [
+    ...[0, 1, 2, 3].map((index) => member(pool, index)),
+    ...answers,
+  ];
+
+  it('is not formatted unless half of its set is in place, and the remark names the command', () => {
+    const emptySet = second(unformatted, unformatted, unformatted, unformatted);
+    expect(toFormat(emptySet)).toEqual([]);
+    expect(started(emptySet, 4).drives[4]?.remark).toContain(
+      '`mts format rebuild /d5 /d6 /d7 /d8 --from /d1 --slot 1/2/1 --slot 1/2/2 --slot 1/2/3 --slot 1/2/4`',
+    );
+    expect(toFormat(second(member(pool, 4), unformatted, unformatted, unformatted))).toEqual([]);
+    expect(toFormat(second(offline, offline, missing, unformatted))).toEqual([]);
+    expect(toFormat(second(member(pool, 4), member(pool, 5), unformatted, unformatted))).toEqual([6, 7]);
+  });
+
+  it('is not assumed for a set that the first formatting did not reach', () => {
+    const first = [0, 1, 2, 3].map((index) => member(pool, index, { isEmpty: true }));
+    expect(toFormat([...first, unformatted, unformatted, unformatted, unformatted])).toEqual([4, 5, 6, 7]);
+  });
+
+  it('is recognized by the root drive threshold, in a new pool and in an existing one', () => {
+    const sized = (totalBytes: number): FormatResponse => ({ ...unformatted, totalBytes }) as FormatResponse;
+    const layout = { commandLine: '/d{1...2}', drives: ['/d1', '/d2'], setSize: 2 };
+    const options = { allowRootDrive: false, rootThresholdBytes: 1000 };
+    expect(planPool(layout, [sized(1001), sized(1001)], options).kind).toBe('format-new');
+    expect(() => planPool(layout, [sized(1001), sized(1000)], options)).toThrow(/d2 .*ROOTDRIVE_THRESHOLD/);
+    expect(planPool(layout, [member(format(1, 2), 0), sized(1000)], options)).toMatchObject({
+      drives: [{ condition: 'ok' }, { isToFormat: false }],
+    });
+  });
+});
+
+it('calls a drive of another pool misplaced, and does not advise wiping it', () => {
+  const [own, other] = [format(1, 4), { ...format(1, 4, 'x'), deploymentId: id('dep') }];
+  const [, drive] = started([member(own, 0), member(other, 1), member(own, 2), member(own, 3)]).drives;
+  expect(drive).toMatchObject({ condition: 'misplaced', isToFormat: false });
+  expect(drive?.remark).not.toMatch(/wipe|erase/);
+  expect(() => plan([member(own, 0), member(own, 1), member(other, 2), member(other, 3)])).toThrow('different pools');
 });

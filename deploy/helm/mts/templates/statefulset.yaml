@@ -4,6 +4,7 @@
 {{- $scheme := include "mts.scheme" . | upper }}
 {{- $secret := required "set existingSecret to a Secret with the keys rootUser and rootPassword" .Values.existingSecret }}
 {{- $repository := required "set image.repository to your build of deploy/Dockerfile" .Values.image.repository }}
+{{- $maintenanceWait := ternary (int64 .Values.maintenanceWaitSeconds) 0 (gt $nodes 1) }}
 {{- $persistence := .Values.persistence }}
 {{- if and $persistence.existingClaim (gt (mul $nodes (len $suffixes)) 1) }}
 {{- fail "persistence.existingClaim is for one node with one drive; a cluster finds its claims by name" }}
@@ -30,7 +31,8 @@ spec:
       # A Service named minio would add variables such as MINIO_PORT, which the server reports as unknown.
       enableServiceLinks: false
       # Covers 30 s for requests in flight (MINIO_SHUTDOWN_TIMEOUT) and the cleanup of completed writes.
-      terminationGracePeriodSeconds: 60
+      # The preStop hook's wait comes before that.
+      terminationGracePeriodSeconds: {{ add 60 $maintenanceWait }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets:
@@ -103,6 +105,29 @@ spec:
             periodSeconds: 20
             timeoutSeconds: 10
             failureThreshold: 6
+            # A node that hangs is replaced without the wait for maintenance.
+            terminationGracePeriodSeconds: 60
+          {{- if $maintenanceWait }}
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    # Keeps the node running until the others can serve without it, as `mts ready --maintenance` does.
+                    end=$(($(date +%s) + {{ $maintenanceWait }}))
+                    while [ "$(date +%s)" -lt "$end" ]; do
+                      response=$(curl -skI --noproxy '*' --max-time 30 '{{ lower $scheme }}://127.0.0.1:9000/minio/health/cluster?maintenance=true')
+                      case "$response" in
+                        *'Obstacles: layout'*) break ;;
+                        'HTTP/1.1 412'*) sleep 2 ;;
+                        *) break ;;
+                      esac
+                    done
+                    # Pods that are deleted together all get their response before the first one stops.
+                    sleep 5
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false

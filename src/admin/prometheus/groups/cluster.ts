@@ -1,7 +1,8 @@
 /** The cluster as a whole: nodes, drives, capacity, quorum, parity and the KMS. */
-import { allSets, readQuorum, writeQuorum, type ErasureSet } from '../../../cluster/index.js';
+import { allSets, type ErasureSet } from '../../../cluster/index.js';
 import type { DriveSpace, NodeReport } from '../../node-report.js';
-import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_LABEL, perNode, sum, type Scrape } from '../group.js';
+import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_LABEL, perNode, sum } from '../group.js';
+import { HEALTH_METRICS } from './health.js';
 
 const nodes = metricGroup(async (scrape) => [await scrape.cluster()])({
   v2: { endpoints: ['cluster', 'node'], prefix: 'minio_cluster_', labels: CLUSTER_LABEL },
@@ -53,63 +54,6 @@ const storage = metricGroup(async (scrape): Promise<Storage[]> => [
   ],
 });
 
-interface SetHealth {
-  readonly set: ErasureSet;
-  readonly online: number;
-  readonly healing: number;
-  readonly read: number;
-  readonly write: number;
-}
-
-const healthOfSets = ({ context }: Scrape): SetHealth[] =>
-  allSets(context.deployment).map((set) => {
-    const online = set.drives.flatMap((drive) => (drive?.state === 'online' ? [drive] : []));
-    const data = set.size - set.defaultParity;
-    return {
-      set,
-      online: online.length,
-      healing: online.filter((drive) => set.isHealing(drive)).length,
-      read: readQuorum(data),
-      write: writeQuorum(data, set.defaultParity),
-    };
-  });
-
-const isWritable = ({ online, write }: SetHealth): boolean => online >= write;
-
-const erasureSets = metricGroup(healthOfSets)({
-  v2: {
-    endpoints: ['cluster'],
-    prefix: 'minio_cluster_health_erasure_set_',
-    labels: { ...CLUSTER_LABEL, pool: ({ set }) => set.poolIndex, set: ({ set }) => set.setIndex },
-  },
-  v3: {
-    path: '/cluster/erasure-set',
-    labels: { pool_id: ({ set }) => set.poolIndex, set_id: ({ set }) => set.setIndex },
-  },
-  metrics: [
-    gauge({ v2: 'status', v3: 'health' }, '1 if the set has write quorum', isWritable),
-    gauge({ v2: 'online_drives', v3: 'online_drives_count' }, 'Online drives in the set', (s) => s.online),
-    gauge({ v2: 'healing_drives', v3: 'healing_drives_count' }, 'Healing drives in the set', (s) => s.healing),
-    gauge('read_quorum', 'Read quorum of the set', (s) => s.read),
-    gauge('write_quorum', 'Write quorum of the set', (s) => s.write),
-    gauge({ v3: 'read_health' }, '1 if the set has read quorum', (s) => s.online >= s.read),
-    gauge({ v3: 'write_health' }, '1 if the set has write quorum', isWritable),
-    gauge({ v3: 'read_tolerance' }, 'Further drive failures that reads tolerate', (s) => s.online - s.healing - s.read),
-    gauge({ v3: 'write_tolerance' }, 'Further drive failures that writes tolerate', (s) => s.online - s.write),
-  ],
-});
-
-const quorum = metricGroup((scrape) => [healthOfSets(scrape)])({
-  v2: { endpoints: ['cluster'], prefix: 'minio_cluster_', labels: CLUSTER_LABEL },
-  v3: { path: '/cluster/erasure-set', labels: {} },
-  metrics: [
-    gauge({ v2: 'health_status', v3: 'overall_health' }, '1 if every set has write quorum', (s) => s.every(isWritable)),
-    gauge({ v2: 'write_quorum', v3: 'overall_write_quorum' }, 'Write quorum of the largest set', (sets) =>
-      Math.max(...sets.map(({ write }) => write)),
-    ),
-  ],
-});
-
 const parity = metricGroup(({ context }) => allSets(context.deployment).slice(0, 1))({
   v2: { endpoints: ['cluster', 'node'], prefix: 'minio_node_storage_class_', labels: CLUSTER_LABEL },
   v3: { path: '/cluster/config', labels: {} },
@@ -153,4 +97,4 @@ const kmsRequests = metricGroup(perNode((node) => (node.kms === undefined ? [] :
   ],
 });
 
-export const CLUSTER_METRICS = [nodes, storage, erasureSets, quorum, parity, identitySync, kmsStatus, kmsRequests];
+export const CLUSTER_METRICS = [nodes, storage, ...HEALTH_METRICS, parity, identitySync, kmsStatus, kmsRequests];

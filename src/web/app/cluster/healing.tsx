@@ -57,20 +57,14 @@ export function Healing({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX
 
 function HealingDrive({ drive }: { readonly drive: DriveView }): JSX.Element {
   const { healing, endpoint } = drive;
-  const {
-    percent = 0,
-    itemsHealed = 0,
-    itemsFailed = 0,
-    bytesPerSecond = 0,
-    remainingMs,
-    current = '',
-  } = healing ?? {};
+  const { percent, itemsHealed = 0, itemsFailed = 0, bytesPerSecond = 0, remainingMs, current = '' } = healing ?? {};
   return (
     <div class="healing-drive">
       <p>
-        <b class="code">{endpoint}</b> <span class="healed">{Math.floor(percent)} %</span>
+        <b class="code">{endpoint}</b>{' '}
+        <span class="healed">{percent === undefined ? '–' : `${Math.floor(percent)} %`}</span>
       </p>
-      <Meter label={t('Healing progress of {name}', { name: endpoint })} value={percent / 100} tone="good" />
+      <Meter label={t('Healing progress of {name}', { name: endpoint })} value={(percent ?? 0) / 100} tone="good" />
       <p class="hint">
         {t('{count|version|versions} healed, {failed} failed', { count: itemsHealed, failed: itemsFailed })}
         {bytesPerSecond > 0 && ` · ${rate(bytesPerSecond)}`}

@@ -9,6 +9,7 @@ import { Meter } from '../ui/meter.js';
 import { Pending, Problem } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { ReplicationLags } from './replication.js';
+import { Maintenance } from './maintenance.js';
 import { healthLabel, toleranceSentence, driveLabels, type ClusterSnapshot } from './state.js';
 
 export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
@@ -31,6 +32,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
         </section>
       )}
       <Nodes nodes={state.nodes} />
+      {state.maintenance !== undefined && <Maintenance verdicts={state.maintenance} />}
       {state.replication !== undefined && <ReplicationLags lags={state.replication} />}
     </>
   );
@@ -130,17 +132,19 @@ function Troubles({ state }: { readonly state: ClusterState }): JSX.Element | nu
 function Trouble({ drive }: { readonly drive: DriveView }): JSX.Element {
   const { state, endpoint, remark, healing, missedChanges } = drive;
   const { name, tone, advice } = driveLabels(state);
+  // The general advice assumes that the server uses or formats the drive. The remark says why it does not.
+  const isExplained = (state === 'misplaced' || state === 'unformatted') && !drive.isWritable && remark !== '';
   return (
     <li class={tone}>
       <Icon name={state === 'healing' ? 'heal' : 'warning'} />
       <div>
         <b>{endpoint === '' ? t('Slot {number}', { number: drive.slot + 1 }) : endpoint}</b>{' '}
         <span class="badge">{name}</span>
-        {advice !== '' && <p>{advice}</p>}
+        {advice !== '' && !isExplained && <p>{advice}</p>}
         {missedChanges > 0 && (
           <p>{t('{count|missed write is|missed writes are} queued for healing.', { count: missedChanges })}</p>
         )}
-        {remark !== '' && missedChanges === 0 && <p class="hint">{remark}</p>}
+        {remark !== '' && (missedChanges === 0 || !drive.isWritable) && <p class="hint">{remark}</p>}
         {healing?.percent !== undefined && (
           <Meter label={t('Healing progress')} value={healing.percent / 100} tone="good" />
         )}

@@ -144,9 +144,8 @@ export function healthLabel(health: SetHealth): { readonly name: string; readonl
 }
 
 /** The failure tolerance of the worst erasure set. */
-export function toleranceSentence({ sets, health, isOutOfSpace }: ClusterState): string {
-  const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
-  const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
+export function toleranceSentence(state: ClusterState): string {
+  const { sets, health, isOutOfSpace, readFailuresLeft: reads, writeFailuresLeft: writes } = state;
   if (sets.length === 0) return '';
   if (health === 'no-reads')
     return t('Some objects are unreadable until {count|more drive is|more drives are} online.', { count: -reads });

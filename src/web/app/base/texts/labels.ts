@@ -145,6 +145,7 @@ export const LABELS = {
   'Log out': '退出登录',
   Logs: '日志',
   'Main menu': '主菜单',
+  Maintenance: '维护',
   'Manual healing': '手动修复',
   Members: '成员',
   Message: '消息',

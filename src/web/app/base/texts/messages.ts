@@ -38,7 +38,9 @@ export const MESSAGES = {
   'BUCKET or BUCKET/KEY; empty for an action on the server.': 'BUCKET 或 BUCKET/KEY；针对服务器的操作请留空。',
   'Buckets whose policy you are not allowed to read are not marked as public.':
     '您无权读取其策略的存储桶不会被标记为公开。',
+  'Can be stopped now.': '现在可以停止。',
   'Cancel this job?': '取消此任务？',
+  'Cannot be stopped now.': '现在不能停止。',
   'Change access to {bucket}?': '更改 {bucket} 的访问权限？',
   'Change the default retention?': '更改默认保留设置？',
   'Change the retention of this version?': '更改该版本的保留设置？',
@@ -177,6 +179,7 @@ export const MESSAGES = {
   'Some objects are unreadable until {count|more drive is|more drives are} online.':
     '还需 {count} 块磁盘上线，部分对象才能读取。',
   'Still counting…': '仍在统计…',
+  'Stop only one server at a time.': '每次只能停止一台服务器。',
   'Stopped.': '已停止。',
   'Suspend versioning?': '暂停版本控制？',
   'The bucket already holds {size}, so all uploads will be rejected.': '存储桶已使用 {size}，因此所有上传都将被拒绝。',

@@ -1,0 +1,27 @@
+/** Translates the views of a cluster into the input of the health model. */
+import type { DriveFacts, SetFacts } from '../../health/index.js';
+import type { DriveView, SetView } from './cluster-views.js';
+
+/** True if the drive responds, even if it has other problems. */
+export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): boolean {
+  return isReadable || isWritable || refusesWrites !== undefined;
+}
+
+function driveFacts(drive: DriveView): DriveFacts {
+  const { endpoint, node, isReadable, refusesWrites, missedChanges, isHindered, healing, catchUpMs } = drive;
+  return {
+    endpoint,
+    node,
+    isOnline: isOnline(drive),
+    isRebuilding: isOnline(drive) && !isReadable,
+    refusesWrites,
+    missedWrites: missedChanges,
+    isHindered,
+    remainingMs: healing === undefined ? catchUpMs : healing.remainingMs,
+  };
+}
+
+export function setFacts(view: Pick<SetView, 'pool' | 'set' | 'parity' | 'drives' | 'isRetired'>): SetFacts {
+  const { pool, set, parity, drives, isRetired } = view;
+  return { pool, set, parity, isRetired, drives: drives.map(driveFacts) };
+}

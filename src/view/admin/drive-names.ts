@@ -1,0 +1,29 @@
+/** Shortens the names of drives so that they can still be told apart. */
+
+/** Truncates the start of a text whose end is the distinctive part, as that of a drive's path: `…/export1`. */
+export function endOf(text: string, width: number): string {
+  const characters = [...text];
+  return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
+}
+
+/**
+ * Returns `shorten` if it keeps the names distinct. Otherwise the result omits the parts of host names and paths that
+ * all names share: `…/mts-0.…/export-1`.
+ */
+export function distinctNames(all: readonly string[], shorten: (name: string) => string): (name: string) => string {
+  const names = [...new Set(all)];
+  const isDistinct = (label: (name: string) => string): boolean => new Set(names.map(label)).size === names.length;
+  if (isDistinct(shorten)) return shorten;
+  // Words and separators alternate. Pools can have names of different forms, which are compared separately.
+  const partsOf = (name: string): string[] => name.split(/([/.:]+)/);
+  const split = names.map(partsOf);
+  const differences = (name: string): string => {
+    const parts = partsOf(name);
+    const alike = split.filter(({ length }) => length === parts.length);
+    const differs = (index: number): boolean => alike.some((other) => other[index] !== parts[index]);
+    if (alike.length < 2) return shorten(name);
+    const isKept = (index: number): boolean => differs(index) || (index % 2 === 1 && differs(index + 1));
+    return parts.map((part, index) => (isKept(index) ? part : index === 0 || isKept(index - 1) ? '…' : '')).join('');
+  };
+  return isDistinct(differences) ? differences : (name) => name;
+}

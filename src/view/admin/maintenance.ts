@@ -1,0 +1,45 @@
+/** Which nodes can be stopped, and the progress of `cluster restart`. */
+import { groupBy } from '../../base/index.js';
+import type { RestartEvent, StopVerdict } from '../../operations/index.js';
+import { formatRemaining } from '../output/short-time.js';
+
+const REASONS_SHOWN = 3;
+
+function reasonsText(reasons: readonly string[]): string {
+  const more = reasons.length - REASONS_SHOWN;
+  return [...reasons.slice(0, REASONS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
+}
+
+/** `can be stopped now`, or why not and for how long. */
+export function stopText({ canStop, obstacles, waitMs }: StopVerdict): string {
+  if (canStop) return 'can be stopped now';
+  const why = reasonsText(obstacles.map(({ reason }) => reason));
+  if (waitMs !== undefined) return `can be stopped in about ${formatRemaining(Math.max(1000, waitMs))}: ${why}`;
+  const kinds = new Set(obstacles.map(({ kind }) => kind));
+  if (kinds.has('layout')) return `cannot be stopped without an outage: ${why}`;
+  if (kinds.has('drive') || kinds.has('node') || kinds.has('link'))
+    return `cannot be stopped until this is fixed: ${why}`;
+  return `${kinds.has('unknown') ? 'may not be safe to stop' : 'cannot be stopped until healing ends'}: ${why}`;
+}
+
+/** One sentence for each group of nodes with the same verdict. */
+export function maintenanceSentences(verdicts: readonly StopVerdict[]): string[] {
+  return [...groupBy(verdicts, stopText)].map(([text, group]) => {
+    const names = group.map(({ node }) => node).join(', ');
+    const subject = group.length === verdicts.length && group.length > 1 ? 'Each node' : names;
+    return `${subject} ${text}${group.length > 1 && group[0]?.canStop === true ? ', one at a time' : ''}.`;
+  });
+}
+
+export function restartEventText(event: RestartEvent): string {
+  switch (event.event) {
+    case 'waiting': {
+      const time = event.waitMs === undefined ? '' : ` about ${formatRemaining(Math.max(1000, event.waitMs))}`;
+      return `${event.node}: waiting${time}: ${reasonsText(event.reasons)}`;
+    }
+    case 'restarting':
+      return `${event.node}: restarting`;
+    case 'restarted':
+      return `${event.node}: back online after ${formatRemaining(event.durationMs)}`;
+  }
+}
