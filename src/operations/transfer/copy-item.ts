@@ -116,7 +116,8 @@ async function openSource(item: CopyItem, isRepeated: boolean, context: Transfer
   const location = { s3: source.s3, bucket: source.bucket, key: source.key, versionId };
   // A directory needs nothing from its object, and may be a bucket.
   if (target.kind === 'local' && isFolderName(target)) return new ObjectSource(location, item, context);
-  const isOneRequest = (sizeBytes ?? 0) <= context.partSizeBytes || context.isMultipartDisabled;
+  const keepsParts = target.kind === 'remote' && /-(?!1$)\d+$/.test(etag);
+  const isOneRequest = ((sizeBytes ?? 0) <= context.partSizeBytes && !keepsParts) || context.isMultipartDisabled;
   const method = isOneRequest && !isOnOneServer(item) ? 'GET' : 'HEAD';
   if (isRepeated || etag === '' || sizeBytes === undefined) return ObjectSource.current(location, method, context);
   const planned = new ObjectSource(location, item, context);
