@@ -58,6 +58,7 @@ export interface Fault {
   readonly isMinor?: boolean;
   /** A round runs each of `cp`, `mv` and `mirror` on every route, instead of one of them in turn. */
   readonly isForEachCommand?: boolean;
+  readonly restartsProxy?: boolean;
   options?(cell: Cell, random: Random): Partial<Options>;
   /** Whether the command has to exit with 0 in spite of the fault. */
   readonly mustSucceed: boolean | ((spec: Case) => boolean);

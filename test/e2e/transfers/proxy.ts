@@ -6,6 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { certificate } from '../../outbound/certificate.js';
+import { reservePort } from '../../ports.js';
 import { agent, bodyOf, pathOf, signed, type Headers } from './s3.js';
 
 export type Kind =
@@ -75,6 +76,8 @@ export class Proxy {
   failure: unknown;
   readonly #sockets = new Set<Socket>();
   readonly #server: http.Server;
+  #port = 0;
+  #isClosed = false;
 
   constructor(
     private readonly upstreamPort: number,
@@ -95,10 +98,19 @@ export class Proxy {
     });
   }
 
-  /** Resolves to the URL. */
-  async listen(): Promise<string> {
-    await once(this.#server.listen(0, '127.0.0.1'), 'listening');
+  /** Resolves to the URL. Only a proxy with a reserved port can restart. */
+  async listen(reservesPort = false): Promise<string> {
+    if (reservesPort) this.#port = await reservePort();
+    await once(this.#server.listen(this.#port, '127.0.0.1'), 'listening');
     return `${this.isTls ? 'https' : 'http'}://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  /** Refuses connections for a time, as a server does that restarts. */
+  async restart(downMs: number): Promise<void> {
+    this.#server.close();
+    this.cutConnections();
+    await sleep(downMs, undefined, { ref: false });
+    if (!this.#isClosed) await once(this.#server.listen(this.#port, '127.0.0.1'), 'listening');
   }
 
   cutConnections(): void {
@@ -106,6 +118,7 @@ export class Proxy {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#server.close();
     this.cutConnections();
   }

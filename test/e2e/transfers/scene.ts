@@ -102,7 +102,10 @@ export class Scene {
       return plan;
     });
     this.proxies.push(proxy);
-    this.#env[`MC_HOST_${alias}`] = (await proxy.listen()).replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`);
+    this.#env[`MC_HOST_${alias}`] = (await proxy.listen(this.spec.fault.restartsProxy)).replace(
+      '//',
+      `//${ACCESS_KEY}:${SECRET_KEY}@`,
+    );
   }
 
   start(args: readonly string[], launch: Partial<Launch> = {}): Cli {

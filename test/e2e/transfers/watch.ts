@@ -22,7 +22,8 @@ export async function followWatch(scene: Scene): Promise<void> {
   const [, , tiny, small, medium] = scene.subjects as [Subject, Subject, Subject, Subject, Subject];
   const steps = [() => create(scene, 'new/deep/created.log'), () => create(scene, 'new/deep/second.log')];
   const more: (() => Promise<unknown>)[] = [];
-  if (source instanceof Directory) more.push(() => writeSlowly(scene, source));
+  if (source instanceof Directory)
+    more.push(...[false, true].map((isPreallocated) => () => writeSlowly(scene, source, isPreallocated)));
   if (spec.isRemoving) more.push(() => change(scene, small, 'delete'));
   if (isOverwriting(spec)) {
     more.push(
@@ -45,19 +46,20 @@ async function create(scene: Scene, name: string): Promise<Subject> {
 }
 
 /** Writes a new file in two steps through one descriptor, as a download or a database dump does. */
-async function writeSlowly(scene: Scene, source: Directory): Promise<void> {
+async function writeSlowly(scene: Scene, source: Directory, isPreallocated: boolean): Promise<void> {
   const content = scene.random.fork('dump').bytes(200_000);
-  const subject = new Subject('dump.sql', Buffer.alloc(0));
+  const subject = new Subject(isPreallocated ? 'image.iso' : 'dump.sql', Buffer.alloc(0));
   const half = content.subarray(0, 70_000);
-  subject.states.push(half);
+  const first = isPreallocated ? Buffer.concat([half], content.length) : half;
+  subject.states.push(first);
   scene.subjects.push(subject);
   const file = fs.openSync(source.argument(subject.source), 'w');
-  await scene.cli.suspended(() => Promise.resolve(fs.writeSync(file, half)));
+  await scene.cli.suspended(() => Promise.resolve(fs.writeSync(file, first)));
   const endMs = performance.now() + WRITER_PAUSE_MS;
   while (performance.now() < endMs && !(await peek(scene))?.has(subject.target)) await sleep(250);
   await sleep(1000);
   subject.states.push(content);
-  await scene.cli.suspended(() => Promise.resolve(fs.writeSync(file, content.subarray(half.length))));
+  await scene.cli.suspended(() => Promise.resolve(fs.writeSync(file, content, half.length, undefined, half.length)));
   fs.closeSync(file);
 }
 

@@ -100,6 +100,27 @@ function duringRead(kind: Change, sizes: Fault['sizes']): Fault {
   };
 }
 
+/** The source is busy, as a log or a status file is: it changes during every attempt to copy it. */
+function continually(kind: Change, sizes: Fault['sizes']): Fault {
+  return {
+    name: `${kind} of the source whenever it is read`,
+    sizes: (operation) => !['server-copy', 'local'].includes(operation.route) && sizes(operation),
+    isForEachCommand: true,
+    options: (cell, random) => ({ ...overwriting!(cell, random), isPartial: false }),
+    mustSucceed: ({ command }) => kind === 'append' && command !== 'mv',
+    arm: (scene) => {
+      let changing: Promise<unknown> = Promise.resolve();
+      scene.rules.push((exchange) => {
+        const subject = scene.subjectOf(exchange);
+        const isData = hasRemoteSource(scene.spec) ? exchange.kind === 'get' : isUpload(exchange);
+        if (!isData || subject === undefined || !subject.latest?.length) return undefined;
+        const next = (): Promise<unknown> => (changing = changing.then(() => change(scene, subject, kind)));
+        return exchange.kind === 'get' ? { beforeResponse: next } : { beforeRequest: next };
+      });
+    },
+  };
+}
+
 /** The source changes when its copy is complete, but before `mv` can know that. */
 function afterCopy(kind: Change, sizes: Fault['sizes']): Fault {
   return {
@@ -145,6 +166,8 @@ export const CHANGE_FAULTS: readonly Fault[] = [
   duringRead('append', when(ofFiles, 'mixed')),
   duringRead('truncate', when(ofFiles, 'medium', 'large')),
   { ...duringRead('delete', when(reads, 'medium')), isMinor: true },
+  { ...continually('append', when(ofFiles, 'mixed', 'large')), largeInCi: ['upload'] },
+  { ...continually('rewrite', when(copies, 'mixed')), isMinor: true },
   afterCopy('rewrite', () => ['mixed']),
   afterCopy('append', when(ofFiles, 'mixed')),
   afterCopy('replace', when(ofFiles, 'mixed')),

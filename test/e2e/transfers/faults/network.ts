@@ -31,11 +31,46 @@ function corruptDownload(layout: Layout, sizes: readonly Size[]): Fault {
     // `cat` has printed the corrupted bytes by the time it can know.
     mustSucceed: copies,
     arm: (scene) => {
+      // A command may discard the response for a whole object, and request ranges instead.
       scene.rules.push(
         (exchange) =>
           exchange.kind === 'get' &&
-          scene.isFirst(exchange.key) && { responseBody: { at: anywhere(scene, exchange), damage: 'flip' } },
+          scene.isFirst(`${exchange.key} ${'range' in exchange.headers}`) && {
+            responseBody: { at: anywhere(scene, exchange), damage: 'flip' },
+          },
       );
+    },
+  };
+}
+
+/** Longer than the retries of a single request. */
+const OUTAGE_MS = 7000;
+
+/** Begins at a request for an object, once the server has responded to another request. */
+function outage(name: string, isRefusing: boolean): Fault {
+  return {
+    name,
+    isMinor: !isRefusing,
+    restartsProxy: isRefusing,
+    sizes: (operation) => usesServer(operation) && operation.command !== 'head' && ['mixed'],
+    options: () => ({ isRecursive: true, isPartial: true }),
+    mustSucceed: true,
+    arm: (scene) => {
+      const proxy = scene.proxies.at(-1)!;
+      let endMs: number | undefined;
+      scene.rules.push((exchange) => {
+        const isReached = proxy.log.some((line) => line.includes(' -> '));
+        const isData = exchange.kind === 'get' || isUpload(exchange) || isCommit(exchange) || isRemoval(exchange);
+        if (endMs === undefined && isReached && isData) {
+          endMs = performance.now() + OUTAGE_MS;
+          if (isRefusing) void proxy.restart(OUTAGE_MS);
+        }
+        return (
+          performance.now() < (endMs ?? 0) && {
+            respond: isRefusing ? 'reset' : errorResponse(503, 'ServiceUnavailable'),
+          }
+        );
+      });
     },
   };
 }
@@ -71,6 +106,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
       scene.rules.push(({ id }) => scene.isFirst(id) && { respond: scene.random.fork(id).pick(TRANSIENT) });
     },
   },
+  outage('the server restarts', true),
+  outage('the server is unavailable for some seconds', false),
   {
     name: 'every request for an object is throttled once',
     sizes: (operation) => copies(operation) && ['upload', 'download'].includes(operation.route) && ['many'],
