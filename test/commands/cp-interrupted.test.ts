@@ -107,6 +107,18 @@ describe('interrupted transfers', () => {
     expect(await uploads()).toBe(0);
   });
 
+  it('a pipe reports a failed part while its input is idle', async () => {
+    const child = h.spawn(['pipe', '--part-size', '5MiB', 'loc/bkt/idle'], {}, 'pipe');
+    const end = ended(child);
+    await until(async () => (await uploads()) === 1, 'the upload to begin');
+    for (const { key, uploadId } of (await h.s3.listUploads('bkt')).entries)
+      await h.s3.abortUpload('bkt', key, uploadId);
+    child.stdin!.on('error', () => {});
+    child.stdin!.write(bytes.subarray(0, 5 * MIB));
+    expect(await end).toMatchObject({ code: 1, stderr: expect.stringContaining('upload') as string });
+    expect(h.sessionLines()).toBe(0);
+  });
+
   it('a pipe stores all or nothing', async () => {
     const whole = h.spawn(['pipe', 'loc/bkt/piped'], {}, 'pipe');
     const wholeEnd = ended(whole);

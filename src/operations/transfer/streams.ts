@@ -11,6 +11,7 @@ import type { ByteRange } from './parts.js';
 import { FileSink } from './sink/file-sink.js';
 import { openTarget } from './sink/local-target.js';
 import { ObjectSink, type ObjectSinkOptions } from './sink/object-sink.js';
+import type { Sink } from './sink/sink.js';
 import { StreamSink, type WriteChunk } from './sink/stream-sink.js';
 import { FileSource } from './source/file-source.js';
 import { ObjectSource } from './source/object-source.js';
@@ -98,15 +99,19 @@ export async function copyFromInput(
   options: ObjectSinkOptions,
   context: TransferContext,
 ): Promise<number> {
+  const sink = await openSink(target, options, context);
   const source = standardInput(context.signal);
-  if (target.kind === 'remote')
-    return (await transfer(source, new ObjectSink(target, options, context), context)).sizeBytes;
-  const path = resolve(target.text);
-  const local = await openTarget(path);
-  const sink = local.kind === 'file' ? new FileSink(local, {}, context) : await StreamSink.open(path, context.signal);
   try {
     return (await transfer(source, sink, context)).sizeBytes;
   } finally {
+    await source.close();
     if (sink instanceof StreamSink) await sink.close();
   }
+}
+
+async function openSink(target: Location, options: ObjectSinkOptions, context: TransferContext): Promise<Sink> {
+  if (target.kind === 'remote') return new ObjectSink(target, options, context);
+  const path = resolve(target.text);
+  const local = await openTarget(path);
+  return local.kind === 'file' ? new FileSink(local, {}, context) : StreamSink.open(path, context.signal);
 }

@@ -24,7 +24,7 @@ export interface BufferedPart {
 export async function* bufferedParts(
   chunks: AsyncIterable<Uint8Array>,
   sizeOf: (partNumber: number) => number,
-): AsyncGenerator<BufferedPart> {
+): AsyncGenerator<BufferedPart, void> {
   const spare: Buffer[] = [];
   let number = 1;
   let memory: Buffer | undefined;

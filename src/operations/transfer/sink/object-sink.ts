@@ -139,10 +139,22 @@ export class ObjectSink implements Sink {
     const mayGrow = isOpenEnded && options.hasFixedParts !== true && !EQUAL_PARTS_ONLY.test(target.s3.alias.url);
     const parts = bufferedParts(reader.chunks(), (number) => bufferedPartSize(number, firstBytes, mayGrow));
     this.#sizeBytes = 0;
-    await forEachParallel(parts, options.bufferCount ?? BUFFER_COUNT_DEFAULT, async ({ number, bytes, release }) => {
-      upload.add(number, await sendBytes(bytes, upload.sender(number), context));
-      this.#sizeBytes += bytes.length;
-      release();
-    });
+    // An idle source must not delay the report of a failed part.
+    let fail: (error: unknown) => void;
+    const failure = new Promise<never>((_, reject) => (fail = reject));
+    failure.catch(() => undefined);
+    const untilFailure = { [Symbol.asyncIterator]: () => ({ next: () => Promise.race([failure, parts.next()]) }) };
+    try {
+      await forEachParallel(untilFailure, options.bufferCount ?? BUFFER_COUNT_DEFAULT, async (part) => {
+        const sending = sendBytes(part.bytes, upload.sender(part.number), context);
+        sending.catch(fail);
+        upload.add(part.number, await sending);
+        this.#sizeBytes += part.bytes.length;
+        part.release();
+      });
+    } finally {
+      // Takes effect when a pending read ends.
+      parts.return().catch(() => undefined);
+    }
   }
 }

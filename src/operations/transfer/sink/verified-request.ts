@@ -1,8 +1,9 @@
 /** Sends an object or a part so that the server cannot store other bytes unnoticed. */
 import { hash } from 'node:crypto';
-import { md5OfEtag, withRetry, type S3, type S3Body, type Written } from '../../../client/index.js';
+import { isS3Error, md5OfEtag, withRetry, type S3, type S3Body, type Written } from '../../../client/index.js';
 import { digestOf } from '../body-digest.js';
 import type { TransferContext } from '../context.js';
+import { Repeatable } from '../errors.js';
 import { partSize } from '../parts.js';
 import type { RangeReader } from '../range-reader.js';
 
@@ -57,5 +58,8 @@ export function sendRange(s3: S3, reader: RangeReader, send: Send, context: Tran
     }
     return { etag: written.etag, checksum: checksum?.element };
   };
-  return withRetry(attempt, context.signal, context.retry);
+  return withRetry(attempt, context.signal, context.retry).catch((error: unknown) => {
+    // The read for the checksum and the read for the body have returned different bytes.
+    throw isS3Error(error, 'BadDigest', 'XAmzContentChecksumMismatch') ? new Repeatable(error.message) : error;
+  });
 }

@@ -1,4 +1,5 @@
 /** The sources that are neither a whole file nor a whole object. */
+import type { Readable } from 'node:stream';
 import { assert } from '../../../base/index.js';
 import { partSize, type ByteRange } from '../parts.js';
 import { collect, type Source } from './source.js';
@@ -14,14 +15,15 @@ const UNCHECKED = {
 } as const;
 
 /** A pipe or a device, which can be read once. */
-export function streamSource(name: string, chunks: AsyncIterable<Uint8Array>): Source {
+export function streamSource(name: string, chunks: Readable): Source {
   let isRead = false;
   const open = (): AsyncIterable<Uint8Array> => {
     assert(!isRead, 'a stream is read once');
     isRead = true;
     return chunks;
   };
-  return { ...UNCHECKED, name, sizeBytes: undefined, open, read: () => collect(open()) };
+  const close = (): Promise<void> => Promise.resolve(void chunks.destroy());
+  return { ...UNCHECKED, name, sizeBytes: undefined, open, read: () => collect(open()), close };
 }
 
 /** The content of a directory entry itself. */
