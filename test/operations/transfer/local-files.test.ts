@@ -88,7 +88,7 @@ describe('the target of a download', () => {
   });
 });
 
-it('a file whose size does not tell its length is refused, not taken as empty', async () => {
+it('a file that states a size of 0 but has content is refused, not taken as empty', async () => {
   const attempt = copy(local('/proc/self/status'), local(path('copy')), contextIn(path('config')));
   await expect(attempt).rejects.toThrow('states a size of 0');
   expect(readdirSync(root)).toEqual([]);
