@@ -172,6 +172,29 @@ export const CHANGE_FAULTS: readonly Fault[] = [
   afterCopy('append', when(ofFiles, 'mixed')),
   afterCopy('replace', when(ofFiles, 'mixed')),
   {
+    name: 'rewrite of the source after it is selected by age',
+    sizes: (operation) => ['mv', 'rm'].includes(operation.command) && hasRemoteSource(operation) && ['mixed'],
+    options: () => ({ isRecursive: true }),
+    mustSucceed: false,
+    arm: (scene) => {
+      scene.flags.push('--older-than', '0s');
+      scene.mayRefuse = true;
+      const rewriteAll = async (): Promise<void> => {
+        // HTTP dates have whole seconds.
+        await sleep(2100);
+        for (const subject of scene.subjects) {
+          await change(scene, subject, 'replace');
+          subject.isSelected = false;
+        }
+      };
+      // The listings that only look for a name have one entry.
+      scene.rules.push(
+        ({ kind, query }) =>
+          kind === 'list' && query['max-keys'] !== '1' && scene.isFirst(kind) && { beforeResponse: rewriteAll },
+      );
+    },
+  },
+  {
     // Files, and objects on a server that ignores the condition, cannot be protected in this instant.
     name: 'rewrite of the source just before its DELETE',
     sizes: (operation) => operation.command === 'mv' && hasRemoteSource(operation) && ['mixed'],
