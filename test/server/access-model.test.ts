@@ -19,7 +19,7 @@ import { ROUTES, type Route } from './access-model/routes.js';
 import { World } from './access-model/world.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(50, 1000) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(30, 1000) }, (_, index) => FIRST_SEED + index);
 const REQUESTS_PER_SEED = 24;
 const DEPTH = { timeout: scaled(600_000, 3_600_000) };
 

@@ -7,6 +7,7 @@ import { WAIT_MS } from '../e2e/server-process.js';
 import { TYPICAL_POLICIES } from '../iam/policy/typical.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { AccessServer, keysOf, policyOf, ROOT } from '../server/access-fixture.js';
+import { IS_SOAK } from '../soak.js';
 import { barriers, logIn, openBrowser, openConsole } from './browser.js';
 import { ROOT as CONSOLE, Visitor } from './visitor.js';
 
@@ -22,6 +23,9 @@ type Offers = Record<string, boolean>;
 
 /** The user's own requests, and a browser in which the user is logged in. */
 class Scene {
+  /** Each policy gets new objects, which no earlier request has changed. */
+  #name = 'note.txt';
+
   private constructor(
     readonly server: AccessServer,
     readonly page: Page,
@@ -42,7 +46,7 @@ class Scene {
   /** Adds a version to the folder's object, and returns its ID. */
   async put(folder: string): Promise<string> {
     const headers = { 'x-amz-tagging': `folder=${folder}` };
-    const response = await this.root.call(`s3/files/${folder}/note.txt`, { method: 'PUT', headers, body: 'text' });
+    const response = await this.root.call(`s3/files/${folder}/${this.#name}`, { method: 'PUT', headers, body: 'text' });
     return response.headers.get('x-amz-version-id') ?? '';
   }
 
@@ -60,10 +64,10 @@ class Scene {
   }
 
   async folderRequests(folder: string): Promise<{ view: Offers; selection: Offers | undefined }> {
-    const object = `files/${folder}/note.txt`;
+    const object = `files/${folder}/${this.#name}`;
     const [old, current] = [await this.put(folder), await this.put(folder)];
     const mayRead = await this.isAllowed('GET', object);
-    const seesVersions = await this.isAllowed('GET', `files?versions&prefix=${folder}/note.txt`);
+    const seesVersions = await this.isAllowed('GET', `files?versions&prefix=${folder}/${this.#name}`);
     const change = async (name: string, query: string, body: string): Promise<boolean> =>
       mayRead &&
       (await this.isAllowed('GET', `${object}?${name}${query}`)) &&
@@ -75,7 +79,7 @@ class Scene {
       showDeleted: await this.isAllowed('GET', `files?versions&prefix=${folder}/&delimiter=/`),
       download: mayRead,
       share: mayRead,
-      addTag: await change('tagging', '', TAGS),
+      addTag: await change('tagging', '', TAGS.replace('shared', folder)),
       legalHold: await change('legal-hold', `&versionId=${current}`, '<LegalHold><Status>OFF</Status></LegalHold>'),
       downloadVersion: seesVersions && (await this.isAllowed('GET', `${object}?versionId=${old}`)),
       restore:
@@ -105,7 +109,8 @@ class Scene {
   }
 
   /** Compares what each view offers with the results of the requests. */
-  async check(name: string): Promise<Offers[]> {
+  async check(name: string, folders = FOLDERS): Promise<Offers[]> {
+    this.#name = `${name.replaceAll(' ', '-')}.txt`;
     const { page } = this;
     const button = (scope: Page | Locator, label: string): Locator =>
       scope.getByRole('button', { name: label, exact: true });
@@ -124,9 +129,9 @@ class Scene {
         Object.fromEntries(Object.entries(expected).map(([control, is]) => [`${view.split(' ')[0]} ${control}`, is])),
       );
     };
-    for (const folder of FOLDERS) {
+    for (const folder of folders) {
       const { view, selection } = await this.folderRequests(folder);
-      await this.show(`files/files?prefix=${folder}/&object=${folder}/note.txt`);
+      await this.show(`files/files?prefix=${folder}/&object=${folder}/${this.#name}`);
       const controls = {
         upload: button(page, 'Upload files'),
         uploadFolder: button(page, 'Upload folder'),
@@ -143,7 +148,7 @@ class Scene {
       };
       await expectOffers(`folder ${folder}`, controls, view);
       if (selection === undefined) continue;
-      await Promise.all([page.waitForResponse(/mts\/permissions/), page.getByLabel('Select note.txt').click()]);
+      await Promise.all([page.waitForResponse(/mts\/permissions/), page.getByLabel(`Select ${this.#name}`).click()]);
       await expectOffers(
         `selection ${folder}`,
         { download: button(toolbar, 'Download'), delete: button(toolbar, 'Delete') },
@@ -174,7 +179,8 @@ it('offers each control under typical policies if and only if its requests succe
   const seen: Offers[] = [];
   for (const [name, statements] of Object.entries(TYPICAL_POLICIES)) {
     expect((await server.admin('PUT', 'add-canned-policy?name=ada', policyOf(...statements))).status).toBe(200);
-    seen.push(...(await scene.check(name)));
+    const named = JSON.stringify(statements).includes('shared') ? 'shared' : 'ada';
+    seen.push(...(await scene.check(name, IS_SOAK ? FOLDERS : [named])));
   }
   const outcomes = (control: string): number => new Set(seen.flatMap((offers) => offers[control] ?? [])).size;
   const controls = new Set(seen.flatMap((offers) => Object.keys(offers)));

@@ -9,7 +9,7 @@ import { ACCESS_KEY, EVERYTHING, PRINCIPALS, USER, type Policies } from './polic
 import { BUCKETS, RETENTION, type Call, type StoredObject } from './routes.js';
 
 const TAGS = { 'ada/open': 'open', 'ada/secret': 'secret', 'dir/open': 'open', top: 'secret' };
-export const OPEN: Policies = { user: [EVERYTHING], group: [], session: [EVERYTHING], bucket: [] };
+const OPEN: Policies = { user: [EVERYTHING], group: [], session: [EVERYTHING], bucket: [] };
 
 /** A requester is an access key, or empty for an anonymous one. */
 export class World {
