@@ -183,7 +183,7 @@ export interface Drive {
   readonly id: string | undefined;
   readonly state: DriveState;
   /** Call statistics; undefined if they are not collected. */
-  readonly calls?: DriveCalls;
+  readonly calls?: DriveCalls | undefined;
 
   /**
    * Sets the ID that every later call checks against format.json. The ID is permanent: another disk in the same place
