@@ -49,10 +49,10 @@ export default class ClusterRestart extends AdminCommand<typeof ClusterRestart> 
     const numbered = (node: string, line: string): string => `[${nodes.indexOf(node) + 1}/${nodes.length}] ${line}`;
     const dryRun = this.flags['dry-run'];
     if (dryRun) {
-      for (const verdict of plan)
+      for (const decision of plan)
         this.say(
-          { status: 'success', event: 'planned', ...verdict },
-          numbered(verdict.node, `${verdict.node} ${stopText(verdict)}`),
+          { status: 'success', event: 'planned', ...decision },
+          numbered(decision.node, `${decision.node} ${stopText(decision)}`),
         );
     } else {
       let count = 0;

@@ -25,7 +25,7 @@ export interface Obstacle {
   readonly remainingMs?: number | undefined;
 }
 
-export interface StopVerdict {
+export interface StopDecision {
   readonly node: string;
   readonly canStop: boolean;
   readonly obstacles: readonly Obstacle[];
@@ -34,7 +34,7 @@ export interface StopVerdict {
 }
 
 /** @param need `read` accepts that writes fail while the node is stopped */
-export function stopVerdict(facts: ClusterFacts, node: string, need: 'read' | 'write' = 'write'): StopVerdict {
+export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'write' = 'write'): StopDecision {
   const others = facts.nodes.filter(({ name }) => name !== node);
   const sets = facts.sets.filter(({ isRetired }) => isRetired !== true);
   const found = [

@@ -24,7 +24,7 @@ async function statusOf({ url }: ServerProcess, path: string, init?: RequestInit
   return response.status;
 }
 
-async function verdicts(server: ServerProcess): Promise<unknown[]> {
+async function reports(server: ServerProcess): Promise<unknown[]> {
   const metrics = await (await fetch(`${server.url}/minio/v2/metrics/cluster`)).text();
   return [await statusOf(server, 'minio/health/cluster'), /^minio_cluster_health_status\S* (\d)/m.exec(metrics)?.[1]];
 }
@@ -44,7 +44,7 @@ it('reports read-only drives, and their recovery, without any request', async ()
         await expect.poll(() => spawnSync('mount', ['-o', `remount,${mode}`, drive]).status, POLL).toBe(0);
     };
     await remount('ro');
-    await expect.poll(() => verdicts(server), POLL).toEqual([503, '0']);
+    await expect.poll(() => reports(server), POLL).toEqual([503, '0']);
     expect(await statusOf(server, 'minio/health/cluster/read')).toBe(200);
     expect(await statusOf(server, 'data/key', { method: 'PUT', body: 'x' })).not.toBe(200);
     await expect(server.mts('cluster', 'status', 'srv')).rejects.toMatchObject({
@@ -52,7 +52,7 @@ it('reports read-only drives, and their recovery, without any request', async ()
       stdout: expect.stringMatching(/writable again.*remount/s) as string,
     });
     await remount('rw');
-    await expect.poll(() => verdicts(server), POLL).toEqual([200, '1']);
+    await expect.poll(() => reports(server), POLL).toEqual([200, '1']);
   } finally {
     spawnSync('umount', ['-l', ...drives]);
   }
@@ -72,7 +72,7 @@ it('formats the empty drives of a whole set only with the command that it names'
   const refused = server.start().catch(() => undefined);
   const command = (): string[] | undefined => /`mts (format rebuild [^`]+)`/.exec(server.output)?.[1]?.split(' ');
   await expect.poll(command, POLL).toBeDefined();
-  await expect.poll(() => verdicts(server), POLL).toEqual([503, '0']);
+  await expect.poll(() => reports(server), POLL).toEqual([503, '0']);
   expect(lost.filter((drive) => existsSync(join(drive, '.minio.sys')))).toEqual([]);
 
   await server.end();

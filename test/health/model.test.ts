@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import {
   clusterHealth,
   exhausted,
-  stopVerdict,
+  decideStop,
   type ClusterFacts,
   type DriveFacts,
   type NodeFacts,
@@ -33,7 +33,7 @@ function cluster(counts: readonly number[], parity: number, { drives = {}, nodes
 }
 
 const reasons = (facts: ClusterFacts, node: string): string[] =>
-  stopVerdict(facts, node).obstacles.map(({ reason }) => reason);
+  decideStop(facts, node).obstacles.map(({ reason }) => reason);
 
 describe('stopping a node', () => {
   it('names what to wait for, and how long', () => {
@@ -41,8 +41,8 @@ describe('stopping a node', () => {
       drives: { 'n2/d0': { isRebuilding: true, remainingMs: 9000 }, 'n2/d1': { missedWrites: 2, remainingMs: 500 } },
     });
     expect(reasons(facts, 'n0')).toEqual(['drive n2/d0 is being rebuilt', 'drive n2/d1 has 2 missed writes to heal']);
-    expect(stopVerdict(facts, 'n0').waitMs).toBe(9000);
-    expect(stopVerdict(facts, 'n2').canStop).toBe(true);
+    expect(decideStop(facts, 'n0').waitMs).toBe(9000);
+    expect(decideStop(facts, 'n2').canStop).toBe(true);
   });
 
   it.each<[string, ClusterFacts]>([
@@ -88,7 +88,7 @@ describe('stopping a node', () => {
         parity,
         { drives: Object.fromEntries(drives), nodes: Object.fromEntries(views) },
       );
-      expect(stopVerdict(facts, 'n0').canStop).toBe(expected);
+      expect(decideStop(facts, 'n0').canStop).toBe(expected);
       seen.add(expected);
     });
     fc.assert(property, { numRuns: 1000 });
@@ -113,7 +113,7 @@ describe('the health of a cluster', () => {
     expect(clusterHealth(refusing('full'))).toMatchObject({ health: 'no-writes', isOutOfSpace: true });
     expect(clusterHealth(withSecondPool(refusing('full')))).toMatchObject({ health: 'degraded', canWrite: true });
     expect(clusterHealth(withSecondPool(refusing('read-only')))).toMatchObject({ canWrite: false, canRead: true });
-    expect(stopVerdict(withSecondPool(refusing('full')), 'n3').canStop).toBe(true);
+    expect(decideStop(withSecondPool(refusing('full')), 'n3').canStop).toBe(true);
   });
 
   it('counts the last 1% of a large drive as free unless the server keeps it', () => {

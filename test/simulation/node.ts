@@ -16,7 +16,7 @@ import {
   type OpenedDeployment,
 } from '../../src/cluster/index.js';
 import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/drive/index.js';
-import { clusterHealth, stopVerdict } from '../../src/health/index.js';
+import { clusterHealth, decideStop } from '../../src/health/index.js';
 import { startHousekeeping } from '../../src/server/upkeep/housekeeping.js';
 import { createStore, type Store } from '../../src/store/index.js';
 import type { Cluster } from './cluster.js';
@@ -162,7 +162,7 @@ export class NodeProcess {
   /** The maintenance probe. Runs in this process. */
   async mayStop(): Promise<boolean> {
     const health = this.#health!;
-    return clusterHealth(await health.ownView()).canWrite && stopVerdict(await health.gather(), health.self).canStop;
+    return clusterHealth(await health.ownView()).canWrite && decideStop(await health.gather(), health.self).canStop;
   }
 
   /** As SIGTERM does, with nothing in flight to wait for. */

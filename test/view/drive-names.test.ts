@@ -18,7 +18,7 @@ it('keeps what differs at the start and at the end', () => {
   ]);
 });
 
-it('tells pools with names of different forms apart', () => {
+it('distinguishes pools with names of different forms', () => {
   const names = ['/a/d1', '/a/d2', '/b/x/d1', '/b/x/d2'].map((start) => `${start}/object-storage/production`);
   expect(new Set(labels(names)).size).toBe(4);
 });

@@ -1,7 +1,7 @@
 /** `service`: restart, stop, freeze and unfreeze, and the restart of one node. The response is sent first. */
 import { StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { stopVerdict } from '../../health/index.js';
+import { decideStop } from '../../health/index.js';
 import { AdminError, invalidArgument } from '../errors.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import type { ServiceAction } from '../node-report.js';
@@ -47,7 +47,7 @@ export async function restartNode(context: AdminContext, request: AdminRequest):
     const facts = await health.gather();
     const known = facts.nodes.find(({ name }) => name === node);
     if (known === undefined) throw invalidArgument(`The cluster has no node "${node.slice(0, 300)}".`);
-    const reasons = stopVerdict(facts, node).obstacles.map(({ reason }) => reason);
+    const reasons = decideStop(facts, node).obstacles.map(({ reason }) => reason);
     if (!known.isOnline) reasons.unshift(`${node} is not online`);
     if (reasons.length > 0) throw new AdminError('XMinioAdminNodeNotStoppable', reasons.join('; '));
     await lock.check();

@@ -1,6 +1,6 @@
 /** Derives the state of a cluster, and what it means for reads and writes, from the admin responses of mts or MinIO. */
 import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive, WireServer } from '../../client/admin/types.js';
-import { clusterHealth, setTolerance, stopVerdict, type ClusterHealth, type NodeFacts } from '../../health/index.js';
+import { clusterHealth, setTolerance, decideStop, type ClusterHealth, type NodeFacts } from '../../health/index.js';
 import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
 import { driveView, slowThresholds } from './drive-view.js';
 import { isOnline, setFacts } from './health-facts.js';
@@ -100,7 +100,7 @@ export function summarize(
     isOutOfSpace,
     rawTotalBytes: sum(slots.map(({ totalBytes }) => totalBytes ?? 0)),
     rawUsedBytes: sum(slots.map(({ usedBytes }) => usedBytes ?? 0)),
-    ...(isCluster && { maintenance: nodes.flatMap((node) => (node.isOnline ? stopVerdict(facts, node.name) : [])) }),
+    ...(isCluster && { maintenance: nodes.flatMap((node) => (node.isOnline ? decideStop(facts, node.name) : [])) }),
   };
 }
 

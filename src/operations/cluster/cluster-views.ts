@@ -1,6 +1,6 @@
 /** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
 import type { ServerInfo, UnreadableObject } from '../../client/admin/types.js';
-import type { Health, SetTolerance, StopVerdict, WriteRefusal } from '../../health/index.js';
+import type { Health, SetTolerance, StopDecision, WriteRefusal } from '../../health/index.js';
 
 export type DriveState =
   | 'online'
@@ -107,7 +107,7 @@ export interface ClusterState {
   readonly readFailuresLeft: number;
   readonly writeFailuresLeft: number;
   /** Whether each online node can be stopped. Absent without several nodes. */
-  readonly maintenance?: readonly StopVerdict[];
+  readonly maintenance?: readonly StopDecision[];
   readonly parity: number;
   readonly buckets: number | undefined;
   readonly objects: number | undefined;

@@ -12,5 +12,5 @@ export { detailSignal } from './detail-signal.js';
 export { runHeal, type HealRun } from './heal-run.js';
 export { parseMetrics, type MetricFamily, type TrafficRates } from './prometheus.js';
 export { restartPlan, rollingRestart, type RestartEvent } from './rolling-restart.js';
-export type { StopVerdict } from '../../health/index.js';
+export type { StopDecision } from '../../health/index.js';
 export { isWanted } from './trace-filter.js';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, UsageError } from '../../base/index.js';
 import { isS3Error, type Admin, type ServerInfo } from '../../client/index.js';
-import type { StopVerdict } from '../../health/index.js';
+import type { StopDecision } from '../../health/index.js';
 import { clusterState } from './cluster-state.js';
 
 export type RestartEvent =
@@ -20,8 +20,8 @@ const POLL_MS = 500;
 /** The nodes wait three seconds for each other's reports. */
 const INFO_MS = 15_000;
 
-/** Each node's verdict, in the order of the restart. Throws a UsageError if the cluster cannot be restarted this way. */
-export function restartPlan(info: ServerInfo): StopVerdict[] {
+/** Each node's decision, in the order of the restart. Throws a UsageError if the cluster cannot be restarted this way. */
+export function restartPlan(info: ServerInfo): StopDecision[] {
   const { nodes, maintenance = [], waitingFor } = clusterState({ info, nowMs: Date.now() });
   const together = 'Run `mts admin service restart`, which interrupts the service briefly.';
   if (waitingFor !== undefined)
@@ -37,7 +37,7 @@ export function restartPlan(info: ServerInfo): StopVerdict[] {
       throw new UsageError(`The cluster cannot serve without ${node}: ${obstacles[0].reason}.`, together);
   return nodes.map(
     ({ endpoint: node }) =>
-      maintenance.find((verdict) => verdict.node === node) ?? {
+      maintenance.find((decision) => decision.node === node) ?? {
         node,
         canStop: false,
         obstacles: [{ kind: 'node', reason: `${node} is not online` }],
@@ -76,10 +76,10 @@ async function* requestRestart(
   for await (const info of polls(admin, options)) {
     const started = typeof info === 'string' ? undefined : startOf(info, node);
     if (unconfirmed !== undefined && started !== undefined && started !== unconfirmed) return unconfirmed;
-    const verdict = typeof info === 'string' ? undefined : verdictOn(info, node);
-    let reasons = verdict?.obstacles.map(({ reason }) => reason) ?? [];
+    const decision = typeof info === 'string' ? undefined : decisionOn(info, node);
+    let reasons = decision?.obstacles.map(({ reason }) => reason) ?? [];
     if (reasons.length === 0) reasons = [typeof info === 'string' ? info : `${node} is not online`];
-    if (started !== undefined && verdict?.canStop === true) {
+    if (started !== undefined && decision?.canStop === true) {
       try {
         // The server decides again, on current state.
         await admin.restartNode(node, options.signal);
@@ -97,7 +97,7 @@ async function* requestRestart(
         `${node} could not be stopped safely in time: ${reasons.join('; ')}.`,
         'Run `mts cluster status`, or allow more time with --timeout.',
       );
-    yield { event: 'waiting', node, reasons, ...(verdict?.waitMs !== undefined && { waitMs: verdict.waitMs }) };
+    yield { event: 'waiting', node, reasons, ...(decision?.waitMs !== undefined && { waitMs: decision.waitMs }) };
   }
   throw new Error('assertion failed: polls do not end');
 }
@@ -122,8 +122,8 @@ function rethrowIfFinal(error: unknown, signal: AbortSignal): void {
   if (signal.aborted || (isS3Error(error) && error.status < 500)) throw error;
 }
 
-function verdictOn(info: ServerInfo, node: string): StopVerdict | undefined {
-  return clusterState({ info, nowMs: Date.now() }).maintenance?.find((verdict) => verdict.node === node);
+function decisionOn(info: ServerInfo, node: string): StopDecision | undefined {
+  return clusterState({ info, nowMs: Date.now() }).maintenance?.find((decision) => decision.node === node);
 }
 
 /** undefined unless the node is online. */

@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import type { NodeHealth } from '../../admin/index.js';
-import { clusterHealth, stopVerdict } from '../../health/index.js';
+import { clusterHealth, decideStop } from '../../health/index.js';
 import { corsHeaders, isPreflight } from '../../s3/index.js';
 
 export interface HealthOptions {
@@ -62,7 +62,7 @@ async function answer(
   if (query.get('maintenance') !== 'true') return end(response, isServing ? 200 : 503, headers);
   // A full cluster must remain restartable: that is how it gets another pool.
   if (!isServing && !isOutOfSpace) return end(response, 503, headers);
-  const { canStop, obstacles } = stopVerdict(await node.gather(), node.self, need);
+  const { canStop, obstacles } = decideStop(await node.gather(), node.self, need);
   if (canStop) return end(response, 200, headers);
   // The probe is unsigned, so it names no drive or node.
   const kinds = [...new Set(obstacles.map(({ kind }) => kind))].join(',');

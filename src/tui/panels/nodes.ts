@@ -54,7 +54,7 @@ export function nodeDetail(state: State): string {
   const node = nodeItems(state).find(({ endpoint }) => endpoint === chosenId('nodes', state));
   if (node === undefined) return '';
   const { clockOffsetMs } = node;
-  const verdict = state.value.cluster?.maintenance?.find((one) => one.node === node.endpoint);
+  const decision = state.value.cluster?.maintenance?.find((one) => one.node === node.endpoint);
   return [
     `${node.endpoint}: ${node.state}`,
     ...(node.reason === '' ? [] : [node.reason]),
@@ -63,6 +63,6 @@ export function nodeDetail(state: State): string {
       ? []
       : [`clock ${clockOffsetMs < 0 ? '-' : '+'}${(Math.abs(clockOffsetMs) / 1000).toFixed(3)}s`]),
     ...(node.version === '' ? [] : [node.version]),
-    ...(verdict === undefined ? [] : [stopText(verdict)]),
+    ...(decision === undefined ? [] : [stopText(decision)]),
   ].join('; ');
 }

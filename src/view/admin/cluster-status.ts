@@ -92,8 +92,8 @@ function nodeLines(nodes: readonly NodeView[], width: number, paint: Palette): s
   return ['Nodes', ...withNotes(columns(rows, width), isWide ? [] : nodes.map(({ reason }) => reason), width)];
 }
 
-function maintenanceLines(verdicts: NonNullable<ClusterState['maintenance']>, width: number): string[] {
-  const lines = maintenanceSentences(verdicts).flatMap((sentence) =>
+function maintenanceLines(decisions: NonNullable<ClusterState['maintenance']>, width: number): string[] {
+  const lines = maintenanceSentences(decisions).flatMap((sentence) =>
     wrap(sentence.split(' '), width - 4, ' ').map((line, index) => cut(`${index === 0 ? '  ' : '    '}${line}`, width)),
   );
   return ['Maintenance', ...lines];

@@ -1,6 +1,6 @@
 /** Which nodes can be stopped, and the progress of `cluster restart`. */
 import { groupBy } from '../../base/index.js';
-import type { RestartEvent, StopVerdict } from '../../operations/index.js';
+import type { RestartEvent, StopDecision } from '../../operations/index.js';
 import { formatRemaining } from '../output/short-time.js';
 
 const REASONS_SHOWN = 3;
@@ -11,7 +11,7 @@ function reasonsText(reasons: readonly string[]): string {
 }
 
 /** `can be stopped now`, or why not and for how long. */
-export function stopText({ canStop, obstacles, waitMs }: StopVerdict): string {
+export function stopText({ canStop, obstacles, waitMs }: StopDecision): string {
   if (canStop) return 'can be stopped now';
   const why = reasonsText(obstacles.map(({ reason }) => reason));
   if (waitMs !== undefined) return `can be stopped in about ${formatRemaining(Math.max(1000, waitMs))}: ${why}`;
@@ -22,11 +22,11 @@ export function stopText({ canStop, obstacles, waitMs }: StopVerdict): string {
   return `${kinds.has('unknown') ? 'may not be safe to stop' : 'cannot be stopped until healing ends'}: ${why}`;
 }
 
-/** One sentence for each group of nodes with the same verdict. */
-export function maintenanceSentences(verdicts: readonly StopVerdict[]): string[] {
-  return [...groupBy(verdicts, stopText)].map(([text, group]) => {
+/** One sentence for each group of nodes with the same decision. */
+export function maintenanceSentences(decisions: readonly StopDecision[]): string[] {
+  return [...groupBy(decisions, stopText)].map(([text, group]) => {
     const names = group.map(({ node }) => node).join(', ');
-    const subject = group.length === verdicts.length && group.length > 1 ? 'Each node' : names;
+    const subject = group.length === decisions.length && group.length > 1 ? 'Each node' : names;
     return `${subject} ${text}${group.length > 1 && group[0]?.canStop === true ? ', one at a time' : ''}.`;
   });
 }

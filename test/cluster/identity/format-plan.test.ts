@@ -272,7 +272,7 @@ describe('a missing mount', () => {
     ...answers,
   ];
 
-  it('is not formatted unless half of its set is in place, and the remark names the command', () => {
+  it('is not formatted unless half of its set is present, and the remark names the command', () => {
     const emptySet = second(unformatted, unformatted, unformatted, unformatted);
     expect(toFormat(emptySet)).toEqual([]);
     expect(started(emptySet, 4).drives[4]?.remark).toContain(

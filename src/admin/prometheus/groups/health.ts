@@ -1,5 +1,5 @@
 /** The results of the health model: quorums and tolerances, the progress of rebuilds, and which nodes can be stopped. */
-import { clusterHealth, isWritable, stopVerdict, type SetFacts, type SetTolerance } from '../../../health/index.js';
+import { clusterHealth, isWritable, decideStop, type SetFacts, type SetTolerance } from '../../../health/index.js';
 import { percentOf } from '../../../jobs/index.js';
 import { CLUSTER_LABEL, gauge, metricGroup, NODE_LABEL, perNode, type Labels, type Scrape } from '../group.js';
 
@@ -90,7 +90,7 @@ const nodes = metricGroup(async (scrape) => {
   const online = facts.nodes.filter(({ isOnline }) => isOnline);
   return online.map(({ name, unreachableNodes }) => ({
     name,
-    canStop: stopVerdict(facts, name).canStop,
+    canStop: decideStop(facts, name).canStop,
     brokenLinks: online.filter((other) => unreachableNodes?.includes(other.name)).length,
   }));
 })({

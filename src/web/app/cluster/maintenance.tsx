@@ -4,16 +4,16 @@ import type { ClusterState } from '../../../operations/cluster/cluster-views.js'
 import { duration } from '../base/format.js';
 import { t } from '../base/text.js';
 
-type Verdicts = NonNullable<ClusterState['maintenance']>;
+type Decisions = NonNullable<ClusterState['maintenance']>;
 
 const REASONS_SHOWN = 3;
 
-export function Maintenance({ verdicts }: { readonly verdicts: Verdicts }): JSX.Element {
+export function Maintenance({ decisions }: { readonly decisions: Decisions }): JSX.Element {
   return (
     <section class="set">
       <h2>{t('Maintenance')}</h2>
       <p class="hint">{t('Stop only one server at a time.')}</p>
-      {verdicts.map(({ node, canStop, waitMs, obstacles }) => (
+      {decisions.map(({ node, canStop, waitMs, obstacles }) => (
         <p key={node}>
           <b>{node}</b> {canStop ? t('Can be stopped now.') : t('Cannot be stopped now.')}{' '}
           <span class="hint">

@@ -32,7 +32,7 @@ export function ClusterMap({ now }: { readonly now: Loaded<ClusterSnapshot> }): 
         </section>
       )}
       <Nodes nodes={state.nodes} />
-      {state.maintenance !== undefined && <Maintenance verdicts={state.maintenance} />}
+      {state.maintenance !== undefined && <Maintenance decisions={state.maintenance} />}
       {state.replication !== undefined && <ReplicationLags lags={state.replication} />}
     </>
   );
