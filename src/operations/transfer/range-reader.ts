@@ -1,5 +1,5 @@
 /** Hands one range of a source to a sink, and counts and hashes what passes. A sink reads again to repeat a request. */
-import { assert, freeMemory } from '../../base/index.js';
+import { assert, freeMemory, toError } from '../../base/index.js';
 import type { DigestName } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
 import { BodyDigest, type Segment } from './body-digest.js';
@@ -148,7 +148,7 @@ export class RangeReader {
 
   /** Returns an error that no request retries. The source has had its own retries. */
   #fail(error: unknown): Error {
-    this.failure ??= error instanceof Error ? error : new Error(String(error));
+    this.failure ??= toError(error);
     return new Error(`\`${this.source.name}\` could not be read.`);
   }
 }

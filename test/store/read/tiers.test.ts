@@ -146,7 +146,7 @@ describe('objects on a tier', () => {
     }));
     const after = await store.stat('versionsopen', MOVED, {});
     expect(after.metaUser.get('X-Amz-Tagging')).toBe('a=b');
-    expect([...after.metaSys].filter(([name]) => !name.endsWith('-mts-revision'))).toEqual([...before.metaSys]);
+    expect(new Map([...after.metaSys].filter(([name]) => !name.endsWith('-mts-revision')))).toEqual(before.metaSys);
     expect(freeOn(fixture, 'versionsopen', MOVED).flat()).toEqual([]);
   });
 
