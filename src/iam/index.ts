@@ -58,14 +58,7 @@ export { ACTION_NAMES, isBucketAction, unknownAction } from './policy/actions.js
 export { OF_VERSIONS } from './policy/aws-rules.js';
 export { grantedPaths } from './policy/granted-paths.js';
 export { checkPrincipals, principalNames } from './policy/principals.js';
-export {
-  citedStatement,
-  explain,
-  isExplicitDenial,
-  ROOT_RESULT,
-  type CitedStatement,
-  type AccessResult,
-} from './policy/access-result.js';
+export { citedStatement, explain, isExplicitDenial, ROOT_RESULT, type AccessResult } from './policy/access-result.js';
 export type { Rules } from './policy/variables.js';
 export { openSources, type Sources, type SourceSettings } from './sources/sources.js';
 export type { Values, ExternalIdentity } from './sources/source.js';

@@ -4,14 +4,7 @@
  * share its signature verification and error table.
  */
 export { Access, type AccessStore } from './access/access.js';
-export {
-  denial,
-  evaluateVisibility,
-  listingOf,
-  refuseDenied,
-  resourceOf,
-  type Permission,
-} from './access/permission.js';
+export { denial, listingOf, refuseDenied, resourceOf, type Permission } from './access/permission.js';
 export { sampleBuckets, sampleKeys, usableFolders } from './access/folders.js';
 export { authorizedAs, evaluateQuestion, type S3Question } from './access/simulation.js';
 export { AuthorizationContext } from './access/context.js';
