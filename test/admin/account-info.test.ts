@@ -5,6 +5,7 @@ import { accountInfo } from '../../src/admin/calls/account-info.js';
 import type { AdminRequest, AdminContext } from '../../src/admin/context.js';
 import { StorageError } from '../../src/base/index.js';
 import { Directory } from '../../src/iam/index.js';
+import { OWNER } from '../../src/s3/access/permission.js';
 
 /** Two buckets, the second of which cannot be read. */
 const roomWhere = (fault: StorageError): AdminContext =>
@@ -19,7 +20,7 @@ const roomWhere = (fault: StorageError): AdminContext =>
         name === 'gone' ? Promise.reject(fault) : Promise.resolve({ versioning: 'off', documents: new Map() }),
     },
   }) as unknown as AdminContext;
-const request = { query: new Map(), who: { user: 'root', isRoot: true }, may: () => true } as unknown as AdminRequest;
+const request = { query: new Map(), who: { user: 'root', isRoot: true }, permission: OWNER } as unknown as AdminRequest;
 
 it('omits a bucket that is deleted concurrently, but not one that is unreadable', async () => {
   const gone = new StorageError('bucket-not-found', 'The bucket gone does not exist');
