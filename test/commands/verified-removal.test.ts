@@ -59,6 +59,16 @@ test.each([
   expect([await h.keys('bkt', 'lost/'), String(await h.bytes(`found/${stored}`))]).toEqual([remaining, stored]);
 });
 
+test('mv succeeds if it repeats its DELETE in a versioned bucket', async () => {
+  await h.s3.createBucket('versioned');
+  await h.s3.setVersioning('versioned', 'Enabled');
+  await h.s3.put('versioned', 'source', Buffer.from('content'));
+  const remove = h.s3.delete.bind(h.s3);
+  vi.spyOn(h.s3, 'delete').mockImplementationOnce((...args) => remove(...args).then(() => remove(...args)));
+  await copy({ ...at('source'), bucket: 'versioned' }, at('moved'), contextIn(h.configDir), { isMove: true });
+  expect([await h.keys('versioned', ''), String(await h.bytes('moved'))]).toEqual([[], 'content']);
+});
+
 test('mv plans nothing if two sources have one target', async () => {
   for (const key of ['jan/first', 'jan/report', 'feb/report']) await h.put(key, key);
   const plan = planCopies([at('jan/'), at('feb/')], at('all/'), { isRecursive: true, isMove: true, signal });

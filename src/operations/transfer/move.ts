@@ -9,7 +9,7 @@ import { assert, UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { CopyItem } from './copy-plan.js';
 import { SourceChanged } from './errors.js';
-import { locationName, type RemoteLocation } from './location.js';
+import { exists, locationName, type RemoteLocation } from './location.js';
 import { FileSource } from './source/file-source.js';
 import { ObjectSource } from './source/object-source.js';
 import { currentState, isSameEtag } from './source/object-state.js';
@@ -48,7 +48,7 @@ export async function removeSource(item: CopyItem, evidence: Evidence, signal: A
     if ((await listedState(source, signal)) === (await listedState(target, signal))) throw ontoItself(item);
   signal.throwIfAborted();
   const snapshot = evidence.source;
-  if (snapshot instanceof ObjectSource) return removeObject(snapshot, locationName(source), signal);
+  if (snapshot instanceof ObjectSource && source.kind === 'remote') return removeObject(snapshot, source, signal);
   assert(snapshot instanceof FileSource, 'only files and objects are moved');
   await snapshot.confirm(evidence.segments).catch((error: unknown) => {
     throw error instanceof SourceChanged ? changed(snapshot.name) : error;
@@ -68,10 +68,11 @@ function removeFile({ name, stats }: FileSource): void {
 /** Removes the object unless it was replaced. MinIO ignores the condition of a DELETE, so a HEAD checks it first. */
 async function removeObject(
   { location, state, modifiedMs }: ObjectSource,
-  name: string,
+  source: RemoteLocation,
   signal: AbortSignal,
 ): Promise<void> {
   const { s3, bucket, key, versionId } = location;
+  const name = locationName(source);
   try {
     const now = await currentState(location, signal);
     if (state === '' || now.etag === '')
@@ -88,7 +89,10 @@ async function removeObject(
         return s3.delete(bucket, key, { versionId, signal });
       });
   } catch (error) {
-    if (!isS3Error(error, 'NoSuchKey')) throw isS3Error(error) && error.status === 412 ? changed(name) : error;
+    if (isS3Error(error, 'NoSuchKey')) return;
+    if (!isS3Error(error) || error.status !== 412) throw error;
+    // If the response to the DELETE was lost, its repetition finds the delete marker.
+    if (await exists(source, signal)) throw changed(name);
   }
 }
 
