@@ -125,7 +125,7 @@ function cell(drive: DriveView, isMarked: boolean): Span[] {
 const slotText = ({ slot }: DriveView): string => (slot < 0 ? '-' : String(slot + 1)).padStart(2);
 
 /** Host and directory, without the shared scheme. To fit, drops the port first, then the start of the directory. */
-export function shortDrive(endpoint: string, width: number): string {
+function shortDrive(endpoint: string, width: number): string {
   if (endpoint === '') return '(none)';
   const full = endpoint.replace(/^https?:\/\//, '');
   const withoutPort = full.replace(/:\d+(?=\/)/, '');

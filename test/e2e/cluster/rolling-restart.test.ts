@@ -140,7 +140,9 @@ const timeout = (ROUNDS + 1) * WAIT_MS;
 
 it('restarts three nodes of two drives under load', { timeout }, () => restartUnderLoad(3, 2, scaled(1, 2)));
 
-it('restarts four nodes of four drives with workers under load', { timeout }, () => restartUnderLoad(4, 4, 2));
+it('restarts four nodes of four drives with workers under load', { timeout, tags: ['soak'] }, () =>
+  restartUnderLoad(4, 4, 2),
+);
 
 it('restarts no node while another is offline', async () => {
   await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '1' } });
