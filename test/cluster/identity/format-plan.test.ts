@@ -289,7 +289,7 @@ describe('a missing mount', () => {
   });
 
   it('is recognized by the root drive threshold, in a new pool and in an existing one', () => {
-    const sized = (totalBytes: number): FormatResponse => ({ ...unformatted, totalBytes }) as FormatResponse;
+    const sized = (totalBytes: number): FormatResponse => ({ kind: 'unformatted', isRootDevice: false, totalBytes });
     const layout = { commandLine: '/d{1...2}', drives: ['/d1', '/d2'], setSize: 2 };
     const options = { allowRootDrive: false, rootThresholdBytes: 1000 };
     expect(planPool(layout, [sized(1001), sized(1001)], options).kind).toBe('format-new');
