@@ -13,8 +13,7 @@ import {
 import { PeerError, type Peer, type PeerService } from '../net/index.js';
 import type { Store } from '../store/index.js';
 import { DRIVE_ANSWER_MS, driveReport, spaceOf, withDriveTimeout, withTrouble } from './local-report.js';
-import { refusalOf, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
-import { hostOf, REPORT_MS } from './peer-nodes.js';
+import { hostOf, refusalOf, REPORT_MS, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
 
 export interface NodeHealthOptions {
   /** `host:port` of this node. */

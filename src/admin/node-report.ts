@@ -237,3 +237,13 @@ export function soleNode(self: string, report: () => Promise<NodeReport>): Nodes
     queryHeal: () => Promise.resolve(undefined),
   };
 }
+
+/** A report waits for drives for at most a second, so a slower node is unhealthy. */
+export const REPORT_MS = 3000;
+
+/** `host:port` of a drive's node; undefined for a plain path. */
+export function hostOf(endpoint: string): string | undefined {
+  if (!endpoint.includes('://')) return undefined;
+  const url = new URL(endpoint);
+  return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;
+}

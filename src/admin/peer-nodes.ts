@@ -12,7 +12,9 @@ import type { HealSequences } from './heal-sequences.js';
 import type { RecentLog } from './recent-log.js';
 import { describeDrive } from './local-report.js';
 import {
+  hostOf,
   offlineNode,
+  REPORT_MS,
   type StreamKind,
   type HealQuery,
   type NodeReport,
@@ -20,8 +22,6 @@ import {
   type ServiceAction,
 } from './node-report.js';
 
-/** A report waits for drives for at most a second, so a slower node is unhealthy. */
-export const REPORT_MS = 3000;
 const ANNOUNCE_MS = 3000;
 /** Delays a service action until the response is sent, because a stopping node disconnects at once. */
 export const ANSWERED_MS = 100;
@@ -172,11 +172,4 @@ async function followPeer(
     }
     await sleep(FOLLOW_AGAIN_MS, undefined, { signal }).catch(() => undefined);
   }
-}
-
-/** `host:port` of a drive's node; undefined for a plain path. */
-export function hostOf(endpoint: string): string | undefined {
-  if (!endpoint.includes('://')) return undefined;
-  const url = new URL(endpoint);
-  return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;
 }
