@@ -68,7 +68,7 @@ const layers = {
 const pages = '^src/web/app/';
 
 /** These have no imports, so code that also runs in browsers can use them. */
-const portable = '^src/(client/admin/(job-)?types|base/(error-text|values|wildcard))\\.ts$';
+const portable = '^src/(client/(admin/(job-)?types|identities/simulation)|base/(error-text|values|wildcard))\\.ts$';
 
 const rules = Object.entries(layers).flatMap(([name, allowed]) => [
   {

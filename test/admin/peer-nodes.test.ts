@@ -30,6 +30,7 @@ function node(endpoint: string) {
     service,
     report: () => Promise.resolve(reportOf('localhost:9000')),
     control,
+    onLeaving: () => undefined,
     sequences: undefined,
     tracer,
     log,

@@ -74,7 +74,7 @@ it('undoes the latest changes of objects', async () => {
   await root.setVersioning('kept', 'Enabled');
   for (const text of ['first', 'second']) await root.put('kept', 'logs/a', Buffer.from(text));
   await root.put('kept', 'logs-of-others', Buffer.from('x'));
-  const sizeOf = async (key: string): Promise<number> => (await root.head('kept', key)).sizeBytes;
+  const sizeOf = async (key: string): Promise<number | undefined> => (await root.head('kept', key)).sizeBytes;
   await root.delete('kept', 'logs/a');
   expect((await run('undo', 'loc/kept/logs/a')).stdout).toBe('✓ Last delete of `a` is reverted.\n');
   expect(await sizeOf('logs/a')).toBe('second'.length);

@@ -32,7 +32,7 @@ test.each(['during the copy', 'after the last check'])('mv keeps an object that 
   await h.put('source', 'old');
   const method = when === 'during the copy' ? 'head' : 'delete';
   const call = h.s3[method].bind(h.s3);
-  vi.spyOn(h.s3, method).mockImplementationOnce(async (...args) => {
+  vi.spyOn(h.s3, method).mockImplementationOnce(async (...args: Parameters<typeof call>) => {
     await h.put('source', 'new');
     return (await call(...args)) as never;
   });
