@@ -2,7 +2,7 @@
 import { existsSync, utimesSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { inVersionOrder } from '../../src/client/s3-entries.js';
-import type { VersionEntry } from '../../src/client/index.js';
+import type { VersionChoice, VersionEntry } from '../../src/client/index.js';
 import { undo } from '../../src/operations/objects/undo.js';
 import { planCopies } from '../../src/operations/transfer/copy-plan.js';
 import type { RemoteLocation } from '../../src/operations/transfer/location.js';
@@ -32,9 +32,9 @@ test.each(['during the copy', 'after the last check'])('mv keeps an object that 
   await h.put('source', 'old');
   const method = when === 'during the copy' ? 'head' : 'delete';
   const call = h.s3[method].bind(h.s3);
-  vi.spyOn(h.s3, method).mockImplementationOnce(async (...args: Parameters<typeof call>) => {
+  vi.spyOn(h.s3, method).mockImplementationOnce(async (bucket: string, key: string, options?: VersionChoice) => {
     await h.put('source', 'new');
-    return (await call(...args)) as never;
+    return (await call(bucket, key, options)) as never;
   });
   for await (const planned of planCopies([at('source')], at('target'), { isRecursive: true, isMove: true, signal })) {
     const move = copy(planned.source, planned.target, contextIn(h.configDir), { isMove: true, planned });
