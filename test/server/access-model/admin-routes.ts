@@ -6,7 +6,7 @@ const TABLE = `
   ServerInfo: GET info, GET metrics, GET mts/narrowed-policies, GET mts/traffic
   StorageInfo: GET storageinfo
   DataUsageInfo: GET datausageinfo
-  ServiceRestart: POST service?action=restart&dry-run=true
+  ServiceRestart: POST service?action=restart&dry-run=true, POST mts/restart-node
   ServiceStop: POST service?action=stop&dry-run=true
   ServiceFreeze: POST service?action=unfreeze&dry-run=true
   Heal: POST heal/, POST background-heal/status, GET mts/quarantine, POST mts/quarantine/restore, POST mts/quarantine/empty
