@@ -177,8 +177,8 @@ describe('the dashboard', () => {
       await head(cluster.node(2), 'nothing', 'photos').catch(() => undefined);
     }
     terminal.keys('t');
-    // The path is cut where the time takes more room.
-    await terminal.shows(/404 .*HeadObject \/photo/);
+    // The path is cut or wrapped where the time takes more room.
+    await terminal.shows(/404 .*HeadObject\s+\/photo/);
 
     terminal.resize(200, 60);
     const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8MiB +200 obj/m, /^tab panel/m]);

@@ -117,7 +117,7 @@ export class ServerProcess implements AsyncDisposable {
     return this.#output;
   }
 
-  async start(): Promise<void> {
+  async start(probe: 'cluster' | 'cluster/read' = 'cluster'): Promise<void> {
     const [command, ...args] = this.program;
     const flags = ['--address', `127.0.0.1:${this.port}`, ...this.flags];
     if (this.certificates !== undefined) flags.push('--certs-dir', this.certificates);
@@ -140,7 +140,7 @@ export class ServerProcess implements AsyncDisposable {
     const deadline = Date.now() + WAIT_MS;
     while (Date.now() < deadline) {
       if (child.exitCode !== null) break;
-      const response = await fetch(`${this.url}/minio/health/cluster`).catch(() => undefined);
+      const response = await fetch(`${this.url}/minio/health/${probe}`).catch(() => undefined);
       if (response?.status === 200) return;
       await sleep(50);
     }

@@ -180,7 +180,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     // As MinIO leaves it, or a cleanup of temporary files.
     for (const path of paths) rmSync(join(path, '.minio.sys/tmp'), { recursive: true, force: true });
     fill(paths, shortage);
-    await server.start();
+    await server.start('cluster/read');
     expect(await (await s3.getObject(object)).Body?.transformToString()).toBe('text');
     await s3.deleteObject(object);
     await s3.deleteBucket({ Bucket: 'bucket' });
