@@ -5,9 +5,14 @@ import type { Socket } from 'node:net';
 /** Go's limit. That of Node.js is 16 KiB, which metadata and the cookies of a proxy can exceed. */
 export const HEAD_BYTES_MAX = 10 * 1024 * 1024;
 
+/** Headers that have commas in every response, and whose repetition is harmless. */
+const WITH_COMMAS = new Set(['date', 'last-modified', 'vary']);
+
 /** Node.js joins repeated values with commas, which would corrupt a version ID or a checksum. */
 export function dropRepeatedValues({ headers, rawHeaders }: IncomingMessage): void {
-  if (rawHeaders.length === 2 * Object.keys(headers).length) return;
+  const names = Object.keys(headers);
+  if (rawHeaders.length === 2 * names.length) return;
+  if (!names.some((name) => headers[name]?.includes(', ') === true && !WITH_COMMAS.has(name))) return;
   const values = new Map<string, Set<string>>();
   for (let at = 0; at < rawHeaders.length; at += 2) {
     const name = (rawHeaders[at] ?? '').toLowerCase();

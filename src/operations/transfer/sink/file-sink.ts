@@ -1,11 +1,12 @@
 /** Writes a temporary file, which is synced and renamed at the commit. A later run can resume its ranges. */
 import { constants } from 'node:fs';
 import { copyFile, rm } from 'node:fs/promises';
-import { assert } from '../../../base/index.js';
+import { dirname } from 'node:path';
+import { assert, isErrno } from '../../../base/index.js';
 import { digestOf, type Segment } from '../body-digest.js';
 import type { TransferContext } from '../context.js';
 import { partSize, type PartRange } from '../parts.js';
-import { close, datasync, fstat, lstatIfPresent, open, rename, write } from '../quick-files.js';
+import { close, datasync, fstat, lstatIfPresent, mkdirAll, open, rename, write } from '../quick-files.js';
 import type { RangeReader } from '../range-reader.js';
 import { fileChunks } from '../source/file-chunks.js';
 import { stateOf } from '../source/file-source.js';
@@ -98,17 +99,28 @@ export class FileSink implements Sink {
       if (temporaryOwner(session.handle, target.path) !== undefined) await rm(session.handle, { force: true });
       session.remove();
     }
-    if (this.#fd === undefined) await this.#create(path);
+    const isNewDirectory = this.#fd === undefined && (await this.#create(path));
     if (stamp !== '') this.#session = context.sessions.create(target.path, { stamp, handle: path }, parts);
     this.#hasRanges = parts.length > 0;
-    await removeLeftovers(target.path, target.isInNewDirectory === true, sizeBytes);
+    await removeLeftovers(target.path, isNewDirectory, sizeBytes);
     return parts;
   }
 
-  async #create(path: string): Promise<void> {
+  /** Resolves to true if the directory had to be created too. */
+  async #create(path: string): Promise<boolean> {
     // No more readable than the file that it replaces.
-    this.#fd = await open(path, 'wx+', ((this.target.present?.mode ?? 0o666) & 0o666) | 0o600);
+    const mode = ((this.target.present?.mode ?? 0o666) & 0o666) | 0o600;
+    let isNewDirectory = false;
+    try {
+      this.#fd = await open(path, 'wx+', mode);
+    } catch (error) {
+      if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
+      await mkdirAll(dirname(path));
+      isNewDirectory = true;
+      this.#fd = await open(path, 'wx+', mode);
+    }
     this.#path = path;
+    return isNewDirectory;
   }
 
   /** Moves the session's file to `path`, and resolves to the ranges that still match their recorded digest. */
@@ -134,7 +146,8 @@ export class FileSink implements Sink {
 
   async #publish(): Promise<string> {
     let written = await fstat(this.#file.fd);
-    if ((await lstatIfPresent(this.#file.path)) === undefined) {
+    // NFS keeps a link to an open file, which matters only for a download that takes some time.
+    if (written.nlink === 0n || (this.#writer !== undefined && (await lstatIfPresent(this.#file.path)) === undefined)) {
       await this.#restore();
       written = await fstat(this.#file.fd);
     }

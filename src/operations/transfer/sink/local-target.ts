@@ -8,7 +8,7 @@ import { dirname, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import { isErrno } from '../../../base/index.js';
 import { TargetExists } from '../errors.js';
-import { absent, lstatIfPresent, mkdirAll, rename } from '../quick-files.js';
+import { absent, lstatIfPresent, rename } from '../quick-files.js';
 import { refuseCaseCollision } from './case-collisions.js';
 
 export interface FileTarget {
@@ -17,17 +17,15 @@ export interface FileTarget {
   readonly path: string;
   /** The existing file, if any. */
   readonly present: Stats | undefined;
-  readonly isInNewDirectory?: boolean;
 }
 
 /** As many as Linux follows. */
 const LINKS_MAX = 40;
 
-/** Determines the type of `path` and creates its parent directories. */
+/** Determines the type of `path`. */
 export async function openTarget(path: string): Promise<FileTarget | { readonly kind: 'stream' }> {
   if (ownStream(path) !== undefined) return { kind: 'stream' };
-  const isInNewDirectory = (await mkdirAll(dirname(path))) !== undefined;
-  if ((await lstatIfPresent(path)) === undefined) return { kind: 'file', path, present: undefined, isInNewDirectory };
+  if ((await lstatIfPresent(path)) === undefined) return { kind: 'file', path, present: undefined };
   const present = await stat(path).catch(absent);
   if (present === undefined) return { kind: 'file', path: await danglingEnd(path), present };
   if (present.isDirectory()) {

@@ -3,9 +3,9 @@
  * tag of the owner. No two processes ever write one file. Removing one is safe even if its owner is running, which then
  * copies it from its descriptor.
  */
-import { hash } from 'node:crypto';
 import { lstat, readdir, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { getOrInsert } from '../../../base/index.js';
 import { stat } from '../quick-files.js';
 import { ABANDONED_MS, newTag, ownerState, TAG_PATTERN, type OwnerState } from './owner.js';
@@ -23,8 +23,8 @@ const DIRECTORIES_MAX = 1000;
 /** True for the temporary file of an incomplete download, which is not user data. */
 export const isTemporary = (name: string): boolean => name.endsWith('.part.mts') && TEMPORARY_NAME.test(name);
 
-/** Short whatever the length of the target's name. */
-const digestOf = (target: string): string => hash('sha256', basename(target)).slice(0, 16);
+/** Short whatever the length of the target's name. A collision can only cause a removal. */
+const digestOf = (target: string): string => crc32(basename(target)).toString(16).padStart(16, '0');
 
 /** A new name for the content of `target`. */
 export const temporaryPath = (target: string, isResumable = false): string =>
