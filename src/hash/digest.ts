@@ -5,21 +5,31 @@ import { createHash } from 'node:crypto';
 import { createCrc } from './crc.js';
 import { openThreadedDigest } from './digest-pool.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
+import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
 
 export { closeDigestThreads } from './digest-pool.js';
 
 export interface DigestOptions {
   /** In a digest thread: for bodies above some hundred KiB. Chunks in shared memory are read in place, others are copied. */
   readonly threaded: boolean;
-  /** A threaded MD5 may wait a few milliseconds for other bodies, because hashing eight costs little more than one. */
+  /** An MD5 may wait a few milliseconds for other bodies, because hashing eight costs little more than one. */
   readonly mayWait?: boolean;
 }
 
-export function createDigest(names: readonly DigestName[], options: DigestOptions): Digest {
-  return options.threaded && names.length > 0
-    ? openThreadedDigest(names, options.mayWait === true)
-    : new InlineDigest(names);
+let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
+
+export function createDigest(names: readonly DigestName[], { threaded, mayWait = false }: DigestOptions): Digest {
+  if (threaded && names.length > 0) return openThreadedDigest(names, mayWait);
+  const scheduler =
+    mayWait && names.join() === 'md5' ? (own ??= { scheduler: Md5Scheduler.create() }).scheduler : undefined;
+  return scheduler ? scheduledDigest(scheduler.open(true)) : new InlineDigest(names);
 }
+
+const scheduledDigest = (md5: ScheduledMd5): Digest => ({
+  update: (chunk) => new Promise<void>((resolve) => md5.update(chunk, resolve)),
+  finish: () => new Promise((resolve) => md5.finish((value) => resolve(new Map([['md5', value]])))),
+  close: () => md5.close(),
+});
 
 interface Hasher {
   update(chunk: Uint8Array): unknown;

@@ -33,7 +33,7 @@ interface KernelExports {
 }
 
 export class Md5Kernel {
-  /** Bytes of each stream that one call takes at most, a multiple of the block's size. */
+  /** Bytes of each stream that are copied and hashed at a time, a multiple of the block's size. */
   readonly windowSize: number;
   readonly #exports: KernelExports;
   readonly #memory: Buffer;
@@ -56,27 +56,31 @@ export class Md5Kernel {
     return WebAssembly.validate(bytes) ? new Md5Kernel(new WebAssembly.Module(bytes)) : undefined;
   }
 
-  /** Hashes the first `byteCount` bytes of each of one to eight lanes: whole blocks, at most a window. */
+  /** Hashes the first `byteCount` bytes of each of one to eight lanes, which are whole blocks. */
   hash(lanes: readonly Md5Lane[], byteCount: number): void {
     assert(lanes.length >= 1 && lanes.length <= MD5_LANES_MAX, 'the kernel hashes one to eight streams at a time');
-    assert(
-      byteCount % MD5_BLOCK_SIZE === 0 && byteCount <= this.windowSize,
-      'the kernel hashes whole blocks, at most a window of them',
-    );
-    lanes.forEach(({ state, bytes }, lane) => {
+    assert(byteCount % MD5_BLOCK_SIZE === 0, 'the kernel hashes whole blocks');
+    lanes.forEach(({ state }, lane) => {
+      for (let word = 0, at = offsetOf(lane); word < 4; word++, at += 4) this.#states[at] = state[word] ?? 0;
+    });
+    for (let at = 0; at < byteCount; at += this.windowSize)
+      this.#hashWindow(lanes, at, Math.min(this.windowSize, byteCount - at));
+    lanes.forEach(({ state }, lane) => {
+      for (let word = 0, at = offsetOf(lane); word < 4; word++, at += 4) state[word] = this.#states[at] ?? 0;
+    });
+  }
+
+  #hashWindow(lanes: readonly Md5Lane[], at: number, byteCount: number): void {
+    lanes.forEach(({ bytes }, lane) => {
       const window = this.#windows[lane] ?? 0;
       // Unlike `set`, `fill` copies from shared memory with memcpy.
-      this.#memory.fill(bytes, window, window + byteCount);
-      for (let word = 0, at = offsetOf(lane); word < 4; word++, at += 4) this.#states[at] = state[word] ?? 0;
+      this.#memory.fill(at === 0 ? bytes : bytes.subarray(at), window, window + byteCount);
     });
     // Lanes without a stream hash what is left over in their windows.
     const blockCount = byteCount / MD5_BLOCK_SIZE;
     if (lanes.length === 1) this.#exports.hash1(blockCount);
     else if (lanes.length <= 4) this.#exports.hash4(blockCount);
     else this.#exports.hash8(blockCount);
-    lanes.forEach(({ state }, lane) => {
-      for (let word = 0, at = offsetOf(lane); word < 4; word++, at += 4) state[word] = this.#states[at] ?? 0;
-    });
   }
 }
 

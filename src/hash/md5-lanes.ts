@@ -41,12 +41,12 @@ export class Md5Lanes {
     for (const { done } of dropped) done();
   }
 
-  /** Hashes at most one window of each active chunk, which takes about 200 microseconds. */
-  work(): void {
+  /** Hashes at most `windowCount` windows of each active chunk, each of which takes about 200 microseconds. */
+  work(windowCount = 1): void {
     this.#fillLanes();
     const lanes = this.#active.map(({ stream }) => stream).filter(({ bytes }) => bytes.length > 0);
     if (lanes.length > 0) {
-      const byteCount = Math.min(this.#kernel.windowSize, ...lanes.map(({ bytes }) => bytes.length));
+      const byteCount = Math.min(windowCount * this.#kernel.windowSize, ...lanes.map(({ bytes }) => bytes.length));
       this.#kernel.hash(lanes, byteCount);
       for (const lane of lanes) lane.advance(byteCount);
     }

@@ -104,9 +104,9 @@ describe('digest threads', () => {
     expect.assertions(40);
   });
 
-  it('do not let a body wait indefinitely for one that has stalled', async () => {
+  it.each([true, false])('do not let a body wait for one that has stalled (threaded: %s)', async (threaded) => {
     const chunk = Buffer.alloc(100_000, 'x');
-    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded: true, mayWait: true });
+    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, mayWait: true });
     const digests = Array.from({ length: 12 }, open);
     await Promise.all(digests.map(async (digest) => digest.update(chunk)));
     for (const digest of digests.reverse()) {

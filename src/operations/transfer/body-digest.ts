@@ -1,6 +1,6 @@
 /**
  * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
- * bodies are hashed in the digest threads.
+ * bodies are hashed together in SIMD lanes: in the digest threads, or on this thread if they are only written to files.
  */
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -11,6 +11,8 @@ import { partSize, type ByteRange } from './parts.js';
 
 /** A thread takes longer to start than this takes to hash. */
 const THREADED_BYTES_MIN = 8 * 1024 * 1024;
+/** Smaller ranges would mostly wait for each other. A larger one is alone, and gains from a second core. */
+const IN_STEP_BYTES = { min: 2 * 1024 * 1024, max: 128 * 1024 * 1024 };
 
 /** A range of a source, with the digest of the bytes that were read there. */
 export interface Segment extends ByteRange {
@@ -26,19 +28,26 @@ async function finishHex(digest: Digest): Promise<string> {
 /** Computes one digest for each of several adjacent ranges, whose bytes arrive in order. */
 export class BodyDigest {
   readonly #isThreaded: boolean;
+  readonly #isInStep: boolean;
   readonly #blocks = new Blocks((block) => this.addBlock(block));
   readonly #finished: Promise<Segment>[] = [];
   #digest: Digest;
   #position: number;
   #result: Promise<Segment[]> | undefined;
 
-  /** @param ranges at least one; the last may end at Infinity */
+  /**
+   * @param ranges at least one; the last may end at Infinity
+   * @param takesBlocks all bytes come through `addBlock`, and this thread has little else to do with them
+   */
   constructor(
     private readonly name: DigestName,
     private readonly ranges: readonly ByteRange[],
+    takesBlocks = false,
   ) {
+    const sizeBytes = partSize(this.#range);
+    this.#isInStep = takesBlocks && name === 'md5' && sizeBytes >= IN_STEP_BYTES.min && sizeBytes <= IN_STEP_BYTES.max;
     // CRC-32 is faster than any network.
-    this.#isThreaded = name !== 'crc32' && partSize(this.#range) >= THREADED_BYTES_MIN;
+    this.#isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
     this.#position = this.#range.first;
     this.#digest = this.#open();
   }
@@ -86,7 +95,7 @@ export class BodyDigest {
   }
 
   #open(): Digest {
-    return createDigest([this.name], { threaded: this.#isThreaded, mayWait: true });
+    return createDigest([this.name], { threaded: this.#isThreaded, mayWait: this.#isThreaded || this.#isInStep });
   }
 
   #finishRange(): void {

@@ -46,7 +46,7 @@ export class RangeReader {
 
   /** Each chunk is valid until the next is requested. */
   async *chunks(withMd5 = false): AsyncGenerator<Uint8Array> {
-    const pass = this.#begin(withMd5);
+    const pass = this.#begin({ withMd5 });
     try {
       for await (const chunk of this.#open()) {
         // A socket of an abandoned request may still ask for more.
@@ -65,7 +65,7 @@ export class RangeReader {
 
   /** Passes large aligned blocks to `store`, a few at a time. The digest reads the same memory. */
   async blocks(store: (block: Uint8Array, position: number) => Promise<void>): Promise<void> {
-    const pass = this.#begin(false);
+    const pass = this.#begin({ takesBlocks: true });
     let position = this.range.first;
     const blocks = new Blocks(async (block) => {
       const at = position;
@@ -117,11 +117,11 @@ export class RangeReader {
     this.#pass = undefined;
   }
 
-  #begin(withMd5: boolean): Pass {
+  #begin({ withMd5 = false, takesBlocks = false }): Pass {
     const { digestName, segments, onBytes } = this.options;
     if (this.#pass !== undefined && this.#pass.count > 0) onBytes(-this.#pass.count);
     this.close();
-    const digest = new BodyDigest(digestName, segments);
+    const digest = new BodyDigest(digestName, segments, takesBlocks);
     const isMd5 = digestName === 'md5' && segments.length === 1;
     const md5 = !withMd5 ? undefined : isMd5 ? digest : new BodyDigest('md5', [this.range]);
     return (this.#pass = { digest, md5, count: 0, isComplete: false });

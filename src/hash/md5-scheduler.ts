@@ -1,0 +1,103 @@
+/**
+ * Decides when the MD5 lanes of a thread work. Hashing eight streams costs little more than hashing one, so a stream that
+ * may wait does so for a few milliseconds, until the others have a chunk too.
+ */
+import { MD5_LANES_MAX, Md5Kernel } from './md5-kernel.js';
+import { Md5Lanes } from './md5-lanes.js';
+import { Md5Stream } from './md5-stream.js';
+
+const WAIT_MS = 10;
+/** 1 MiB of each stream, which takes about 4 ms. */
+const WINDOWS_IN_STEP = 16;
+
+/** The MD5 of one body. Callbacks come in the order of the calls. */
+export interface ScheduledMd5 {
+  /** The memory of the chunk is needed until `done` is called. */
+  update(chunk: Uint8Array, done: () => void): void;
+  finish(done: (value: Uint8Array) => void): void;
+  /** Abandons an unfinished digest, and calls back for its pending chunks at once. */
+  close(): void;
+}
+
+export class Md5Scheduler {
+  readonly #lanes: Md5Lanes;
+  /** The streams that may wait, and that are worth waiting for because they have kept up. */
+  readonly #expected = new Set<Md5Stream>();
+  #waiting: NodeJS.Timeout | undefined;
+  #isWorking = false;
+
+  private constructor(
+    private readonly kernel: Md5Kernel,
+    private readonly afterWork: () => void,
+  ) {
+    this.#lanes = new Md5Lanes(kernel);
+  }
+
+  /** Returns undefined if WebAssembly has no SIMD. `afterWork` follows the callbacks of each slice of work. */
+  static create(afterWork: () => void = () => {}): Md5Scheduler | undefined {
+    const kernel = Md5Kernel.open();
+    return kernel && new Md5Scheduler(kernel, afterWork);
+  }
+
+  open(mayWait: boolean): ScheduledMd5 {
+    const stream = new Md5Stream(this.kernel);
+    let isFinished = false;
+    if (mayWait) this.#expected.add(stream);
+    return {
+      update: (chunk, done) => {
+        if (mayWait) this.#expected.add(stream);
+        this.#lanes.add(stream, chunk, done);
+        this.#schedule();
+      },
+      finish: (done) => {
+        isFinished = true;
+        this.#expected.delete(stream);
+        if (this.#lanes.pending.has(stream)) this.#lanes.add(stream, new Uint8Array(0), () => done(stream.finish()));
+        else done(stream.finish());
+        this.#schedule();
+      },
+      close: () => {
+        if (isFinished) return;
+        this.#expected.delete(stream);
+        this.#lanes.drop(stream);
+        this.#schedule();
+      },
+    };
+  }
+
+  #schedule(): void {
+    if (this.#isWorking || this.#lanes.isIdle) return;
+    this.#isWorking = true;
+    setImmediate(() => this.#work());
+  }
+
+  /** Yields between slices of work, so that new chunks join those in progress. */
+  #work(): void {
+    this.#isWorking = false;
+    if (this.#lanes.isIdle) return;
+    if (this.#shouldWait()) {
+      this.#waiting ??= setTimeout(() => this.#stopWaiting(), WAIT_MS);
+      return;
+    }
+    clearTimeout(this.#waiting);
+    this.#waiting = undefined;
+    // Streams that are in step have no others to let in.
+    this.#lanes.work(this.#expected.size > 0 ? WINDOWS_IN_STEP : 1);
+    this.afterWork();
+    this.#schedule();
+  }
+
+  #shouldWait(): boolean {
+    const expected = this.#expected;
+    if (expected.size === 0) return false;
+    const { pending } = this.#lanes;
+    return pending.size < Math.min(expected.size, MD5_LANES_MAX) && [...pending].every((md5) => expected.has(md5));
+  }
+
+  #stopWaiting(): void {
+    this.#waiting = undefined;
+    const { pending } = this.#lanes;
+    for (const stream of this.#expected) if (!pending.has(stream)) this.#expected.delete(stream);
+    this.#schedule();
+  }
+}
