@@ -7,6 +7,7 @@ import { isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:ne
 import { once, setMaxListeners } from 'node:events';
 import type { SecureContext } from 'node:tls';
 import type { Duplex } from 'node:stream';
+import { InFlightMap } from '../base/index.js';
 import {
   addressOptions,
   bareHost,
@@ -302,25 +303,31 @@ function proxyError({ statusCode: status }: http.IncomingMessage): Error {
   return Object.assign(new Error(`the proxy responded with HTTP ${status}; check ${advice}`), { status });
 }
 
-const requestsBySignal = new WeakMap<AbortSignal, Set<http.ClientRequest>>();
+const requestsBySignal = new WeakMap<AbortSignal, InFlightMap<number, http.ClientRequest>>();
+let requestCount = 0;
 
 /** Costs a fraction of the `signal` option of Node.js, because concurrent requests share one listener. */
 function destroyOnAbort(outgoing: http.ClientRequest, signal: AbortSignal): void {
   if (signal.aborted) return abort(outgoing);
   let requests = requestsBySignal.get(signal);
   if (requests === undefined) {
-    requestsBySignal.set(signal, (requests = new Set()));
+    requestsBySignal.set(signal, (requests = new InFlightMap()));
     // Concurrent callers add listeners too, which Node.js would report as a leak from the eleventh on.
     setMaxListeners(0, signal);
   }
   if (requests.size === 0) signal.addEventListener('abort', abortRequests);
-  requests.add(outgoing);
+  const id = ++requestCount;
+  requests.set(id, outgoing);
   outgoing.on('close', () => {
-    if (requests.delete(outgoing) && requests.size === 0) signal.removeEventListener('abort', abortRequests);
+    requests.delete(id);
+    if (requests.size === 0) signal.removeEventListener('abort', abortRequests);
   });
 }
 
-const abortRequests = ({ target }: Event): void => requestsBySignal.get(target as AbortSignal)?.forEach(abort);
+function abortRequests({ target }: Event): void {
+  for (const outgoing of requestsBySignal.get(target as AbortSignal)?.values() ?? []) abort(outgoing);
+}
+
 const abort = (outgoing: http.ClientRequest): void =>
   void outgoing.destroy(new DOMException('The operation was aborted', 'AbortError'));
 

@@ -12,5 +12,6 @@ export function deferOptimization(afterMs: number): void {
   const setFlag = (flag: string) => (): void => process.getBuiltinModule('node:v8').setFlagsFromString(flag);
   // On a busy machine, waiting for the helper threads takes longer than the collection of the young generation.
   setTimeout(setFlag('--no-turbofan --no-parallel-scavenge'), afterMs).unref();
-  setTimeout(setFlag('--turbofan'), UNTIL_MS).unref();
+  // The young generation is large enough by then. Node.js 24 would let it grow to 128 MB.
+  setTimeout(setFlag('--turbofan --semi-space-growth-factor=1'), UNTIL_MS).unref();
 }
