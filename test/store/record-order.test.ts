@@ -9,6 +9,7 @@ import { mergeVersions } from '../../src/store/read/merge-versions.js';
 import { versionRecords } from '../../src/store/replication/version-records.js';
 import { deleteObject } from '../../src/store/write/delete.js';
 import { setLock } from '../../src/store/write/set-lock.js';
+import { updateMetadata } from '../../src/store/write/update-metadata.js';
 import { BUCKET, TestSet, content } from './test-set.js';
 
 const YEAR_2100_MS = 4_102_444_800_000;
@@ -123,6 +124,23 @@ describe('changes in place during successive outages', () => {
     await healObject({ context, set, volume: BUCKET, path: 'key' }, { isDryRun: false, scan: 'normal' });
     offline(testSet, 2, 3, 4);
     expect(lockOf((await statObject(context, BUCKET, 'key', {})).metaUser)).toEqual({ legalHold: 'ON' });
+  });
+
+  it('use the drives that were slow in the lookup if others stop during the change', async () => {
+    await using testSet = await TestSet.begin(6);
+    const { context, faulty } = testSet;
+    await testSet.put('key', content(300_000));
+    await testSet.idle();
+    for (const drive of faulty.slice(0, 2)) drive.misbehave('readXlMeta', { hang: true }, 1);
+    let calls = 0;
+    await updateMetadata(context, BUCKET, 'key', {}, (current) => {
+      calls++;
+      for (const drive of faulty) drive.release();
+      offline(testSet, 4, 5);
+      return tagged(current, 'new');
+    });
+    expect(calls).toBe(1);
+    expect((await statObject(context, BUCKET, 'key', {})).metaUser.get('tag')).toBe('new');
   });
 
   it('are ordered for delete markers too', async () => {

@@ -1,5 +1,5 @@
 /** Metadata of a version replaced in place: its data stays where it is, inline data is written again with the record. */
-import { StorageError } from '../../base/index.js';
+import { isStorageError, StorageError } from '../../base/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import {
   LEGACY_DATA_DIR,
@@ -13,7 +13,7 @@ import { lockName, objectRef, requireLocated, withLock, type ObjectRef, type Sto
 import { objectInfo } from '../object-info.js';
 import { describeShards, indexOfSlot } from '../read/drive-shard.js';
 import { areNumberedBySlot } from '../read/identify-shards.js';
-import type { FoundVersion } from '../read/read-version.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
 import type { ObjectInfo, ObjectStore } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
@@ -42,36 +42,64 @@ export async function updateMetadata(
   });
 }
 
+interface LockedVersion {
+  readonly ref: ObjectRef;
+  readonly found: FoundVersion;
+  readonly lock: LockHandle;
+}
+
 /** Writes the new record of a version that was found with its inline data, under the object's lock. */
 export async function rewriteVersion(
   context: StoreContext,
-  { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: LockHandle },
+  locked: LockedVersion,
   current: ObjectVersion,
   version: ObjectVersion,
 ): Promise<void> {
-  const { bucket, key } = ref;
-  const { dataShards, parityShards } = current.erasure;
-  const copy = { ref, set: found.set, lock, versionId: version.versionId, record: version, staysInPool: true };
+  const { ref, found, lock } = locked;
+  const { versionId } = version;
+  const copy = { ref, set: found.set, lock, versionId, record: version, staysInPool: true };
   await writeOnlyCopy(context, copy, async () => {
-    for (const step of revisionSteps(found, current, version)) {
-      const changes = driveChanges(found, current, step, key);
-      await runTransaction(
-        context.driveQueues,
-        {
-          ...ref,
-          id: context.random.uuid(),
-          drives: found.asked.drives,
-          volume: bucket,
-          changes: () => changes,
-          quorum: writeQuorum(dataShards, parityShards),
-          lock,
-          isInPlace: true,
-          what: `Changing the metadata of ${key}`,
-        },
-        context.log,
-      );
+    try {
+      await writeRevisions(context, locked, current, version);
+    } catch (error) {
+      // The lookup waited only for a write quorum. If some of those drives have stopped, the slower ones can stand in.
+      const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.metas[slot]);
+      if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
+      const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
+      const again = await findVersion(query, context.metaLatency).catch(() => undefined);
+      if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
+      // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
+      if (![current.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
+      await writeRevisions(context, { ...locked, found: again }, again.version, version);
     }
   });
+}
+
+async function writeRevisions(
+  context: StoreContext,
+  { ref, found, lock }: LockedVersion,
+  current: ObjectVersion,
+  version: ObjectVersion,
+): Promise<void> {
+  const { dataShards, parityShards } = current.erasure;
+  for (const step of revisionSteps(found, current, version)) {
+    const changes = driveChanges(found, current, step, ref.key);
+    await runTransaction(
+      context.driveQueues,
+      {
+        ...ref,
+        id: context.random.uuid(),
+        drives: found.asked.drives,
+        volume: ref.bucket,
+        changes: () => changes,
+        quorum: writeQuorum(dataShards, parityShards),
+        lock,
+        isInPlace: true,
+        what: `Changing the metadata of ${ref.key}`,
+      },
+      context.log,
+    );
+  }
 }
 
 /** Each drive's new record keeps describing that drive's shard: its index, data directory, inline data and hashes. */
