@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
-import { IS_SOAK } from '../soak.js';
+import { scaled } from '../soak.js';
 import { LAYOUT_COUNT } from './layouts.js';
 import { simulate } from './simulation.js';
 
@@ -12,8 +12,11 @@ beforeAll(() => {
   for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), constants.priority.PRIORITY_LOW);
 });
 
-/** CI runs a 3+2 set, a 12+4 set, two pools, and a decommission. */
-const SEEDS = IS_SOAK ? Array.from({ length: 20 * LAYOUT_COUNT }, (_, index) => index + 1) : [2, 7, 9, 10];
+/** Seeds that once failed. */
+const FIXED = [33, 49, 83, 93, 124, 149, 170];
+const SEEDS = [
+  ...new Set([...Array.from({ length: scaled(3, 20) * LAYOUT_COUNT }, (_, index) => index + 1), ...FIXED]),
+];
 
 it.each(SEEDS)(
   'a simulated cluster gives no wrong response, loses nothing acknowledged and heals all its drives (seed %i)',

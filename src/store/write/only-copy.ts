@@ -5,7 +5,7 @@
  */
 import { isStorageError } from '../../base/index.js';
 import type { ErasureSet, LockHandle } from '../../cluster/index.js';
-import { sharesTierData, type Version } from '../../format/index.js';
+import { sharesTierData, SYSTEM_VOLUME, type Version } from '../../format/index.js';
 import { isClosedPool, setsOf, type ObjectRef, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { findVersion, type FoundVersion } from '../read/read-version.js';
@@ -49,7 +49,9 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
       const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
       await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
     } catch (error) {
-      if (!isStorageError(error)) throw error;
+      // A system document can change its pool, and the older copy is read whenever the new pool is offline.
+      const mayBeRead = ref.bucket === SYSTEM_VOLUME && other !== undefined && !leaving.has(set.poolIndex);
+      if (!isStorageError(error) || mayBeRead) throw error;
       context.log.warn('an older copy in another pool could not be removed; reads return the newest copy', {
         bucket: ref.bucket,
         key: ref.key,
