@@ -1,7 +1,14 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/client/index.js';
-import { emptyBucket, isBucketEmpty, kindOf, type Location, type RemoteLocation } from '../src/operations/index.js';
+import {
+  emptyBucket,
+  isBucketEmpty,
+  kindOf,
+  removeEmptiedBucket,
+  type Location,
+  type RemoteLocation,
+} from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
 
 export default class Rb extends MtsCommand<typeof Rb> {
@@ -72,7 +79,8 @@ export default class Rb extends MtsCommand<typeof Rb> {
   }
 
   async #removeBucket({ s3, bucket }: RemoteLocation): Promise<void> {
-    if (this.flags.force) await emptyBucket(s3, bucket, this.signal);
-    await s3.deleteBucket(bucket);
+    if (!this.flags.force) return s3.deleteBucket(bucket);
+    await emptyBucket(s3, bucket, this.signal);
+    await removeEmptiedBucket(s3, bucket, this.signal);
   }
 }

@@ -4,7 +4,7 @@
  * on demand, so that small commands start quickly.
  */
 export { AliasConfig, defaultConfigDir } from './session/alias-config.js';
-export { emptyBucket, isBucketEmpty } from './buckets/empty-bucket.js';
+export { emptyBucket, isBucketEmpty, removeEmptiedBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
 export { chooseVersion } from './objects/choose-version.js';
