@@ -8,6 +8,7 @@ import { ADMIN_ERRORS } from '../../src/admin/errors.js';
 import { METRIC_GROUPS } from '../../src/admin/prometheus/catalog.js';
 import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
 import { STORAGE_ERROR_CODES, StorageError } from '../../src/base/index.js';
+import { CLIENT_DIFFERENCES } from '../../src/doctor/migration/client-differences.js';
 import { DIFFERENCES } from '../../src/doctor/migration/differences.js';
 import { KEYS_OF_ACTION } from '../../src/iam/policy/action-keys.js';
 import { S3_ERRORS } from '../../src/s3/error-table.js';
@@ -47,6 +48,12 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'access differences': () => differenceRows('access'),
   'authentication differences': () => differenceRows('authentication'),
   'client differences': () => differenceRows('clients'),
+  ...Object.fromEntries(
+    Object.entries(CLIENT_DIFFERENCES).map(([name, rows]) => [
+      `${name} differences`,
+      () => rows.map((row) => row.map((cell) => cell.replaceAll('|', String.raw`\|`))),
+    ]),
+  ),
   'condition keys': conditionKeyRows,
   'storage errors': storageErrorRows,
   'metrics v2': () => metricRows('v2'),

@@ -55,6 +55,13 @@ it('names what each difference affects', () => {
   expect(
     affected({
       policies: new Map(Object.entries(policies)),
+      buckets: [
+        { name: 'plain', documents: new Map() },
+        {
+          name: 'vault',
+          documents: new Map([['ObjectLockConfigXML', '<ObjectLockEnabled>Enabled</ObjectLockEnabled>']]),
+        },
+      ],
       environment: { [variable]: 'https://login.example.com/', MINIO_IDENTITY_TLS_ENABLE: 'on' },
       settings: { identity_ldap: { _: [{ key: 'server_addr', value: 'ldap.example.com:636' }] } },
     }),
@@ -77,6 +84,7 @@ it('names what each difference affects', () => {
     providers,
     [variable],
     providers,
+    ['vault'],
   ]);
 });
 
@@ -88,8 +96,19 @@ it('covers every list of differences in the manual', () => {
   const docs = join(import.meta.dirname, '../../docs');
   const uncovered = readdirSync(docs).filter((page) => {
     const text = page.endsWith('.md') ? readFileSync(join(docs, page), 'utf8') : '';
-    const isLinked = DIFFERENCES.some(({ onMts }) => onMts.includes(`(${page}#differences-from-minio)`));
-    return text.includes('# Differences from MinIO') && !/<!-- \w+ differences -->/.test(text) && !isLinked;
+    return text.includes('# Differences from MinIO') && !/<!-- \w+ differences -->/.test(text);
   });
   expect(uncovered).toEqual([]);
+});
+
+it.each(['s3-compatibility', 's3-select', 'metrics'])('reports each difference in %s.md', (page) => {
+  const text = readFileSync(join(import.meta.dirname, `../../docs/${page}.md`), 'utf8');
+  const rows = (text.split('## Differences from MinIO')[1]?.split('\n## ')[0] ?? '').matchAll(
+    /^\| (.*?) \| .*\n(?!\|-)/gm,
+  );
+  const documented = [...rows].map(([, subject = '']) => subject.replaceAll('\\', ''));
+  const reported = assess({ backend: 'erasure', gaps: [] } as unknown as Inventory).find(({ note }) =>
+    note.includes(page),
+  );
+  expect(reported?.cases?.map(({ subject }) => subject)).toEqual(documented);
 });

@@ -34,6 +34,8 @@ export interface FeatureUse {
   readonly usedBy: readonly string[];
   /** The consequence and what to do; empty if supported. */
   readonly note: string;
+  /** Each case of a difference that depends on clients. */
+  readonly cases?: readonly { readonly subject: string; readonly minio: string; readonly mts: string }[];
 }
 
 const use = (support: Support, feature: string, usedBy: readonly string[] = [], note = ''): FeatureUse => ({
@@ -67,13 +69,18 @@ export function assess(inventory: Inventory): FeatureUse[] {
     .sort((a, b) => SUPPORT.indexOf(a.support) - SUPPORT.indexOf(b.support));
 }
 
+const withoutLinks = (text: string): string => text.replace(/\[[^\]]*\]\(([^)]*)\)/g, 'docs/$1');
+
 function differenceUses(inventory: Inventory): FeatureUse[] {
   const deployment = deploymentOf(inventory);
-  return DIFFERENCES.flatMap(({ subject, onMinio, onMts, affects, isLoss }) => {
+  return DIFFERENCES.flatMap(({ subject, onMinio, onMts, affects, isLoss, cases }) => {
     const usedBy = affects?.(deployment);
     if (usedBy?.length === 0) return [];
-    const note = `MinIO: ${onMinio}. mts: ${onMts.replace(/\[[^\]]*\]\(([^)]*)\)/, 'docs/$1')}`;
-    return use(isLoss ? 'unsupported' : 'differs', subject, usedBy, note);
+    const note = `MinIO: ${onMinio}. mts: ${withoutLinks(onMts)}`;
+    return {
+      ...use(isLoss ? 'unsupported' : 'differs', subject, usedBy, note),
+      ...(cases && { cases: cases.map(([name, minio, mts]) => ({ subject: name, minio, mts: withoutLinks(mts) })) }),
+    };
   });
 }
 

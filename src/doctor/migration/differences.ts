@@ -5,6 +5,7 @@
 import { tryParseJson } from '../../base/index.js';
 import { MAIN_TARGET } from '../../config/index.js';
 import { decide, hasKey, keyName, parseEachStatement, UPLOAD_KEYS, type Statement } from '../../iam/index.js';
+import { CLIENT_DIFFERENCES, type DifferenceRow } from './client-differences.js';
 import type { Inventory } from './inventory.js';
 
 export interface Difference {
@@ -17,6 +18,8 @@ export interface Difference {
   readonly affects?: (deployment: Deployment) => readonly string[];
   /** The affected policies lose access for certain. */
   readonly isLoss?: true;
+  /** The rows of the table that `onMts` links to. */
+  readonly cases?: readonly DifferenceRow[];
 }
 
 interface NamedPolicy {
@@ -24,7 +27,7 @@ interface NamedPolicy {
   readonly statements: readonly Statement[];
 }
 
-interface Deployment extends Pick<Inventory, 'environment' | 'settings'> {
+interface Deployment extends Pick<Inventory, 'environment' | 'settings' | 'buckets'> {
   readonly policies: readonly NamedPolicy[];
 }
 
@@ -243,6 +246,18 @@ export const DIFFERENCES: readonly Difference[] = [
     subject: 'Unsupported operations, unsigned headers and invalid documents',
     onMinio: 'Often accepted',
     onMts: 'Refused; see [S3 compatibility](s3-compatibility.md#differences-from-minio)',
+    cases: [...CLIENT_DIFFERENCES.s3, ...CLIENT_DIFFERENCES.behavior],
+  },
+  {
+    area: 'clients',
+    subject: 'Object lock errors and default retention',
+    onMinio: 'Its own',
+    onMts: 'As on Amazon S3; see [Object lock](s3-compatibility.md#object-lock)',
+    cases: CLIENT_DIFFERENCES.lock,
+    affects: ({ buckets = [] }) =>
+      buckets
+        .filter(({ documents }) => documents.get('ObjectLockConfigXML')?.includes('Enabled<'))
+        .map(({ name }) => name),
   },
   {
     area: 'clients',
@@ -255,11 +270,13 @@ export const DIFFERENCES: readonly Difference[] = [
     subject: 'Results of some SQL expressions',
     onMinio: 'Its own',
     onMts: 'See [S3 Select](s3-select.md#differences-from-minio)',
+    cases: CLIENT_DIFFERENCES.select,
   },
   {
     area: 'clients',
     subject: 'Prometheus metrics',
     onMinio: 'Its own',
     onMts: 'Some are missing or differ; see [Metrics](metrics.md#differences-from-minio)',
+    cases: CLIENT_DIFFERENCES.metrics,
   },
 ];

@@ -37,8 +37,9 @@ export function featuresText(features: readonly FeatureUse[], paint: Palette): s
   return sections.join('\n\n');
 }
 
-function featureLines({ feature, usedBy, note }: FeatureUse): string[] {
+function featureLines({ feature, usedBy, note, cases }: FeatureUse): string[] {
   const more = usedBy.length > NAMED_MAX ? ` and ${usedBy.length - NAMED_MAX} more (--json lists all)` : '';
   const names = usedBy.length === 0 ? '' : `: ${usedBy.slice(0, NAMED_MAX).join(', ')}${more}`;
-  return [`  ${sanitize(feature + names)}`, ...(note === '' ? [] : [`    ${sanitize(note)}`])];
+  const count = cases === undefined ? '' : ` (${plural(cases.length, 'case')}; --json lists them)`;
+  return [`  ${sanitize(feature + names)}${count}`, ...(note === '' ? [] : [`    ${sanitize(note)}`])];
 }
