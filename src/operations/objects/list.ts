@@ -233,15 +233,20 @@ export async function kindOf(location: Location, signal?: AbortSignal): Promise<
     await location.s3.headBucket(location.bucket, signal);
     return 'folder';
   }
+  let denial: Error | undefined;
   if (!location.key.endsWith('/')) {
     try {
       await location.s3.head(location.bucket, location.key, { signal });
       return 'file';
     } catch (error) {
-      if (!isS3Error(error) || error.status !== 404) throw error;
+      if (!isS3Error(error) || (error.status !== 404 && error.status !== 403)) throw error;
+      // A policy for `home/ada/*` does not cover the key `home/ada`.
+      if (error.status === 403) denial = error;
     }
   }
   const prefix = location.key.endsWith('/') ? location.key : `${location.key}/`;
   const page = await location.s3.listObjects(location.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
-  return page.entries.length + page.prefixes.length > 0 ? 'folder' : 'nothing';
+  if (page.entries.length + page.prefixes.length > 0) return 'folder';
+  if (denial !== undefined) throw denial;
+  return 'nothing';
 }
