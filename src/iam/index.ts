@@ -68,6 +68,7 @@ export type { LdapSource } from './sources/ldap.js';
 export type { OpenIdSource, AuthorizationFlow } from './sources/openid.js';
 export * from './sources/settings.js';
 export { keyName, originOfKey, type KeyName } from './policy/condition-keys.js';
+export { expectedInstead } from './policy/conditions.js';
 export { joinedPolicy, policyParts } from './policy/service-statements.js';
 export { narrowingsOf, type NarrowedPolicy } from './policy/narrowings.js';
 export { policyWarnings, type PolicyListener } from './policy/warnings.js';

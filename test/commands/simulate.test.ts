@@ -62,6 +62,17 @@ it('refuses questions that no request can pose, and callers who may not read the
   expect(await ask(user, { action: 's3:GetObjekt' })).toContain('did you mean');
   expect(await ask(user, { key: '' })).toContain('needs an object key');
   expect(await ask(user, { conditions: { 's3:prefix': ['a'] } })).toContain('does not exist for s3:GetObject');
+  for (const [name, value] of Object.entries({
+    'aws:SourceIp': '10.0.0.0/8',
+    'aws:SecureTransport': 'yes',
+    'aws:CurrentTime': '2026-01-31',
+    'aws:EpochTime': 'noon',
+  }))
+    expect(await ask(user, { conditions: { [name]: [value] } })).toContain(`The condition key ${name} takes`);
+  expect(await ask(user, { action: 's3:ListBucket' })).toContain('s3:prefix');
+  await server.admin('PUT', 'update-group-members', { group: 'staff', members: [] });
+  await server.admin('PUT', 'set-group-status?group=staff&status=disabled');
+  expect(await ask({ group: 'staff' })).toContain('disabled');
   expect(await ask({ user: ROOT.accessKey })).toContain('the root user is not subject to policies');
   expect(await ask({ accessKey: 'app' }, { action: 's3:PutObject' })).toContain('the policy of the access key');
   const body = JSON.stringify({ ...user, request });

@@ -2,6 +2,7 @@
 import { shortened } from '../../base/index.js';
 import {
   ACTION_NAMES,
+  expectedInstead,
   hasKey,
   isBucketAction,
   isConditionKey,
@@ -40,6 +41,10 @@ export function questionOf({
     throw invalidArgument(`Invalid action: ${unknownAction(action)}`);
   const isOfBucket = isBucketAction(authorized) || action === 's3:ResetBucketReplicationState';
   const needsKey = action.startsWith('s3:') && (!isOfBucket || action.endsWith('ObjectAcl'));
+  if (key !== '' && hasKey(authorized, 'prefix'))
+    throw invalidArgument(
+      `${action} takes no object key. Give the folder as the condition s3:prefix=${shortened(key)}`,
+    );
   if (needsKey !== (key !== '')) throw invalidArgument(`${action} ${needsKey ? 'needs an' : 'takes no'} object key.`);
   if (action.startsWith('s3:') && OF_ALL_BUCKETS.includes(action) !== (bucket === ''))
     throw invalidArgument(`${action} ${bucket === '' ? 'needs a' : 'takes no'} bucket.`);
@@ -51,6 +56,11 @@ export function questionOf({
     if (!isConditionKey(plain)) throw invalidArgument(`${shortened(name)}: ${unknownConditionKey(plain)}`);
     if (!hasKey(authorized, keyName(plain)))
       throw invalidArgument(`The condition key ${plain} does not exist for ${action}.`);
+    for (const value of values) {
+      const expected = expectedInstead(plain, value);
+      if (expected !== undefined)
+        throw invalidArgument(`The condition key ${plain} takes ${expected}, not "${shortened(value)}".`);
+    }
     given.set(keyName(name), values);
   }
   return { action, bucket, key: trimKey(key), versionId: versionId || undefined, given };

@@ -1,5 +1,5 @@
 /** `mts/simulate-policy`: the server's decision on a request of any user, and the statement that makes it. */
-import { isStorageError } from '../../base/index.js';
+import { isStorageError, StorageError } from '../../base/index.js';
 import {
   accessKeyNotFound,
   citedStatement,
@@ -53,7 +53,7 @@ export async function simulatePolicy(context: AdminContext, request: AdminReques
     (who) => resultOn(context, request, who, question),
     (error: unknown): AccessResult => {
       if (!isStorageError(error, 'account-disabled', 'token-invalid')) throw error;
-      return { decision: 'denied', cause: 'credentials' };
+      return { decision: 'denied', cause: subject.group ? 'suspended' : 'credentials' };
     },
   );
   const cited = citedStatement(result);
@@ -81,7 +81,8 @@ async function requesterOf(
     const inDirectory = normalName(group);
     if (inDirectory !== undefined && directory.groupAttachments.has(inDirectory))
       return plainRequester('', [inDirectory]);
-    knownGroup({ directory }, group);
+    if (!knownGroup({ directory }, group).isEnabled)
+      throw new StorageError('account-disabled', `The group ${group} is disabled`);
     return plainRequester('', [group]);
   }
   const { ldap } = authority.sources();

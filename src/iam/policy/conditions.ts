@@ -132,6 +132,24 @@ function timeOf(value: Value | undefined): number | undefined {
   return Number.isNaN(ms) ? undefined : ms;
 }
 
+const TIME_KEYS = ['aws:CurrentTime', 's3:object-lock-retain-until-date'];
+const INTEGER_KEYS = [
+  'aws:EpochTime',
+  's3:max-keys',
+  's3:signatureAge',
+  's3:object-lock-remaining-retention-days',
+  'sts:DurationSeconds',
+  'svc:DurationSeconds',
+];
+
+/** What the key takes, if no request can give it this value. */
+export function expectedInstead(key: string, value: string): string | undefined {
+  if (key === 'aws:SourceIp' && isIP(value) === 0) return 'an IP address';
+  if (key === 'aws:SecureTransport' && value !== 'true' && value !== 'false') return 'true or false';
+  if (TIME_KEYS.includes(key) && timeOf(value) === undefined) return 'a time such as 2025-01-31T00:00:00Z';
+  return INTEGER_KEYS.includes(key) && integerOf(value) === undefined ? 'a whole number' : undefined;
+}
+
 const ordered =
   (read: (value: Value | undefined) => number | undefined, what: string, order: Order, isIfExists = false) =>
   (given: Given): Test => {
