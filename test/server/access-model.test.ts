@@ -14,9 +14,9 @@ import { generator } from '../mutations.js';
 import { scaled } from '../soak.js';
 import { AccessServer, policyOf } from './access-fixture.js';
 import { ADMIN_ROUTES, DEPENDENT_ROUTES } from './access-model/admin-routes.js';
-import { ACCESS_KEY, EVERYTHING, generatePolicies, USER } from './access-model/policies.js';
-import { ROUTES, type Route } from './access-model/routes.js';
-import { World } from './access-model/world.js';
+import { ACCESS_KEY, EVERYTHING, generatePolicies, TEMPORARY, USER, type Policies } from './access-model/policies.js';
+import { ROUTES, type Call, type Route } from './access-model/routes.js';
+import { NOTHING, OPEN, World } from './access-model/world.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: scaled(30, 1000) }, (_, index) => FIRST_SEED + index);
@@ -67,31 +67,73 @@ const exactly = (Effect: 'Allow' | 'Deny', { action, bucket, key }: Need): Refer
   Resource: [S3 + (bucket || '*') + (key && `/${key.replace(`${USER}/`, '${aws:username}/')}`)],
 });
 
+const LAYERS = [
+  ['user', USER],
+  ['session', ACCESS_KEY],
+  ['session', TEMPORARY],
+] as const;
+
+interface Case {
+  readonly layer: keyof Policies;
+  readonly requester: string;
+  readonly statements: readonly ReferenceStatement[];
+  /** Absent where another action or resource may imply the missing one; the oracle decides. */
+  readonly isAllowed?: boolean;
+}
+
+/** Exactly the needed permissions, and each way to lack one. `turn` spreads layers and requesters over the routes. */
+function casesOf({ needs, isAny }: Call, turn: number): Case[] {
+  const versions = needs.filter(({ awsActions }) => awsActions.includes('s3:DeleteObjectVersion'));
+  const all = [
+    ...needs.slice(0, isAny ? 1 : undefined),
+    ...versions.map((need) => ({ ...need, action: 's3:DeleteObjectVersion' })),
+  ];
+  const grants = all.map((need) => exactly('Allow', need));
+  const layers = LAYERS.filter((_, at) => all.length > 1 || at === turn % LAYERS.length);
+  return layers.flatMap(([layer, requester]) => [
+    { layer, requester, statements: grants, isAllowed: true },
+    ...all.flatMap((need, at): Case[] => {
+      const denial = exactly('Deny', need);
+      const byBucket = { ...denial, Principal: { AWS: [USER] } };
+      const others = grants.filter((_, other) => other !== at);
+      // The folder of `adam` is not that of `ada`, and a key is not a prefix.
+      const key = need.key.startsWith('adam/') ? `${USER}/*` : need.key.slice(0, -1);
+      return [
+        { layer: turn % 2 === 0 ? layer : 'group', requester, statements: [EVERYTHING, denial], isAllowed: false },
+        { layer, requester, statements: [...others, key === '' ? NOTHING : exactly('Allow', { ...need, key })] },
+        ...(need.bucket === 'docs' && isAccepted(byBucket, 'docs')
+          ? [{ layer: 'bucket', requester, statements: [byBucket], isAllowed: false } as const]
+          : []),
+      ];
+    }),
+  ]);
+}
+
 it(
   'allows each route with exactly the permissions that it needs, and denies it without any one of them',
   DEPTH,
   async () => {
     const world = await World.open();
-    const objects = [0, 6] as const;
     const faults: string[] = [];
-    for (const [index, route] of ROUTES.entries()) {
-      const { needs, isAny } = route[1](world.objects[objects[0]]!, world.objects[objects[1]]!);
-      const [layer, requester] = index % 2 === 0 || needs.length > 1 ? ['user', USER] : ['session', ACCESS_KEY];
-      const grants = needs.map((need) => exactly('Allow', need));
-      const versions = needs.filter(({ awsActions }) => awsActions.includes('s3:DeleteObjectVersion'));
-      const cases = [
-        [...grants, ...versions.map((need) => exactly('Allow', { ...need, action: 's3:DeleteObjectVersion' }))],
-        ...needs.slice(0, isAny ? 1 : undefined).map((need) => [EVERYTHING, exactly('Deny', need)]),
-      ];
-      for (const [at, statements] of cases.entries()) {
-        await world.store({ [layer]: statements });
-        const result = await check(world, requester, route, objects);
-        faults.push(...result.faults.map((fault) => `${fault} with ${JSON.stringify(statements)}`));
-        if (result.isAllowed !== (at === 0)) faults.push(`${route[0]}: case ${at} proves nothing`);
+    for (const [index, route] of ROUTES.entries())
+      // The bucket with a policy is the target of a copy, and then its source.
+      for (const objects of (
+        [
+          [0, 6],
+          [6, 0],
+        ] as const
+      ).slice(0, route[0].includes('Copy') ? 2 : 1)) {
+        const call = route[1](world.objects[objects[0]]!, world.objects[objects[1]]!);
+        for (const { layer, requester, statements, isAllowed } of casesOf(call, index)) {
+          await world.store({ ...OPEN, [layer]: statements });
+          const result = await check(world, requester, route, objects);
+          const wrong = result.isAllowed === (isAllowed ?? result.isAllowed) ? [] : [`${route[0]} proves nothing`];
+          faults.push(
+            ...[...result.faults, ...wrong].map((fault) => `${fault} with ${layer} ${JSON.stringify(statements)}`),
+          );
+        }
+        expect(faults).toEqual([]);
       }
-      await world.store({ [layer]: [EVERYTHING] });
-    }
-    expect(faults).toEqual([]);
   },
 );
 
@@ -114,7 +156,7 @@ it('decides as the oracle does while user, group, session and bucket policies ch
     const policies = generatePolicies(next, actions, isAccepted);
     await world.store(policies);
     for (const route of chosen) {
-      const requester = [USER, USER, ACCESS_KEY, ACCESS_KEY, ''][below(route[0] === 'PostObject' ? 4 : 5)]!;
+      const requester = [USER, USER, ACCESS_KEY, TEMPORARY, ''][below(route[0] === 'PostObject' ? 4 : 5)]!;
       // Most requests go to the bucket that has a policy.
       const first = below(next() < 0.5 ? 4 : 8);
       const result = await check(world, requester, route, [first, (first + 1 + below(7)) % 8]);

@@ -5,7 +5,7 @@ import { S3 } from '../../iam/policy/oracle.js';
 export interface Policies {
   readonly user: readonly ReferenceStatement[];
   readonly group: readonly ReferenceStatement[];
-  /** Of the user's access key. */
+  /** Of the user's access key and temporary credentials. */
   readonly session: readonly ReferenceStatement[];
   /** Of the bucket `docs`. */
   readonly bucket: readonly ReferenceStatement[];
@@ -13,16 +13,18 @@ export interface Policies {
 
 export const USER = 'ada';
 export const ACCESS_KEY = 'key-of-ada';
+/** Stands for the user's current temporary credentials. */
+export const TEMPORARY = 'temporary';
 export const EVERYTHING: ReferenceStatement = { Effect: 'Allow', Action: ['s3:*'], Resource: [`${S3}*`] };
 
 /** The requesters that each principal of a Deny names. */
 export const PRINCIPALS: Readonly<Record<string, readonly string[]>> = {
-  '*': ['', USER, ACCESS_KEY],
-  [USER]: [USER, ACCESS_KEY],
+  '*': ['', USER, ACCESS_KEY, TEMPORARY],
+  [USER]: [USER, ACCESS_KEY, TEMPORARY],
   [ACCESS_KEY]: [ACCESS_KEY],
-  [`arn:aws:iam::111122223333:user/${USER}`]: [USER, ACCESS_KEY],
-  [`arn:aws:iam::111122223333:user/staff/${USER}`]: [USER, ACCESS_KEY],
-  'arn:aws:iam::111122223333:root': [USER, ACCESS_KEY],
+  [`arn:aws:iam::111122223333:user/${USER}`]: [USER, ACCESS_KEY, TEMPORARY],
+  [`arn:aws:iam::111122223333:user/staff/${USER}`]: [USER, ACCESS_KEY, TEMPORARY],
+  'arn:aws:iam::111122223333:root': [USER, ACCESS_KEY, TEMPORARY],
   'arn:aws:iam::111122223333:user/bob': [],
 };
 
@@ -35,7 +37,7 @@ const RESOURCES = [
   ['*-prod', '*-prod/*'],
   ['docs', 'docs/${aws:username}/*'],
   ['*/${aws:username}/*'],
-  ['docs', 'docs/dir/*'],
+  ['docs', 'docs/dir/*', 'docs/adam/*'],
 ].map((names) => names.map((name) => S3 + name));
 const STRINGS = ['StringEquals', 'StringNotEquals', 'StringLike'];
 const CONDITIONS: readonly (readonly [key: string, operators: readonly string[], value: string])[] = [

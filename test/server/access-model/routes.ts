@@ -21,6 +21,8 @@ export interface Call {
   /** The fields of a form upload, which replace the headers. */
   readonly form?: Readonly<Record<string, string>>;
   readonly needs: readonly Need[];
+  /** Without one of the needs, the response may succeed but lacks this text. */
+  readonly reveals?: string;
   /** One of the needs suffices. */
   readonly isAny?: boolean;
   /** The root user first creates an upload with these headers. Its ID replaces `UPLOAD` in the target. */
@@ -239,6 +241,13 @@ const bulkDelete =
     };
   };
 
+const listedMetadata =
+  (action: string, reveals: string): Build =>
+  (object, other) =>
+    and(listing('list-type=2&metadata=true', 'ListBucket', object.key), () => [need(action, object, tagOf(object))], {
+      reveals,
+    })(object, other);
+
 export const ROUTES: readonly Route[] = [
   ...BUCKET_ROUTES,
   [
@@ -261,6 +270,8 @@ export const ROUTES: readonly Route[] = [
     () => ({ method: 'GET', target: '/?events=none', needs: [need('ListenNotification', SERVICE)] }),
   ],
   ['ListObjectsV2', listing('list-type=2', 'ListBucket', 'ada/')],
+  ['ListObjectsV2', listedMetadata('GetObject', '<UserMetadata>')],
+  ['ListObjectsV2', listedMetadata('GetObjectTagging', '<UserTags>')],
   ['ListObjects', listing('marker=a', 'ListBucket', 'dir/')],
   ['ListObjectVersions', listing('versions', 'ListBucketVersions', 'ada/')],
   [
@@ -365,8 +376,11 @@ export const ROUTES: readonly Route[] = [
       method: 'PUT',
       target: path(object),
       headers: { 'x-amz-meta-snowball-auto-extract': 'true' },
-      body: tarOf(`${key}-extracted`),
-      needs: [need('PutObject', object), need('PutObject', { bucket: object.bucket, key: `${key}-extracted` })],
+      body: tarOf(`${key.slice(0, -1)}-extracted`),
+      needs: [
+        need('PutObject', object),
+        need('PutObject', { bucket: object.bucket, key: `${key.slice(0, -1)}-extracted` }),
+      ],
     }),
   ],
   [

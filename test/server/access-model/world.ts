@@ -1,20 +1,25 @@
 /** A real server with a user, a group, an access key and tagged objects, and what the oracle expects of it. */
+import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { expect } from 'vitest';
 
+import type { ReferenceStatement } from '../../iam/policy/aws-reference.js';
 import { allows, sessionAllows, type Need } from '../../iam/policy/oracle.js';
 import { md5, rawRequest, request, type RawResponse } from '../../s3/requester.js';
-import { AccessServer, keysOf, policyOf, ROOT } from '../access-fixture.js';
+import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../access-fixture.js';
 import { formOf } from '../table-requests.js';
-import { ACCESS_KEY, EVERYTHING, PRINCIPALS, USER, type Policies } from './policies.js';
+import { ACCESS_KEY, EVERYTHING, PRINCIPALS, TEMPORARY, USER, type Policies } from './policies.js';
 import { BUCKETS, RETENTION, type Call, type StoredObject } from './routes.js';
 
-const TAGS = { 'ada/open': 'open', 'ada/secret': 'secret', 'dir/open': 'open', top: 'secret' };
-const OPEN: Policies = { user: [EVERYTHING], group: [], session: [EVERYTHING], bucket: [] };
+const TAGS = { 'ada/open': 'open', 'ada/secret': 'secret', 'adam/open': 'open', top: 'secret' };
+export const OPEN: Policies = { user: [EVERYTHING], group: [], session: [EVERYTHING], bucket: [] };
+
+type Credentials = Keys & { readonly token?: Readonly<Record<string, string>> };
 
 /** A requester is an access key, or empty for an anonymous one. */
 export class World {
   readonly objects: StoredObject[] = [];
   #policies = OPEN;
+  #temporary: Credentials | undefined;
 
   private constructor(readonly server: AccessServer) {}
 
@@ -38,10 +43,15 @@ export class World {
   }
 
   async store(changes: Partial<Policies>): Promise<void> {
-    const { user, group, session, bucket } = changes;
+    const [user, group, session] = (['user', 'group', 'session'] as const).map((layer) =>
+      changes[layer] === this.#policies[layer] ? undefined : changes[layer],
+    );
+    // A request may have deleted the bucket policy, so it is stored even if it is the same.
+    const bucket = changes.bucket?.length || this.#policies.bucket.length ? changes.bucket : undefined;
     this.#policies = { ...this.#policies, ...changes };
     if (user) await this.#admin('PUT', `add-canned-policy?name=${USER}`, policyOf(...user));
     if (group) await this.#admin('PUT', 'add-canned-policy?name=staff', policyOf(NOTHING, ...group));
+    if (session) this.#temporary = undefined;
     if (session)
       await this.#admin('POST', `update-service-account?accessKey=${ACCESS_KEY}`, { newPolicy: policyOf(...session) });
     if (bucket?.length === 0) await this.#asRoot('DELETE', '/docs?policy');
@@ -65,7 +75,8 @@ export class World {
 
   /** What `mts admin policy simulate` says about the request. The server reads the tags of objects itself. */
   async simulates(requester: string, needs: readonly Need[]): Promise<boolean> {
-    const subject = requester === '' ? { anonymous: true } : { [requester === USER ? 'user' : 'accessKey']: requester };
+    const { accessKey } = await this.#credentialsOf(requester);
+    const subject = requester === '' ? { anonymous: true } : { [requester === USER ? 'user' : 'accessKey']: accessKey };
     for (const { action, awsActions, bucket, key, aclKey, context } of needs) {
       const { 's3:versionid': [versionId] = [], 's3:ExistingObjectTag/class': _, ...conditions } = context;
       const name = action === 's3:HeadBucket' ? action : awsActions[0];
@@ -83,10 +94,11 @@ export class World {
     if (isRetained) await this.#asRoot('PUT', `/${bucket}/${key}?retention`, {}, RETENTION);
     const created = upload && (await this.#asRoot('POST', `/${bucket}/${key}?uploads`, upload));
     const target = call.target.replace('UPLOAD', /<UploadId>(.*)<\/UploadId>/.exec(created?.body ?? '')?.[1] ?? '');
-    const headers = { ...call.headers, ...(body.length > 0 && { 'content-md5': md5(body) }) };
+    const { token, ...keys } = await this.#credentialsOf(requester);
+    const headers = { ...token, ...call.headers, ...(body.length > 0 && { 'content-md5': md5(body) }) };
     const { port } = this.server;
     const response = await (call.form
-      ? rawRequest(port, formOf(bucket, keysOf(requester), call.form))
+      ? rawRequest(port, formOf(bucket, keys, { ...token, ...call.form }))
       : requester === ''
         ? rawRequest(port, {
             method,
@@ -94,13 +106,31 @@ export class World {
             body,
             headers: { ...headers, host: 'x', 'content-length': `${body.length}` },
           })
-        : request(port, { method, target, headers, body, ...keysOf(requester), timeMs: Date.now() }));
+        : request(port, { method, target, headers, body, ...keys, timeMs: Date.now() }));
     expect(response.status, `${method} ${target}: ${response.body}`).not.toBe(500);
     const isWritten = response.status < 300 && method !== 'GET' && method !== 'HEAD';
     if (isWritten && target.endsWith('?policy')) await this.store({ bucket: this.#policies.bucket });
     const isOfObject = call.needs.some((need) => need.key === key) && upload === undefined;
     if (isRetained || (isWritten && isOfObject)) this.objects[this.objects.indexOf(object)] = await this.#put(object);
-    return response.code !== 'AccessDenied';
+    return response.code !== 'AccessDenied' && response.body.includes(call.reveals ?? '');
+  }
+
+  async #credentialsOf(requester: string): Promise<Credentials> {
+    return requester === TEMPORARY ? (this.#temporary ??= await this.#assumeRole()) : keysOf(requester);
+  }
+
+  async #assumeRole(): Promise<Credentials> {
+    const credentials = { accessKeyId: USER, secretAccessKey: keysOf(USER).secretKey };
+    const sts = new STSClient({ endpoint: this.server.url, region: 'us-east-1', credentials });
+    const Policy = JSON.stringify(policyOf(...this.#policies.session));
+    const { Credentials: issued } = await sts
+      .send(new AssumeRoleCommand({ RoleArn: 'arn:aws:iam::111122223333:role/any', RoleSessionName: 'model', Policy }))
+      .finally(() => sts.destroy());
+    return {
+      accessKey: issued!.AccessKeyId!,
+      secretKey: issued!.SecretAccessKey!,
+      token: { 'x-amz-security-token': issued!.SessionToken! },
+    };
   }
 
   async #put({ bucket, key, tag }: Omit<StoredObject, 'versionId'>): Promise<StoredObject> {
@@ -123,4 +153,8 @@ export class World {
 }
 
 /** A policy needs a statement. */
-const NOTHING = { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::unused/*' };
+export const NOTHING: ReferenceStatement = {
+  Effect: 'Allow',
+  Action: ['s3:GetObject'],
+  Resource: ['arn:aws:s3:::unused/*'],
+};
