@@ -1,5 +1,5 @@
 // The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
-const base = ['base'];
+const base = ['base', 'platform'];
 const belowStore = [
   ...base,
   'health',
@@ -28,6 +28,7 @@ const belowApis = [
 ];
 const layers = {
   base: [],
+  platform: ['base'],
   health: [],
   hash: base,
   erasure: base,
@@ -120,7 +121,7 @@ module.exports = {
       name: 'commands-import-user-side',
       severity: 'error',
       from: { path: '^commands/', pathNot: '^commands/server\\.ts$' },
-      to: { path: '^src/[^/]+/', pathNot: '^src/(base|client|operations|view|tui|offline|doctor)/' },
+      to: { path: '^src/[^/]+/', pathNot: '^src/(base|platform|client|operations|view|tui|offline|doctor)/' },
     },
     {
       name: 'only-the-server-command-starts-a-server',

@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { resolve } from '../src/platform/index.js';
 import { UsageError } from '../src/base/index.js';
 import { kindOf, loadMirror, loadTransfers, type Location } from '../src/operations/index.js';
 import { EXIT_HELP, Failure, MtsCommand, printable, argument } from '../src/view/index.js';

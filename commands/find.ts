@@ -1,4 +1,5 @@
-import { posix, resolve } from 'node:path';
+import { posix } from 'node:path';
+import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import {

@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { kindOf, list, parseRewind, type ListingOptions, type Location } from '../src/operations/index.js';
 import {

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import {

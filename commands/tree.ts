@@ -1,5 +1,5 @@
 import { realpath } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { kindOf, list, parseRewind, type Listed, type Location } from '../src/operations/index.js';

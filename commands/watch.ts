@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join, resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadEvents, type RemoteEvent, type RemoteLocation } from '../src/operations/index.js';

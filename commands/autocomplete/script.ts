@@ -15,7 +15,7 @@ export default class AutocompleteScript extends MtsCommand<typeof AutocompleteSc
     const config = await Config.load(this.config.root);
     const shell = shellOf(given, config.shell);
     const file = completionFile(config.cacheDir, shell);
-    if (shell === 'powershell') return this.print(`. ${file}`);
+    if (shell === 'powershell') return this.print(`. '${file.replaceAll("'", "''")}'`);
     const variable = `MTS_AC_${shell.toUpperCase()}_SETUP_PATH`;
     this.print(`\n${variable}=${file} && test -f $${variable} && source $${variable}; # mts autocomplete setup`);
   }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { Flags } from '@oclif/core';
+import { join, withSlashes } from '../../src/platform/index.js';
 import { completeLocation, loadFind } from '../../src/operations/index.js';
 import { argument, expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
 
@@ -14,10 +15,15 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     shell: argument('bash, zsh or powershell'),
     line: argument('the command line up to the cursor'),
   };
+  static override flags = {
+    'url-encoded': Flags.boolean({ description: 'the line and the completions are URL-encoded' }),
+  };
 
   async run(): Promise<void> {
     const [shell, line = ''] = await this.given();
-    const words = await this.#wordsOf(line);
+    const isEncoded = this.flags['url-encoded'];
+    const typed = isEncoded ? decodeURIComponent(line) : line;
+    const words = await this.#wordsOf(shell === 'powershell' ? withSlashes(typed) : typed);
     const table = JSON.parse(readFileSync(join(this.config.root, 'oclif.manifest.json'), 'utf8')) as CommandTable;
     const wanted = expected(words, table);
     const found = await this.#find(wanted).catch(() => []);
@@ -25,7 +31,7 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     const begun = words.at(-1) ?? '';
     const passed = shell === 'bash' ? Math.max(begun.lastIndexOf(':'), begun.lastIndexOf('=')) + 1 : 0;
     this.print(wanted.kind === 'place' ? 'places' : 'words');
-    for (const word of found) this.print(word.slice(passed));
+    for (const word of found) this.print(isEncoded ? encodeURIComponent(word) : word.slice(passed));
   }
 
   #find(wanted: Expected): Promise<readonly string[]> {

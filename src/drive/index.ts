@@ -14,4 +14,4 @@ export { PeerDrive } from './peer-drive.js';
 export { SharedDrive } from './shared-drive.js';
 export { serveDrives } from './remote/serve-drives.js';
 export type { DriveCalls } from './call-meter.js';
-export { requirePosix } from './platform.js';
+export { requirePosix, WINDOWS_NOTICE } from './platform.js';

@@ -4,7 +4,8 @@ import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { isErrno, type Log } from '../base/index.js';
-import { QueueHome, sync } from './queue-home.js';
+import { syncPath } from '../platform/index.js';
+import { createDurable, QueueHome } from './queue-home.js';
 import { reasonOf } from './receiver.js';
 
 const FILE_NAME = /^(\d{15}-[0-9a-f]{8})\.json$/;
@@ -132,9 +133,9 @@ export class DeadLetterStore {
   async #write(folder: string, id: string, letter: DeadLetter): Promise<void> {
     const isNew = (await mkdir(folder, { recursive: true })) !== undefined;
     try {
-      await sync(fileOf(folder, id), JSON.stringify(letter));
-      await sync(folder);
-      if (isNew) await sync(join(folder, '..'));
+      await createDurable(fileOf(folder, id), JSON.stringify(letter));
+      await syncPath(folder);
+      if (isNew) await syncPath(join(folder, '..'));
     } catch (error) {
       await this.#delete(id).catch(() => undefined);
       throw error;

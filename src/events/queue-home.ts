@@ -5,6 +5,7 @@
 import { copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
 import { isErrno } from '../base/index.js';
+import { syncPath } from '../platform/index.js';
 
 export class QueueHome {
   /** Where files can be, in the order in which they move. New files go into the last. */
@@ -73,9 +74,9 @@ export async function moveQueueFiles(from: string, to: string): Promise<void> {
     await mkdir(target, { recursive: true });
     for (const name of names) {
       const isCopied = await copyFile(join(source, name), join(target, name)).then(() => true, ifMissing);
-      if (isCopied === true) await sync(join(target, name)).catch(ifMissing);
+      if (isCopied === true) await syncPath(join(target, name)).catch(ifMissing);
     }
-    for (const directory of [target, to, dirname(to)]) await sync(directory);
+    for (const directory of [target, to, dirname(to)]) await syncPath(directory);
     // An event that was delivered meanwhile must not come back.
     for (const name of names)
       if ((await unlink(join(source, name)).then(() => true, ifMissing)) !== true)
@@ -93,11 +94,11 @@ function ifMissing(error: unknown): undefined {
   return undefined;
 }
 
-/** Flushes a directory, or creates and flushes a file. */
-export async function sync(path: string, text?: string): Promise<void> {
-  const handle = await open(path, text === undefined ? 'r' : 'wx', 0o600);
+/** Creates and flushes a file. */
+export async function createDurable(path: string, text: string): Promise<void> {
+  const handle = await open(path, 'wx', 0o600);
   try {
-    if (text !== undefined) await handle.writeFile(text);
+    await handle.writeFile(text);
     await handle.sync();
   } finally {
     await handle.close();

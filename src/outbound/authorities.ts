@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { UsageError } from '../base/index.js';
 
@@ -62,7 +62,7 @@ function systemAuthorities(): string[] {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: extra } = process.env;
   const bundles = file ? [file] : SYSTEM_BUNDLES.filter((bundle) => isFile(bundle)).slice(0, 1);
   const single = folders
-    ? folders.split(':').filter(Boolean).flatMap(filesIn)
+    ? folders.split(delimiter).filter(Boolean).flatMap(filesIn)
     : // OpenSSL's links, which are named after a hash, repeat the other files.
       SYSTEM_FOLDERS.flatMap(filesIn).filter((path) => !isHashLink(path));
   return [...new Set([...bundles, ...single, ...(extra ? [extra] : [])])].flatMap((path) => {

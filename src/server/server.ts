@@ -41,6 +41,8 @@ import {
   publicUrls,
   regionIn,
 } from './settings/index.js';
+import { WINDOWS_NOTICE } from '../drive/index.js';
+import { IS_WINDOWS } from '../platform/index.js';
 import { createDefaultBuckets } from './upkeep/default-buckets.js';
 import { jobSpeed } from './settings/speeds.js';
 import { startHousekeeping } from './upkeep/housekeeping.js';
@@ -106,7 +108,7 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
       port: listener.port,
       consolePort,
       drives: opened.statuses,
-      notice: fsDrive && fsNotice(fsDrive),
+      notice: fsDrive ? fsNotice(fsDrive) : IS_WINDOWS ? WINDOWS_NOTICE : undefined,
       setCertificate,
       logUnsupportedRules: async ({ isWhole }) => {
         if (!fsDrive) await logUnsupportedRules(store, documents, log, { isWhole, targets, onPolicy, sites });

@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { silentLog, UsageError, type Log } from '../base/index.js';
-import { requirePosix } from '../drive/index.js';
 import { reachableHosts, requireCertificate, urlOf } from '../net/index.js';
 import { openServer } from './server.js';
 import { checkKeys, DEFAULT_ACCESS_KEY, DEFAULT_SECRET_KEY } from './settings/index.js';
+import { WINDOWS_NOTICE } from '../drive/index.js';
+import { IS_WINDOWS } from '../platform/index.js';
 
 export interface StartServerOptions {
   /** Drive arguments as for `mts server`, which are kept after closing; or a number of temporary drives. Default 1. */
@@ -47,7 +48,6 @@ const CLOSE_LIMIT_MS = 5000;
 
 /** Starts a server in this process. Throws a UsageError if it cannot start. */
 export async function startServer(options: StartServerOptions = {}): Promise<RunningServer> {
-  requirePosix('run the server');
   const { accessKey = DEFAULT_ACCESS_KEY, secretKey = DEFAULT_SECRET_KEY, port = 0, address = '127.0.0.1' } = options;
   checkKeys(accessKey, secretKey, { access: 'the option accessKey', secret: 'the option secretKey' });
   const certificate = options.certsDir === undefined ? undefined : await requireCertificate(options.certsDir);
@@ -64,6 +64,7 @@ export async function startServer(options: StartServerOptions = {}): Promise<Run
       isReadOnly: options.readOnly ?? false,
       log: options.log ?? silentLog,
     });
+    if (IS_WINDOWS) warnOfWindows(options.log);
     const host = reachableHosts(server.address.host).at(-1) ?? '127.0.0.1';
     const url = urlOf(server.scheme, host, server.port);
     let closed: Promise<void> | undefined;
@@ -73,6 +74,14 @@ export async function startServer(options: StartServerOptions = {}): Promise<Run
     await folders.remove();
     throw error;
   }
+}
+
+let hasWarned = false;
+
+function warnOfWindows(log: Log | undefined): void {
+  if (log !== undefined) return log.warn(WINDOWS_NOTICE);
+  if (!hasWarned) process.emitWarning(WINDOWS_NOTICE, { code: 'MTS_WINDOWS' });
+  hasWarned = true;
 }
 
 async function drivesOf(

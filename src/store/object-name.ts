@@ -1,6 +1,7 @@
 /** Object key validation. */
 import { KEY_BYTES_MAX, NAME_BYTES_MAX, StorageError } from '../base/index.js';
 import { encodeObjectPath } from '../format/index.js';
+import { fileNameProblem, IS_WINDOWS } from '../platform/index.js';
 
 /** Throws object-name-invalid or object-name-too-long for a key that no drive could store. */
 export function checkObjectName(bucket: string, key: string): void {
@@ -29,4 +30,8 @@ export function checkObjectName(bucket: string, key: string): void {
     if (name.length * 3 > NAME_BYTES_MAX && Buffer.byteLength(name) > NAME_BYTES_MAX)
       tooLong(`the maximum for a path segment is ${NAME_BYTES_MAX} bytes`);
   }
+  const problem = fileNameProblem(key);
+  if (problem !== undefined) invalid(problem);
+  // Windows reports a path below a file as missing, so the drives would not notice the conflict.
+  if (IS_WINDOWS && /\/xl\.meta(?:\/|$)/i.test(path)) invalid('on Windows, the path segment "xl.meta" is reserved');
 }

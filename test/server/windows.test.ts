@@ -5,8 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
 import { openTarget } from '../../src/offline/convert/open-drives.js';
 import { writeIdentity, type NewIdentity } from '../../src/offline/rebuild/write-identity.js';
-import { refusalOf } from '../../src/operations/transfer/copy-plan.js';
-import { runServer, startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/index.js';
 
 const { platform } = process;
 beforeEach(() => void Object.defineProperty(process, 'platform', { value: 'win32' }));
@@ -15,15 +14,10 @@ afterEach(() => void Object.defineProperty(process, 'platform', { value: platfor
 const path = join(tmpdir(), `mts-windows-${process.pid}`);
 
 it.each<[string, () => Promise<unknown>]>([
-  ['startServer', () => startServer({ drives: [path] })],
-  ['mts server', () => runServer({ drives: [path] } as unknown as Parameters<typeof runServer>[0])],
+  ['a cluster', () => startServer({ drives: [`http://127.0.0.1:{1...4}${path}`] })],
   ['mts convert', () => openTarget([path], silentLog)],
   ['writing format.json', () => writeIdentity({ path } as NewIdentity, 0)],
 ])('%s refuses to run on Windows, with the reason', async (_, work) => {
-  await expect(work()).rejects.toThrow(/on Windows: .* leave its bucket/);
+  await expect(work()).rejects.toThrow(/on Windows, .* development and tests/);
   expect(existsSync(path)).toBe(false);
-});
-
-it('a download does not follow a backslash out of its directory', () => {
-  expect(refusalOf('..\\secret', 1)?.message).toContain('cannot be used as a file');
 });

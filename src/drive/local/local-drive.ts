@@ -24,7 +24,6 @@ import type {
   WalkOptions,
 } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
-import { requirePosix } from '../platform.js';
 import { DriveThreads } from './drive-threads.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { walkBatches } from './local-walk.js';
@@ -66,7 +65,6 @@ export class LocalDrive implements Drive {
 
   /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
   constructor(folder: string, options: LocalDriveOptions = {}) {
-    if (options.isReadOnly !== true) requirePosix(`write to drive ${folder}`);
     const thread = (options.startThread ?? startOwnThread)({
       root: folder,
       arena: arenaMemory(),

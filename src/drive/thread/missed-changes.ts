@@ -7,9 +7,10 @@
  * A slot that overflows gets a last entry named `all`: its whole drive must be checked.
  */
 import { createHash } from 'node:crypto';
-import { lstatSync, mkdirSync, readlinkSync, symlinkSync } from 'node:fs';
+import { lstatSync, mkdirSync } from 'node:fs';
 
 import { SYSTEM_VOLUME } from '../../format/index.js';
+import { createLink, readLink } from './files/links.js';
 import type { ChangedName, MissedChanges } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { namesIn, unlinkIfThere } from './files/file-steps.js';
@@ -99,29 +100,23 @@ export class MissedChangeLog {
     if (count > this.notesMax) return;
     const name = count === this.notesMax ? ALL : wanted;
     try {
-      symlinkSync(content, `${folder}/${name}`);
+      createLink(content, `${folder}/${name}`);
       this.#counts.set(slot, count + 1);
     } catch (error) {
       if (isErrno(error, 'EEXIST')) return;
       if (!isErrno(error, 'ENOENT')) throw error;
       mkdirSync(folder, { recursive: true });
-      symlinkSync(content, `${folder}/${name}`);
+      createLink(content, `${folder}/${name}`);
       this.#counts.set(slot, 1);
     }
   }
 
   #read(slot: number, name: string): ChangedName[] {
-    try {
-      const content = readlinkSync(`${this.#slotFolder(slot)}/${name}`);
-      const end = content.indexOf('/');
-      return [
-        end < 0 ? { volume: content, path: '' } : { volume: content.slice(0, end), path: content.slice(end + 1) },
-      ];
-    } catch (error) {
-      // Not a journal entry, or removed in the meantime.
-      if (isErrno(error, 'ENOENT', 'EINVAL')) return [];
-      throw error;
-    }
+    const content = readLink(`${this.#slotFolder(slot)}/${name}`);
+    // Not a journal entry, or removed in the meantime.
+    if (content === undefined) return [];
+    const end = content.indexOf('/');
+    return [end < 0 ? { volume: content, path: '' } : { volume: content.slice(0, end), path: content.slice(end + 1) }];
   }
 
   #slotFolder(slot: number): string {

@@ -6,7 +6,6 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
-  renameSync,
   rmdirSync,
   statfsSync,
   statSync,
@@ -16,6 +15,7 @@ import { basename, dirname } from 'node:path';
 
 import { compareKeys, StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
+import { renameSync } from '../../platform/index.js';
 import { KNOCK_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { hasEntry } from './files/entries.js';

@@ -10,7 +10,7 @@ import {
   parseDriveArguments,
   type DriveEndpoint,
 } from '../../cluster/index.js';
-import { DriveClaims, LocalDrive, type Drive } from '../../drive/index.js';
+import { DriveClaims, LocalDrive, requirePosix, type Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { systemHosts } from '../../net/index.js';
 import { createStore, fsFormatOf, FsStore, readPoolList, type ObjectStore, type Store } from '../../store/index.js';
@@ -147,6 +147,7 @@ export async function pathsOf(paths: readonly string[]): Promise<string[]> {
 
 /** Opens drives to write to; new ones are formatted. Throws a UsageError. */
 export async function openTarget(paths: readonly string[], log: Log): Promise<OpenedDrives> {
+  requirePosix('convert drives');
   const opened = await openDrives(paths, false, log);
   // Recovers the interrupted writes of an earlier run that was killed.
   await opened.store.recover();

@@ -3,8 +3,9 @@ import { randomBytes } from 'node:crypto';
 import { chown, mkdir, open, readdir, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { silentLog, UsageError } from '../../base/index.js';
-import { DriveClaims, LocalDrive } from '../../drive/index.js';
+import { DriveClaims, LocalDrive, requirePosix } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
+import { syncPath } from '../../platform/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
 import type { RebuiltDrive } from './types.js';
 
@@ -33,6 +34,7 @@ export async function writeIdentities(drives: readonly NewIdentity[], nowMs: num
  * the drive.
  */
 export async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
+  requirePosix('rebuild format.json');
   const drive = new LocalDrive(identity.path);
   const claims = new DriveClaims(silentLog);
   try {
@@ -81,7 +83,7 @@ interface Owner {
 async function makeFolder(path: string, { uid, gid }: Owner): Promise<void> {
   if ((await mkdir(path, { recursive: true })) === undefined) return;
   if (process.getuid?.() === 0) await chown(path, uid, gid);
-  await syncFolder(dirname(path));
+  await syncPath(dirname(path));
 }
 
 /** Writes and syncs a temporary file, renames it over the old one, and syncs the directory. */
@@ -101,16 +103,7 @@ async function writeAtomically(path: string, bytes: Uint8Array, { uid, gid }: Ow
     await rm(fresh, { force: true }).catch(() => undefined);
     throw error;
   }
-  await syncFolder(dirname(path));
-}
-
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r');
-  try {
-    await folder.sync();
-  } finally {
-    await folder.close();
-  }
+  await syncPath(dirname(path));
 }
 
 /** Throws a UsageError if format.json has changed. */

@@ -1,11 +1,12 @@
 /** Saves objects to a directory: one file per object, named by its key. */
 import { randomUUID } from 'node:crypto';
-import { mkdir, open, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, open, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isErrno, StorageError, UsageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { refuseCaseCollision } from '../../operations/index.js';
 import { salvagedRanges } from '../../store/index.js';
+import { fileNameProblem, rename } from '../../platform/index.js';
 import { driveFinder } from '../drive-finder.js';
 import { readAround, readChecked } from './content.js';
 import { writeOpened } from './partial-content.js';
@@ -47,6 +48,8 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
     const name = isLatest
       ? key
       : `${key}~${modTime.toISOString().replace(/[-:]|\.\d+/g, '')}~${read.version.versionId}`;
+    const problem = fileNameProblem(withBucket ? `${bucket}/${name}` : name);
+    if (problem !== undefined) throw new Error(`${problem}; copy the object to a server instead`);
     return join(folder, ...(withBucket ? [bucket] : []), name);
   };
   const makeParent = (path: string): Promise<boolean> => {

@@ -1,6 +1,7 @@
 /** Saves archives that contain secrets: readable only by the owner, and never overwriting an older archive. */
-import { access, constants, lstat, rename, stat, writeFile } from 'node:fs/promises';
+import { access, constants, lstat, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { rename } from '../../platform/index.js';
 
 /** Throws if `saveArchive` would fail for the path, so that a command can refuse it before it does slow work. */
 export async function checkArchivePath(file: string): Promise<void> {

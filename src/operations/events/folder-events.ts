@@ -1,6 +1,6 @@
 /** The files that are created, changed or deleted below a local directory, for `watch`. */
 import { lstat, opendir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join } from '../../platform/index.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Changes } from '../mirror/changes.js';
 import { FolderWatch } from '../mirror/watch-local.js';

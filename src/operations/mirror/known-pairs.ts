@@ -3,8 +3,8 @@
  * 8-byte digest of the source and target states, stored in `<config directory>/mirrors/`.
  */
 import { hash } from 'node:crypto';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join, rename } from '../../platform/index.js';
 import { sourceName, type Location } from '../transfer/location.js';
 
 export class KnownPairs {

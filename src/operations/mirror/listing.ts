@@ -1,6 +1,6 @@
 /** Lists a mirrored directory, bucket or server in a common format and order. */
 import { stat } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { resolve } from '../../platform/index.js';
 import { compareKeys, mapInOrder } from '../../base/index.js';
 import { isS3Error, type ObjectEntry } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';

@@ -3,7 +3,7 @@
  * options allow it.
  */
 import { realpath } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join, resolve, withSlashes } from '../../platform/index.js';
 import { mapInOrder, UsageError } from '../../base/index.js';
 import { agesOf, passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, locationName, type Location } from '../transfer/location.js';
@@ -245,7 +245,7 @@ async function overwriteError(target: Location, { name, obstacle, isLink }: Mirr
   if (obstacle instanceof NoFile) return new Error(`${obstacle.message} Nothing is written to that path.`);
   if (obstacle !== undefined || isLink !== true || target.kind !== 'local') return obstacle;
   const [root, end] = await Promise.all([realpath(target.text), realpath(join(target.text, name))]);
-  if (end.startsWith(join(root, '/'))) return undefined;
+  if (withSlashes(end).startsWith(join(root, '/'))) return undefined;
   return new Error(
     `\`${resolve(target.text, name)}\` is a symbolic link to \`${end}\`, outside the target directory. Nothing ` +
       'is written to that path.',

@@ -3,7 +3,7 @@
  * that the entry is missing. An incomplete listing removes nothing.
  */
 import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { ExactNames, join, resolve } from '../../platform/index.js';
 import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
@@ -50,6 +50,7 @@ export async function removeExtras(
     await forEachParallel(batch, ASK_PARALLEL, async (name) => {
       signal.throwIfAborted();
       if (!(await isThere(source, name, signal))) return;
+      if (source.kind === 'local' && new ExactNames(source.text).conflictIn(name) !== undefined) return;
       if (scope?.names !== undefined) return void present.add(name);
       throw new Error(
         `\`${locationName(childLocation(source, name))}\` exists but was not listed, so the listing is incomplete. ` +

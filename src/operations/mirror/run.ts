@@ -20,6 +20,7 @@ import { KnownPairs } from './known-pairs.js';
 import { planMirror, type CompleteListing, type MirrorOptions, type PlanScope } from './plan.js';
 import { removeExtras, type RemovalScope } from './removals.js';
 import { ContentComparison } from './same-content.js';
+import { spellingGuard } from './spelling.js';
 
 export interface MirrorRunOptions extends MirrorOptions {
   readonly transfer: RunOptions;
@@ -66,6 +67,7 @@ export async function runMirror(
   const known = watch?.known ?? (await KnownPairs.open(memoryDir, source, target));
   const comparison = new ContentComparison(source, target, known, context);
   const names = new WeakMap<CopyItem, string>();
+  const guardSpelling = spellingGuard(target);
   const blocked: CopyItem[] = [];
   let listing: CompleteListing | Error | undefined;
   let temporaries: readonly string[] = [];
@@ -77,6 +79,7 @@ export async function runMirror(
       if (isStopped) return;
       if (action.kind === 'copy') {
         names.set(action.item, action.name);
+        guardSpelling?.(action.item, action.name);
         if (isDryRun) pretend(action.item, totals, listener);
         else yield action.item;
       } else if (action.kind === 'remove') ({ listing } = action);

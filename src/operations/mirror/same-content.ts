@@ -4,7 +4,7 @@
  * If ETags cannot decide, as under SSE-KMS and SSE-C, both entries are read up to the first difference.
  */
 import { hash } from 'node:crypto';
-import { resolve } from 'node:path';
+import { resolve } from '../../platform/index.js';
 import { UsageError } from '../../base/index.js';
 import { compositeEtag, isS3Error, isTransient } from '../../client/index.js';
 import { digestOf, type Segment } from '../transfer/body-digest.js';

@@ -3,7 +3,7 @@
  */
 import { watch, type FSWatcher } from 'node:fs';
 import { lstat, opendir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join } from '../../platform/index.js';
 import { isErrno } from '../../base/index.js';
 import { isTemporary } from '../transfer/sink/temporary-files.js';
 import type { DirectoryFilter } from '../transfer/walk.js';

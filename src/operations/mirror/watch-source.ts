@@ -1,7 +1,7 @@
 /** The events of a watched source: file system events for a directory, notifications for a server that has them. */
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { resolve } from '../../platform/index.js';
 import { isS3Error, isTransient } from '../../client/index.js';
 import { EventStream } from '../events/listen.js';
 import type { LocalLocation, RemoteLocation } from '../transfer/location.js';

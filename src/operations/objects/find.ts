@@ -1,6 +1,7 @@
 /** `find`: filters listing entries and formats the matches. */
 import { spawn } from 'node:child_process';
 import { UsageError } from '../../base/index.js';
+import { IS_WINDOWS } from '../../platform/index.js';
 import { compileRegex, makePathTest, type PathPatterns, type SearchRoot } from './find-patterns.js';
 import type { Listed } from './list.js';
 import type { RemoteLocation } from '../transfer/location.js';
@@ -117,7 +118,10 @@ export function expandFormat(
 /** Splits a command at whitespace like a shell, honoring `'…'`, `"…"` and `\` escapes. Throws UsageError. */
 export function splitCommand(text: string): string[] {
   const words: string[] = [];
-  const piece = /\s+|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gsy;
+  // On Windows, a backslash separates directories and escapes nothing.
+  const piece = IS_WINDOWS
+    ? /\s+|'([^']*)'|"([^"]*)"|([^\s'"]+)/gy
+    : /\s+|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gsy;
   let word: string | undefined;
   let end = 0;
   for (const match of text.matchAll(piece)) {
@@ -127,7 +131,8 @@ export function splitCommand(text: string): string[] {
       if (word !== undefined) words.push(word);
       word = undefined;
     } else {
-      word = (word ?? '') + (single ?? double?.replace(/\\(["\\])/g, '$1') ?? escaped ?? bare ?? '');
+      word =
+        (word ?? '') + (single ?? (IS_WINDOWS ? double : double?.replace(/\\(["\\])/g, '$1')) ?? escaped ?? bare ?? '');
     }
   }
   if (end !== text.length) throw new UsageError(`The command \`${text}\` has an unterminated quote.`);

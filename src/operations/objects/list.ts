@@ -4,7 +4,7 @@
  */
 import { lstat, opendir, realpath, stat } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from '../../platform/index.js';
 import { isErrno } from '../../base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
 import type { Location, RemoteLocation } from '../transfer/location.js';

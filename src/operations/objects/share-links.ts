@@ -1,6 +1,6 @@
 /** The URLs that `share` created, stored in mc's share/downloads.json and share/uploads.json until they expire. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, renameSync } from '../../platform/index.js';
 
 export interface ShareLink {
   /** The presigned URL, or the curl command of an upload. */

@@ -3,12 +3,13 @@
  * `MC_HOST_<alias>` and `MTS_HOST_<alias>` variables override the file. The default directory also inherits the
  * aliases in mc's file, which is never written or copied.
  */
-import { copyFileSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { errorMessage, UsageError } from '../../base/index.js';
 import { ALIAS_NAME, aliasDocument, parseAlias, type Alias } from '../../client/index.js';
+import { IS_WINDOWS, renameSync } from '../../platform/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
 import { readSettings } from '../input/settings-file.js';
 
@@ -30,7 +31,7 @@ export function defaultConfigDir(): string {
 
 /** The search path for settings. The default directory falls back to mc's, which is never written. */
 export function settingsFolders(dir: string): string[] {
-  return dir === join(homedir(), '.mts') ? [dir, join(homedir(), '.mc')] : [dir];
+  return dir === join(homedir(), '.mts') ? [dir, join(homedir(), IS_WINDOWS ? 'mc' : '.mc')] : [dir];
 }
 
 /** A new installation has an alias for the default address of `mts server`. */

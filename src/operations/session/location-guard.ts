@@ -3,7 +3,7 @@
  * `S/$B/site` into `S//site` and `$DIR/` into `/`; a mistyped alias would create a local directory.
  */
 import { existsSync } from 'node:fs';
-import { parse, resolve } from 'node:path';
+import { belowRoot, fileNameProblem, IS_WINDOWS, resolve } from '../../platform/index.js';
 import { UsageError } from '../../base/index.js';
 import type { LocalLocation, Location, RemoteLocation } from '../transfer/location.js';
 
@@ -31,7 +31,7 @@ export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (na
     throw new UsageError('`-` is not a valid target.', `To write to standard output, use \`mts cat\`. ${forLocal}`);
   const [first = ''] = text.split('/');
   const colonAt = first.indexOf(':');
-  if (colonAt <= 0 || first.includes('\\') || (process.platform === 'win32' && colonAt === 1)) return;
+  if (colonAt <= 0 || first.includes('\\') || (IS_WINDOWS && colonAt === 1)) return;
   const isUrl = /^[a-z][a-z0-9+.-]*:\/\//i.test(text);
   const hasTime = /(?<![\d.])\d\d:\d\d(?!\d)/.test(first);
   const looksRemote =
@@ -68,8 +68,10 @@ function refuseLocal({ text }: LocalLocation, use: LocationUse): void {
     );
   }
   if (use === 'look') return;
-  const path = resolve(text);
-  const isRoot = path === parse(path).root;
+  const path = belowRoot(resolve(text));
+  const problem = use === 'target' || use === 'clear' ? fileNameProblem(path) : undefined;
+  if (problem !== undefined) throw new UsageError(`\`${text}\` is not a valid path: ${problem}.`);
+  const isRoot = path === '';
   if (isRoot && (use === 'remove' || use === 'clear')) {
     throw new UsageError(`\`${text}\` is the root directory, which mts refuses to remove.`, EMPTY_VARIABLE);
   }
@@ -79,7 +81,8 @@ function refuseLocal({ text }: LocalLocation, use: LocationUse): void {
       `${EMPTY_VARIABLE} To use the root directory, specify \`/.\`.`,
     );
   }
-  if (use === 'clear' && /[/\\]{2}/.test(text)) {
+  // A UNC path starts with two slashes.
+  if (use === 'clear' && /[/\\]{2}/.test(IS_WINDOWS ? text.slice(1) : text)) {
     throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
   }
 }

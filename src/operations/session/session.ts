@@ -1,6 +1,7 @@
 /** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
 import { getOrInsert } from '../../base/index.js';
 import { S3, Transport, type Alias, type S3Options } from '../../client/index.js';
+import { typedPath, withSlashes } from '../../platform/index.js';
 import { AliasConfig, settingsFolders } from './alias-config.js';
 import { refuseForeignSyntax, refuseUnsafeTarget, type LocationUse } from './location-guard.js';
 import type { Location } from '../transfer/location.js';
@@ -43,10 +44,10 @@ export class Session {
   }
 
   #parse(text: string, use: LocationUse): Location {
-    const slashed = process.platform === 'win32' ? text.replaceAll('\\', '/') : text;
+    const slashed = withSlashes(text);
     const [name = '', ...rest] = slashed.split('/');
     const alias = this.aliases.find(name);
-    if (alias === undefined) return { kind: 'local', text };
+    if (alias === undefined) return { kind: 'local', text: typedPath(text) };
     // mc treats `S//b` (from S=s/) as `s/b`. Do the same for read-only commands.
     if (use === 'look' && rest[0] === '' && rest.length > 1)
       return this.#parse([name, ...rest.slice(1)].join('/'), use);

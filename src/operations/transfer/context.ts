@@ -1,5 +1,5 @@
 /** What all transfers of one command share. */
-import { join } from 'node:path';
+import { join } from '../../platform/index.js';
 import { Slots } from '../../base/index.js';
 import { RETRY_DEFAULT, type RetryPolicy } from '../../client/index.js';
 import type { Checksum } from './checksum.js';

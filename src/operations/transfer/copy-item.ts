@@ -1,6 +1,6 @@
 /** Opens the source and the sink of one planned copy, and starts again if the source changes or arrives corrupted. */
 import { utimes } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { resolve } from '../../platform/index.js';
 import { contentTypeOf, UsageError } from '../../base/index.js';
 import type { TransferContext } from './context.js';
 import { passesAge, type CopyItem } from './copy-plan.js';
@@ -63,6 +63,7 @@ export async function copyItem(
   onBytes: (count: number) => void,
 ): Promise<Evidence | undefined> {
   if (item.refusal !== undefined) throw item.refusal;
+  item.checkTarget?.();
   const held: { stream?: StreamSink } = {};
   const attempt = async (isRepeated: boolean): Promise<Evidence | undefined> => {
     const source = await openSource(item, isRepeated, context);

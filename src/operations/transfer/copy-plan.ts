@@ -2,7 +2,7 @@
  * Plans `cp` and `mv`: expands each source argument into individual files and objects, each with its target.
  */
 import { stat } from 'node:fs/promises';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, fileNameProblem, join, resolve } from '../../platform/index.js';
 import { isErrno, UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { NameFilter } from './name-filter.js';
@@ -41,6 +41,8 @@ export interface CopyItem extends ObjectState {
   readonly target: Location;
   /** Why the item cannot be copied. Reported in order; the other items are still copied. */
   readonly refusal?: Error | undefined;
+  /** Throws if the target must not be written now. */
+  checkTarget?: () => void;
 }
 
 interface CopyPlanOptions extends AgeLimits {
@@ -131,6 +133,9 @@ function planSource(
 ): AsyncGenerator<CopyItem> {
   const single = targetIsFolder ? childLocation(target, baseName(source)) : target;
   if (source.kind === 'local') return planLocal(source, single, target, options);
+  const isNamedByKey = !options.isRecursive && targetIsFolder && target.kind === 'local' && source.key !== '';
+  const refusal = isNamedByKey ? refusalOf(baseName(source), 0) : undefined;
+  if (refusal !== undefined) throw refusal;
   return options.isRecursive ? planPrefix(source, target, options) : planObject(source, single, options);
 }
 
@@ -275,12 +280,13 @@ async function* planKeys(
  */
 export function refusalOf(key: string, sizeBytes: number): Error | undefined {
   const isFolder = key.endsWith('/');
-  const parts = (isFolder ? key.slice(0, -1) : key).split(process.platform === 'win32' ? /[\\/]/ : '/');
+  const parts = (isFolder ? key.slice(0, -1) : key).split('/');
   const [odd] = parts.filter((part) => part === '' || part === '.' || part === '..' || part.includes('\0'));
-  if (odd === undefined && (!isFolder || sizeBytes === 0)) return undefined;
+  const problem = fileNameProblem(key);
+  if (odd === undefined && problem === undefined && (!isFolder || sizeBytes === 0)) return undefined;
   const why =
     odd === undefined
-      ? 'the key ends with a slash but the object is not empty'
+      ? (problem ?? 'the key ends with a slash but the object is not empty')
       : odd === '..'
         ? 'the key contains "..", which would escape the target directory'
         : `the key has ${odd === '' ? 'an empty path element' : `the path element ${JSON.stringify(odd)}`}`;

@@ -2,7 +2,7 @@
  * Both ends of a transfer as values: a local path, or a bucket and key on a server.
  */
 import { lstat, stat } from 'node:fs/promises';
-import { join, normalize, resolve } from 'node:path';
+import { join, normalize, resolve } from '../../platform/index.js';
 import { isErrno, UsageError } from '../../base/index.js';
 import { isS3Error, type S3 } from '../../client/index.js';
 

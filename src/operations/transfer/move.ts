@@ -3,8 +3,8 @@
  * file or object, is durable, and has all that the source has now.
  */
 import { statSync, unlinkSync } from 'node:fs';
-import { open, stat } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { stat } from 'node:fs/promises';
+import { dirname, resolve, syncPath } from '../../platform/index.js';
 import { assert, UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { CopyItem } from './copy-plan.js';
@@ -107,6 +107,5 @@ async function syncParentDirectory(path: string): Promise<void> {
   const copy = await stat(path);
   if (!copy.isFile() && !copy.isDirectory())
     throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);
-  const folder = await open(dirname(path));
-  await folder.sync().finally(() => folder.close());
+  await syncPath(dirname(path));
 }

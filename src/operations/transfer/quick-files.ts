@@ -6,6 +6,7 @@
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { isErrno } from '../../base/index.js';
+import { IS_WINDOWS, rename as renameWithRetries } from '../../platform/index.js';
 
 /** Longer than a call that needs neither the disk nor the network. */
 const SLOW_MS = 0.25;
@@ -57,7 +58,7 @@ export const mkdirAll = adaptive(
   (path) => promisify(fs.mkdir)(path, { recursive: true }),
 );
 
-export const rename = adaptive(fs.renameSync, promisify(fs.rename));
+export const rename = IS_WINDOWS ? renameWithRetries : adaptive(fs.renameSync, promisify(fs.rename));
 
 export const fstat = adaptive(
   (fd: number) => fs.fstatSync(fd, { bigint: true }),

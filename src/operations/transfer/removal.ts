@@ -3,7 +3,7 @@
  * stream of results, so a million keys need no more memory than one page.
  */
 import { lstat, rm, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join, resolve } from '../../platform/index.js';
 import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
 import { isS3Error, knownTime, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';

@@ -1,7 +1,7 @@
 /** The transfers that begin or end at a stream: `cat`, `head` and `pipe`. */
 import { createReadStream, fstatSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { resolve } from '../../platform/index.js';
 import { addAbortSignal, type Readable } from 'node:stream';
 import { UsageError } from '../../base/index.js';
 import type { TransferContext } from './context.js';

@@ -4,7 +4,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { BigIntStats } from 'node:fs';
 import { lstat, readdir, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join, resolve } from '../../platform/index.js';
 import { compareKeys, UsageError } from '../../base/index.js';
 import { pages } from '../objects/list.js';
 import { pagesAhead } from '../objects/pages-ahead.js';

@@ -1,5 +1,6 @@
 /** Query parameters and bucket or key names, checked and typed. */
 import { KEY_BYTES_MAX, LIST_KEYS_MAX, NAME_BYTES_MAX, PART_NUMBER_MAX } from '../../base/index.js';
+import { fileNameProblem } from '../../platform/index.js';
 import { S3Error } from '../errors.js';
 import type { Query } from '../request/query.js';
 
@@ -111,4 +112,6 @@ export function checkBucketName(bucket: string): void {
   if (RESERVED_BUCKETS.has(bucket) || !/^[A-Za-z0-9][A-Za-z0-9._:-]{1,254}$/.test(bucket) || bucket.includes('..')) {
     throw new S3Error('InvalidBucketName', undefined, { fields: { BucketName: bucket } });
   }
+  const problem = fileNameProblem(bucket);
+  if (problem !== undefined) throw new S3Error('InvalidBucketName', `${problem}.`, { fields: { BucketName: bucket } });
 }

@@ -9,6 +9,7 @@ import {
   type DriveEndpoint,
 } from '../../cluster/index.js';
 import { systemHosts, type ListenAddress } from '../../net/index.js';
+import { requirePosix } from '../../drive/index.js';
 import { pauseUnless } from './stopping.js';
 
 const LOOKUP_AGAIN_MS = 1000;
@@ -25,6 +26,7 @@ interface LayoutOptions {
 
 /** Throws a UsageError or a StoppedError. */
 export async function readLayout(drives: readonly string[], options: LayoutOptions): Promise<ClusterLayout> {
+  if (drives.some((drive) => drive.includes('://'))) requirePosix('run a cluster');
   const layout = await parseWhenResolved(drives, options);
   checkScheme(layout, options.scheme);
   checkSubmounts(await mountTable(), ownFolders(layout));

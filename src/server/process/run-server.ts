@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Log } from '../../base/index.js';
-import { requirePosix } from '../../drive/index.js';
 import { loadCaCertificates, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
@@ -53,7 +52,6 @@ interface RunOptions {
 
 /** Runs until SIGTERM, SIGINT or an admin stop request. Returns the exit code. Throws a UsageError if startup fails. */
 export async function runServer(options: RunOptions): Promise<number> {
-  requirePosix('run the server');
   const { isJson, isQuiet } = options;
   const log = rateLimitedLog(
     isJson ? jsonLog(process.stdout, isQuiet) : humanLog((line) => process.stderr.write(`${line}\n`), isQuiet),

@@ -2,6 +2,7 @@
 import { parseGoDurationMs, switchOf, UsageError, type Log } from '../../base/index.js';
 import type { RootUser } from '../../iam/index.js';
 import { TrustedProxies } from '../../net/index.js';
+import { IS_WINDOWS } from '../../platform/index.js';
 import { missingFile, withFiles, type Environment } from './environment.js';
 import { isSwitchedOn } from './validate.js';
 import { wordsOf } from './words.js';
@@ -196,7 +197,9 @@ function durationMs(environment: Environment, name: string, otherwise: number): 
  */
 export function requestWorkers(environment: Environment): number | 'auto' {
   const text = environment['MTS_REQUEST_WORKERS'] ?? '';
-  if (text === '' || text === 'auto') return 'auto';
+  if (text === '' || text === 'auto') return IS_WINDOWS ? 1 : 'auto';
+  if (IS_WINDOWS && text !== '1')
+    throw new UsageError(`MTS_REQUEST_WORKERS is ${text}, but on Windows the server is one process`, 'unset it');
   if (/^[1-9]\d?$/.test(text)) return Number(text);
   throw new UsageError(
     `MTS_REQUEST_WORKERS is ${text}, which is not a valid number of processes`,

@@ -33,10 +33,17 @@ _mts() {
 }
 compdef _mts mts
 `,
-  powershell: `Register-ArgumentCompleter -Native -CommandName mts -ScriptBlock {
+  // Windows PowerShell garbles quotes in the arguments of a program, and decodes its output with the OEM code page.
+  powershell: `Register-ArgumentCompleter -Native -CommandName mts, mts.exe -ScriptBlock {
   param($word, $line, $point)
-  $typed = $line.ToString().PadRight($point).Substring(0, $point)
-  mts autocomplete words powershell -- "$typed" | Select-Object -Skip 1 | ForEach-Object { [System.Management.Automation.CompletionResult]::new($_) }
+  $length = $point - $line.Extent.StartOffset
+  $typed = [Uri]::EscapeDataString($line.Extent.Text.PadRight($length).Substring(0, $length))
+  & $line.GetCommandName() autocomplete words powershell --url-encoded $typed 2>$null | Select-Object -Skip 1 | ForEach-Object {
+    $name = [Uri]::UnescapeDataString($_)
+    $quoted = "'" + [Management.Automation.Language.CodeGeneration]::EscapeSingleQuotedStringContent($name) + "'"
+    $text = if ($name -match '[^\\w./:~-]') { $quoted } else { $name }
+    [Management.Automation.CompletionResult]::new($text, $name, 'ParameterValue', $name)
+  }
 }
 `,
 };
@@ -47,10 +54,10 @@ export const completionFile = (cacheDir: string, shell: Shell): string =>
     ? join(cacheDir, 'autocomplete', 'functions', 'powershell', 'mts.ps1')
     : join(cacheDir, 'autocomplete', `${shell}_setup`);
 
-/** @param own the path of the current shell */
+/** @param own the path of the current shell; Windows names cmd.exe in PowerShell too */
 export function shellOf(given: string | undefined, own: string): Shell {
-  const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '');
-  const shell = SHELLS.find((known) => known === name);
+  const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '').replace(/^cmd$/, 'powershell');
+  const shell = SHELLS.find((known) => known === (name === 'pwsh' ? 'powershell' : name));
   if (shell === undefined)
     throw new UsageError(
       `Completion is not supported for the shell \`${name}\`.`,

@@ -2,7 +2,7 @@
  * Refuses the uses of `--include` and `--exclude` that select other names in the AWS CLI, where the last matching
  * pattern decides and brackets enclose a set of characters.
  */
-import { resolve } from 'node:path';
+import { resolve } from '../../platform/index.js';
 import { UsageError } from '../../base/index.js';
 
 export interface GivenFlag {

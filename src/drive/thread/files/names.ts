@@ -1,5 +1,6 @@
 /** Validates volumes, paths and transaction IDs used in file names, so that none escapes its directory. */
 import { StorageError } from '../../../base/index.js';
+import { fileNameProblem } from '../../../platform/index.js';
 
 /** An empty component, `.`, `..` or a NUL. */
 const BROKEN = /(?:^|\/)\.{0,2}(?:\/|$)|\0/;
@@ -15,6 +16,9 @@ export function checkPath(path: string): string {
         'an unpaired surrogate',
     );
   }
+  const problem = fileNameProblem(path);
+  if (problem !== undefined)
+    throw new StorageError('file-name-invalid', `cannot use ${JSON.stringify(path)} as a path: ${problem}`);
   return path;
 }
 

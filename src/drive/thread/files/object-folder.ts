@@ -1,7 +1,8 @@
 /** Object directories in the drive's thread: created when a rename needs them, pruned when a removal empties them. */
-import { mkdirSync, renameSync, rmdirSync, statSync } from 'node:fs';
+import { mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
+import { renameSync } from '../../../platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import type { DriveRoot } from './root.js';
 

@@ -2,10 +2,11 @@
  * Preallocated files that let a drive without free space or inodes still delete, and update the server's own state. An
  * object's next xl.meta is written into one of them, and removing the old xl.meta frees the space to create it again.
  */
-import { closeSync, constants, ftruncateSync, openSync, renameSync, statSync, writeSync } from 'node:fs';
+import { closeSync, constants, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
 
 import { StorageError } from '../../../base/index.js';
 import { SYSTEM_VOLUME } from '../../../format/index.js';
+import { renameSync } from '../../../platform/index.js';
 import type { VersionChange } from '../../drive.js';
 import { driveFailure, isErrno, isFull } from '../../failures.js';
 import { createFile, unlinkIfThere } from './file-steps.js';

@@ -5,6 +5,7 @@
 import { close, closeSync, fdatasync, fsync, openSync, write } from 'node:fs';
 
 import { toError } from '../../../base/index.js';
+import { IS_WINDOWS } from '../../../platform/index.js';
 import { isErrno } from '../../failures.js';
 import { keepsOrder } from './fs-journal.js';
 import type { DriveRoot } from './root.js';
@@ -109,6 +110,8 @@ export class Syncs {
 }
 
 function syncFolder(path: string, done: (error: Error | null) => void): void {
+  // On Windows, an open directory would make the rename or removal of its parents fail.
+  if (IS_WINDOWS) return process.nextTick(done, null);
   const fd = openSync(path, 'r');
   fsync(fd, (error) => {
     closeSync(fd);

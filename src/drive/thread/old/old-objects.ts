@@ -3,9 +3,10 @@
  * to a legacy version in an xl.meta and moves its part files to `legacy/`. Some releases did not move them, so both
  * places are checked.
  */
-import { lstatSync, mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
+import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 
 import { LEGACY_DATA_DIR } from '../../../format/index.js';
+import { renameSync } from '../../../platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import { isThere, unlinkIfThere } from '../files/file-steps.js';
 import { removeEmptyFolder } from '../files/object-folder.js';

@@ -1,9 +1,10 @@
 /** Moves part files within the drive: into an upload's directory, or out of an object's. */
-import { renameSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
 import { StorageError } from '../../../base/index.js';
 import { LEGACY_DATA_DIR, SYSTEM_VOLUME } from '../../../format/index.js';
+import { renameSync } from '../../../platform/index.js';
 import { isErrno } from '../../failures.js';
 import { createDurable, unlinkIfThere } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';

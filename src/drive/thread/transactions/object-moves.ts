@@ -2,10 +2,10 @@
  * The steps of a commit in an object's directory, and their rollback. An earlier attempt or process may already have
  * completed any step.
  */
-import { renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 import { LEGACY_DATA_DIR } from '../../../format/index.js';
+import { renameSync } from '../../../platform/index.js';
 import { isErrno } from '../../failures.js';
 import { isThere, unlinkIfThere } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';

@@ -1,7 +1,8 @@
 /** Writes a staged change into the work area, so that a crash leaves either all of it or none (see transactions.ts for the files). */
-import { closeSync, symlinkSync } from 'node:fs';
+import { closeSync } from 'node:fs';
 
 import { entryDataDir, SYSTEM_VOLUME } from '../../../format/index.js';
+import { createLink } from '../files/links.js';
 import type { VersionChange } from '../../drive.js';
 import { isFull } from '../../failures.js';
 import { createFile, linkIfPossible } from '../files/file-steps.js';
@@ -63,7 +64,7 @@ export class StagedFiles {
     try {
       file = spares.take(use, area.path(transaction, metaMember), plan.bytes);
       if (file === undefined) return undefined;
-      if (named === undefined) spares.spend(use, () => symlinkSync(link, area.path(transaction, 'target')));
+      if (named === undefined) spares.spend(use, () => createLink(link, area.path(transaction, 'target')));
       return { file, metaMember, hasLink: named === undefined };
     } catch (error) {
       if (file !== undefined) closeSync(file);
@@ -74,7 +75,7 @@ export class StagedFiles {
 
   /** Writes the files that recovery needs, `target` last because it marks them as staged. Returns the open xl.meta. */
   #writeLinked(transaction: string, target: string, plan: ChangePlan, change: VersionChange): number {
-    const link = (member: string, content: string): void => symlinkSync(content, this.area.path(transaction, member));
+    const link = (member: string, content: string): void => createLink(content, this.area.path(transaction, member));
     const file = createFile(this.area.path(transaction, 'xl.meta'), plan.bytes);
     try {
       if (change.kind === 'put' && change.dataFrom !== undefined)
@@ -97,10 +98,10 @@ export class StagedFiles {
   writeRemoval(transaction: string, target: string, objectFolder: string, replaced: string | undefined): string {
     const { area } = this;
     try {
-      if (replaced !== undefined) symlinkSync(replaced, area.path(transaction, 'replaced'));
+      if (replaced !== undefined) createLink(replaced, area.path(transaction, 'replaced'));
       const named = namedRemoval(target);
       if (named !== undefined && linkIfPossible(`${objectFolder}/xl.meta`, area.path(transaction, named))) return named;
-      symlinkSync(target, area.path(transaction, 'removal'));
+      createLink(target, area.path(transaction, 'removal'));
     } catch (error) {
       if (!isFull(error)) throw error;
     }

@@ -1,10 +1,10 @@
 /** Transactions as an earlier process left them in `.minio.sys/tmp`, read back from their files (see transactions.ts). */
-import { lstatSync, readlinkSync, statSync } from 'node:fs';
+import { lstatSync, statSync } from 'node:fs';
 
 import { unlessStorageError } from '../../../base/index.js';
 import { parseXlMeta, SYSTEM_VOLUME, type XlMeta } from '../../../format/index.js';
+import { readLink } from '../files/links.js';
 import type { StagedTransaction } from '../../drive.js';
-import { unlessErrno } from '../../failures.js';
 import { isThere, namesIn } from '../files/file-steps.js';
 import { linkTarget } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
@@ -203,7 +203,7 @@ function heldDataDirs(
     if (name === 'target' || name === 'replaced' || name.startsWith(DISPLACED) || name.startsWith(NAMED_META)) continue;
     const stat = lstatSync(path(name));
     if (stat.isDirectory()) dataDirs.set(name, path(name));
-    const link = stat.isSymbolicLink() ? readLink(path(name)) : undefined;
+    const link = readLink(path(name));
     const source = link === undefined ? undefined : linkTarget(root, link);
     if (source !== undefined) dataDirs.set(name, root.resolve(source.volume, source.path));
   }
@@ -226,8 +226,4 @@ function isOutdated(file: string, objectFolder: string): boolean {
 function isAnotherFile(file: string, objectFolder: string): boolean {
   const current = statSync(`${objectFolder}/xl.meta`, { bigint: true, throwIfNoEntry: false });
   return current !== undefined && current.ino !== lstatSync(file, { bigint: true }).ino;
-}
-
-function readLink(path: string): string | undefined {
-  return unlessErrno(() => readlinkSync(path), 'ENOENT', 'EINVAL', 'ENOTDIR');
 }

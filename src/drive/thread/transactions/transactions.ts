@@ -14,10 +14,10 @@
  *
  * The one rename that makes a change visible also records that it did, so whatever a crash leaves is either staged or committed.
  */
-import { symlinkSync } from 'node:fs';
 
 import { assert, freeMemory, isStorageError, LARGE_BUFFER_BYTES, pause, StorageError } from '../../../base/index.js';
 import { LEGACY_DATA_DIR, SYSTEM_VOLUME } from '../../../format/index.js';
+import { createLink } from '../files/links.js';
 import type { StageResult, VersionChange } from '../../drive.js';
 import { syncAndClose } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
@@ -245,7 +245,7 @@ export class Transactions {
   #leaveTrace(transaction: string, state: StagedState): void {
     if (state.hasLink || state.removesObject || state.usesSpareFile === true) return;
     // Not through `area.create`: an earlier process's transaction must remain one, so that listStaged reports it.
-    symlinkSync(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
+    createLink(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
     state.hasLink = true;
   }
 

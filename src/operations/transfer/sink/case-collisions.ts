@@ -1,6 +1,6 @@
 /** Keeps two keys that differ only in letter case from being saved to one file, as they would be on macOS and Windows. */
 import { existsSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from '../../../platform/index.js';
 import { UsageError } from '../../../base/index.js';
 
 /** The files of this process on case-insensitive volumes, by their path in lower case. */

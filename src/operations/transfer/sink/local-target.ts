@@ -4,7 +4,7 @@
  */
 import type { Stats } from 'node:fs';
 import { chmod, chown, copyFile, link, lstat, open, readlink, realpath, rm, stat } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname, resolve } from '../../../platform/index.js';
 import type { Writable } from 'node:stream';
 import { isErrno } from '../../../base/index.js';
 import { TargetExists } from '../errors.js';
@@ -35,7 +35,7 @@ export async function openTarget(path: string): Promise<FileTarget | { readonly 
   }
   if (!present.isFile()) return { kind: 'stream' };
   // Only a link is resolved: on macOS, realpath also changes the letter case, which would hide a collision of two keys.
-  return { kind: 'file', path: (await lstat(path)).isSymbolicLink() ? await realpath(path) : path, present };
+  return { kind: 'file', path: (await lstat(path)).isSymbolicLink() ? resolve(await realpath(path)) : path, present };
 }
 
 /** Returns stdout or stderr if `path` names one. Reopening it would overwrite a redirected file from the start. */

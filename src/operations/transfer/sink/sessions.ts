@@ -8,7 +8,7 @@
  */
 import { hash } from 'node:crypto';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { join } from '../../../platform/index.js';
 import { getOrInsert } from '../../../base/index.js';
 import type { Segment } from '../body-digest.js';
 import type { PartRange } from '../parts.js';

@@ -4,7 +4,7 @@
  * copies it from its descriptor.
  */
 import { lstat, readdir, unlink } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join } from '../../../platform/index.js';
 import { crc32 } from 'node:zlib';
 import { getOrInsert } from '../../../base/index.js';
 import { stat } from '../quick-files.js';

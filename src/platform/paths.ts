@@ -1,0 +1,33 @@
+/**
+ * Local paths are separated by `/` on every platform, as keys are: `C:/data/a.txt`, `//host/share/a.txt`. Windows
+ * accepts them, and Node.js adds the prefix that lifts the limit of 260 characters.
+ */
+import * as path from 'node:path';
+
+export const IS_WINDOWS = process.platform === 'win32';
+
+/** On Windows, replaces backslashes and drops the `\\?\` prefix. Elsewhere a backslash is part of a name. */
+export function withSlashes(text: string): string {
+  if (!IS_WINDOWS) return text;
+  return text
+    .replaceAll('\\', '/')
+    .replace(/^\/\/\?\/UNC\//i, '//')
+    .replace(/^\/\/\?\/(?=[a-z]:\/)/i, '');
+}
+
+function slashed<A extends string[]>(native: (...parts: A) => string): (...parts: A) => string {
+  return IS_WINDOWS ? (...parts) => withSlashes(native(...parts)) : native;
+}
+
+/* oxlint-disable typescript/unbound-method -- The functions of node:path do not use `this`. */
+export const { basename, dirname } = path;
+export const join = slashed(path.join);
+export const normalize = slashed(path.normalize);
+export const resolve = slashed(path.resolve);
+
+/** A local path from the command line. `C:` is the current directory of that drive, but `join` would make it the root. */
+export const typedPath = (text: string): string =>
+  IS_WINDOWS && /^[a-z]:$/i.test(text) ? `${resolve(text)}/.` : withSlashes(text);
+
+/** An absolute path without its `/`, `C:/` or `//host/share/`. */
+export const belowRoot = (absolute: string): string => absolute.slice(path.parse(absolute).root.length);

@@ -1,0 +1,33 @@
+/** macOS and Windows also find a file under another letter case, Unicode normalization or short (8.3) name. */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from './paths.js';
+
+const DIRECTORIES_MAX = 1000;
+
+/** The names below one directory, during one pass over it. */
+export class ExactNames {
+  readonly #names = new Map<string, Set<string>>();
+
+  constructor(private readonly root: string) {}
+
+  /** The leading part of `name` that exists under another spelling, as a path; undefined if there is none. */
+  conflictIn(name: string): string | undefined {
+    if (this.#names.size > DIRECTORIES_MAX) this.#names.clear();
+    let directory = this.root;
+    for (const component of name.split('/').filter(Boolean)) {
+      const path = join(directory, component);
+      if (!existsSync(path)) {
+        // It is about to be created, which must not cost another listing.
+        this.#names.get(directory)?.add(component);
+        return undefined;
+      }
+      if (this.#names.get(directory)?.has(component) !== true) {
+        const names = new Set(readdirSync(directory));
+        this.#names.set(directory, names);
+        if (!names.has(component)) return path;
+      }
+      directory = path;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,16 @@
+import * as fs from 'node:fs';
+import { isErrno } from '../base/index.js';
+import { IS_WINDOWS } from './paths.js';
+
+/** Makes a file's contents or a directory's entries durable. */
+export async function syncPath(path: string): Promise<void> {
+  try {
+    // Windows flushes only what is open for writing.
+    const handle = await fs.promises.open(path, IS_WINDOWS ? 'r+' : 'r');
+    await handle.sync().finally(() => handle.close());
+  } catch (error) {
+    // Not all of its file systems can flush a directory.
+    const isUnsupported = IS_WINDOWS && isErrno(error, 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP');
+    if (!isUnsupported || !(await fs.promises.stat(path)).isDirectory()) throw error;
+  }
+}
