@@ -2,9 +2,9 @@ import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/base/index.js';
 import type { RemoteLocation } from '../src/operations/index.js';
 import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
-import { argument, convertSummary, loadProgress, MtsCommand, RescueCommand } from '../src/view/index.js';
+import { argument, convertSummary, ProgressCommand, RescueCommand, statsFlags } from '../src/view/index.js';
 
-export default class Convert extends MtsCommand<typeof Convert> {
+export default class Convert extends ProgressCommand<typeof Convert> {
   static override summary = 'Migrate objects from old MinIO drives to new drives or to a server.';
   static override description =
     'SOURCE is a drive or a range of drives written by any MinIO release since 2016: either a single drive ' +
@@ -42,6 +42,7 @@ export default class Convert extends MtsCommand<typeof Convert> {
       description: 'range of drives of a target pool, or an alias; with this flag, all arguments are sources',
     }),
     ...RescueCommand.keyFlags,
+    ...statsFlags,
     'dry-run': Flags.boolean({ description: 'report what would be migrated without changing anything' }),
   };
   static override examples = [
@@ -75,15 +76,10 @@ export default class Convert extends MtsCommand<typeof Convert> {
         'cannot determine which of these drives are the source',
         'specify the target with --to, or specify the source and the target as one range each',
       );
-    const display =
-      this.terminal.isTty && !this.flags.json && !this.flags.quiet
-        ? new (await loadProgress()).ProgressDisplay(process.stderr)
-        : undefined;
     const warn = (text: string): void => void process.stderr.write(`mts: <WARN> ${sanitize(text)}\n`);
     const log = { info: () => undefined, warn, error: warn };
     const listener: ConvertListener = {
-      onVersion: (name, { doneBytes, sizeBytes, versionCount, doneCount }) =>
-        display?.update({ caption: name, movedBytes: doneBytes, sizeBytes, itemCount: versionCount, doneCount }),
+      progress: this.startProgress({ action: 'copy', noun: 'version', kind: 'summarized' }),
       onDifference: (difference) => this.say({ status: 'success', type: 'difference', ...difference }, undefined),
       onFailure: ({ bucket, key, versionId, reason }) =>
         this.itemFailed(`${bucket}/${key} (${versionId}) was not migrated: ${reason}`),
@@ -98,7 +94,7 @@ export default class Convert extends MtsCommand<typeof Convert> {
       log,
       listener,
       signal: this.signal,
-    }).finally(() => display?.close());
+    });
     this.say(report, convertSummary(report));
   }
 

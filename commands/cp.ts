@@ -34,12 +34,12 @@ export default class Cp extends TransferCommand<typeof Cp> {
 
   async run(): Promise<void> {
     const texts = await this.given();
-    const { planCopies } = await loadTransfers();
+    const { CopyRun } = await loadTransfers();
     const { flags } = this;
     const locations = texts.map((text, index) => this.location(text, index < texts.length - 1 ? 'source' : 'target'));
     const target = locations.pop();
     if (!target) return;
-    const plan = planCopies(locations, target, {
+    const copies = new CopyRun(locations, target, {
       isRecursive: flags.recursive,
       versionId: flags['version-id'],
       rewindMs: this.rewindMs(flags.rewind),
@@ -49,11 +49,12 @@ export default class Cp extends TransferCommand<typeof Cp> {
     });
     const lock = await this.#lockHeaders();
     const options = { ...(await this.runOptions(flags, false)), keepsExisting: flags['no-overwrite'] };
-    await this.copyAll(plan, { ...options, metadata: { ...options.metadata, ...lock } }, await this.context(flags), {
-      failureText: (source) => `Failed to copy \`${source}\`.`,
-      isSummary: false,
-      isMirror: false,
-    });
+    await this.copyAll(
+      'copy',
+      copies,
+      { ...options, metadata: { ...options.metadata, ...lock } },
+      await this.context(flags),
+    );
   }
 
   async #lockHeaders(): Promise<Record<string, string>> {

@@ -1,7 +1,15 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
-import { argument, EXIT_HELP, Failure, readKeyFlags, TransferCommand } from '../src/view/index.js';
+import {
+  argument,
+  dryRunFlags,
+  EXIT_HELP,
+  Failure,
+  readKeyFlags,
+  statsFlags,
+  TransferCommand,
+} from '../src/view/index.js';
 
 export default class Get extends TransferCommand<typeof Get> {
   static override summary = 'Download one object.';
@@ -12,24 +20,22 @@ export default class Get extends TransferCommand<typeof Get> {
   static override flags = {
     'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
     ...readKeyFlags,
+    ...dryRunFlags,
+    ...statsFlags,
   };
 
   async run(): Promise<void> {
     const [from = '', file = ''] = await this.given();
-    const { planCopies } = await loadTransfers();
+    const { CopyRun } = await loadTransfers();
     const [source, target] = [this.location(from, 'source'), this.location(file, 'target')];
     if (source.kind !== 'remote') throw new Failure('Unable to download.', new UsageError('Source is not s3.'));
     if (target.kind !== 'local')
       throw new Failure('Unable to download.', new UsageError(`The target \`${file}\` is not a local path.`));
-    const plan = planCopies([source], target, {
+    const copies = new CopyRun([source], target, {
       isRecursive: false,
       versionId: this.flags['version-id'],
       signal: this.signal,
     });
-    await this.copyAll(plan, await this.runOptions({}, false), await this.context(this.flags), {
-      failureText: (name) => `Failed to download \`${name}\`.`,
-      isSummary: false,
-      isMirror: false,
-    });
+    await this.copyAll('download', copies, await this.runOptions({}, false), await this.context(this.flags));
   }
 }

@@ -5,13 +5,9 @@ import { UsageError } from '../src/base/index.js';
 import {
   loadMirror,
   loadTransfers,
-  type CopyItem,
+  type Location,
   type MirrorListener,
   type MirrorRunOptions,
-  type Location,
-  type TransferContext,
-  type TransferListener,
-  type TransferTotals,
 } from '../src/operations/index.js';
 import {
   argument,
@@ -62,7 +58,6 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }),
     dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
-    'dry-run': Flags.boolean({ aliases: ['fake'], description: 'report what would be done without changing anything' }),
     exclude: Flags.string({
       multiple: true,
       multipleNonGreedy: true,
@@ -99,9 +94,31 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const options = await this.#options();
     const context = await this.context(this.flags);
     const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
-    await this.#makeBuckets(source, target, options);
-    if (this.flags.watch) await this.#watch(source, target, options, retrying);
-    else await this.#mirror(source, target, options, retrying);
+    const totals = this.startProgress({ action: 'copy', noun: 'file', kind: this.flags.watch ? 'log' : 'bulk' });
+    const { ListingError, runMirror, watchMirror } = await loadMirror();
+    const withSide = (what: string, error: unknown): [what: string, cause: unknown] =>
+      error instanceof ListingError
+        ? [`${what} Unable to list the ${error.side} \`${error.side === 'source' ? from : to}\`.`, error.cause]
+        : [what, error];
+    const listener = await this.#listener();
+    const startMs = performance.now();
+    try {
+      await this.#makeBuckets(source, target, options);
+      if (this.flags.watch) {
+        const watching = {
+          ...listener,
+          prepare: () => this.#makeBuckets(source, target, options, true),
+          onInterrupted: (error: unknown) =>
+            this.itemFailed(...withSide('Unable to compare source and target; retrying.', error)),
+        };
+        await this.untilDone(watchMirror(source, target, options, retrying, watching, totals));
+      } else {
+        await this.untilDone(runMirror(source, target, options, retrying, listener, totals));
+        this.printTotals(totals, startMs);
+      }
+    } catch (error) {
+      throw new Failure(...withSide('Failed to perform mirroring.', error));
+    }
   }
 
   async #options(): Promise<MirrorRunOptions> {
@@ -113,8 +130,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       isRemoving: flags.remove,
       deleteMax: flags['max-delete'],
       include: flags.include,
-      isDryRun: flags['dry-run'],
-      isSkippingErrors: flags['skip-errors'],
+      isSkippingErrors: flags['skip-errors'] || flags.watch,
       exclude: flags.exclude ?? [],
       excludeBuckets: flags['exclude-bucket'] ?? [],
       excludeStorageClasses: flags['exclude-storageclass'] ?? [],
@@ -144,7 +160,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   }
 
   async #makeBuckets(source: Location, target: Location, options: MirrorRunOptions, isRepeated = false): Promise<void> {
-    if (target.kind === 'local' || target.bucket !== '' || options.isDryRun) return;
+    if (target.kind === 'local' || target.bucket !== '') return;
     const { mirrorBuckets } = await loadMirror();
     const { childLocation, locationName } = await loadTransfers();
     for await (const { name, isNew, error } of mirrorBuckets(source, target, options, this.flags.region)) {
@@ -152,7 +168,9 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         locationName(location).replace(/\/$/, ''),
       ) as [string, string];
       if (error !== undefined) this.itemFailed(`Unable to create bucket at \`${names[1]}\`.`, error);
-      else if (!this.flags.summary && (isNew || !isRepeated))
+      else if (this.isDryRun) {
+        if (isNew && !isRepeated && !this.flags.summary) this.sayPlanned(...names, 0);
+      } else if (!this.flags.summary && (isNew || !isRepeated))
         this.say(
           {
             status: 'success',
@@ -169,75 +187,45 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }
   }
 
-  async #mirror(
-    source: Location,
-    target: Location,
-    options: MirrorRunOptions,
-    context: TransferContext,
-  ): Promise<void> {
-    const { runMirror } = await loadMirror();
-    const display = await this.openDisplay({
-      failureText: (name) => `Failed to copy \`${name}\`.`,
-      isSummary: this.flags.summary || this.flags['dry-run'],
-      isMirror: true,
-    });
-    const listener: MirrorListener = { ...display.listener, ...(await this.#otherWords(false)) };
-    let totals: TransferTotals;
-    try {
-      totals = await this.untilDone(
-        runMirror(
-          source,
-          target,
-          options,
-          context,
-          this.flags['dry-run'] ? await this.#pretending(listener) : listener,
-        ),
+  async #listener(): Promise<MirrorListener> {
+    const { locationName, sourceName } = await loadTransfers();
+    const { watch: isWatching, summary: isSilent } = this.flags;
+    const logCopy: MirrorListener['onStart'] = (item, totals) => {
+      const [name, to] = [sourceName(item.source), locationName(item.target)];
+      this.say(
+        {
+          status: 'success',
+          source: name,
+          target: to,
+          size: item.sizeBytes ?? 0,
+          totalCount: totals.itemCount,
+          totalSize: totals.sizeBytes,
+          ...this.#event(true, 's3:ObjectCreated:Put'),
+        },
+        `${stamp()} ${formatSize(item.sizeBytes ?? 0).padStart(6)} ${transferLine(name, to)}`,
       );
-    } catch (error) {
-      throw new Failure('Failed to perform mirroring.', error);
-    } finally {
-      display.close();
-    }
-    display.summarize(totals);
-  }
-
-  /** A dry run reports what a real run would do with each object. */
-  async #pretending(listener: MirrorListener): Promise<MirrorListener> {
-    const { locationName, sourceName } = await loadTransfers();
-    const report = (source: string, target: string, size: number, line: string): void => {
-      if (!this.flags.summary) this.say({ status: 'success', source, target, size, dryRun: true }, `DRYRUN: ${line}`);
-      if (this.flags.watch) this.flushOutput();
+      this.flushOutput();
     };
     return {
-      ...listener,
-      onStart: ({ source, target, sizeBytes = 0 }) => {
-        const [from, to] = [sourceName(source), locationName(target)];
-        report(from, to, sizeBytes, transferLine(from, to));
-      },
-      onRemove: (location) =>
-        report('', locationName(location), 0, `Removing \`${printable(locationName(location))}\``),
-    };
-  }
-
-  /** Reports the mirror events other than copies. */
-  async #otherWords(isWatching: boolean): Promise<Omit<MirrorListener, keyof TransferListener>> {
-    const { locationName, sourceName } = await loadTransfers();
-    return {
+      ...(await this.copyListener({ verb: 'copy', isSilent, isMirror: true })),
+      ...(isWatching && !this.isDryRun && { onStart: logCopy }),
       onRemove: (location, totals) => {
-        if (this.flags.summary) return;
+        if (isSilent) return;
         const name = locationName(location);
-        this.say(
-          {
-            status: 'success',
-            source: '',
-            target: name,
-            size: 0,
-            totalCount: totals.itemCount,
-            totalSize: totals.sizeBytes,
-            ...this.#event(isWatching, 's3:ObjectRemoved:Delete'),
-          },
-          `${isWatching ? `${stamp()} ` : ''}Removed \`${printable(name)}\``,
-        );
+        if (this.isDryRun) this.sayPlanned('', name, 0, `Removing \`${printable(name)}\``);
+        else
+          this.say(
+            {
+              status: 'success',
+              source: '',
+              target: name,
+              size: 0,
+              totalCount: totals.itemCount,
+              totalSize: totals.sizeBytes,
+              ...this.#event(isWatching, 's3:ObjectRemoved:Delete'),
+            },
+            `${isWatching ? `${stamp()} ` : ''}Removed \`${printable(name)}\``,
+          );
         this.flushOutput();
       },
       onRemoveFailed: (location, error) =>
@@ -256,44 +244,6 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
 
   #event(isWatching: boolean, type: string): { eventTime: string; eventType: string } {
     return isWatching ? { eventTime: new Date().toISOString(), eventType: type } : { eventTime: '', eventType: '' };
-  }
-
-  async #watch(source: Location, target: Location, options: MirrorRunOptions, context: TransferContext): Promise<void> {
-    const { watchMirror } = await loadMirror();
-    const { locationName, sourceName } = await loadTransfers();
-    const listener: MirrorListener = {
-      onStart: (item: CopyItem, totals) => {
-        const [name, to] = [sourceName(item.source), locationName(item.target)];
-        this.say(
-          {
-            status: 'success',
-            source: name,
-            target: to,
-            size: item.sizeBytes ?? 0,
-            totalCount: totals.itemCount,
-            totalSize: totals.sizeBytes,
-            ...this.#event(true, 's3:ObjectCreated:Put'),
-          },
-          `${stamp()} ${formatSize(item.sizeBytes ?? 0).padStart(6)} ${transferLine(name, to)}`,
-        );
-        this.flushOutput();
-      },
-      onBytes: () => {},
-      onFailed: (item, error) => this.notCopied(`Failed to copy \`${sourceName(item.source)}\`.`, error),
-      ...(await this.#otherWords(true)),
-    };
-    try {
-      const shown = options.isDryRun ? await this.#pretending(listener) : listener;
-      await this.untilDone(
-        watchMirror(source, target, { ...options, isSkippingErrors: true }, context, {
-          ...shown,
-          prepare: () => this.#makeBuckets(source, target, options, true),
-          onInterrupted: (error) => this.itemFailed('Unable to compare source and target; retrying.', error),
-        }),
-      );
-    } catch (error) {
-      throw new Failure('Failed to perform mirroring.', error);
-    }
   }
 }
 

@@ -23,7 +23,7 @@ export default class Mv extends TransferCommand<typeof Mv> {
 
   async run(): Promise<void> {
     const texts = await this.given();
-    const { locationName, planCopies, sourceName } = await loadTransfers();
+    const { locationName, CopyRun, sourceName } = await loadTransfers();
     const { flags } = this;
     const sourceUse = flags.recursive ? 'clear' : 'remove';
     const locations = texts.map((text, index) =>
@@ -35,7 +35,7 @@ export default class Mv extends TransferCommand<typeof Mv> {
       const [from, to] = [sourceName(source), target.kind === 'local' ? sourceName(target) : locationName(target)];
       if (flags.recursive || from === to) this.refuseNesting(from, to);
     }
-    const plan = planCopies(locations, target, {
+    const copies = new CopyRun(locations, target, {
       isRecursive: flags.recursive,
       isMove: true,
       ...this.ages(flags),
@@ -43,10 +43,6 @@ export default class Mv extends TransferCommand<typeof Mv> {
       signal: this.signal,
     });
     const options = { ...(await this.runOptions(flags, true)), keepsExisting: flags['no-overwrite'] };
-    await this.copyAll(plan, options, await this.context(flags), {
-      failureText: (source) => `Failed to move \`${source}\`.`,
-      isSummary: false,
-      isMirror: false,
-    });
+    await this.copyAll('move', copies, options, await this.context(flags));
   }
 }

@@ -1,7 +1,16 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
-import { argument, encryptionFlags, EXIT_HELP, Failure, TransferCommand, writeFlags } from '../src/view/index.js';
+import {
+  argument,
+  dryRunFlags,
+  encryptionFlags,
+  EXIT_HELP,
+  Failure,
+  statsFlags,
+  TransferCommand,
+  writeFlags,
+} from '../src/view/index.js';
 
 export default class Put extends TransferCommand<typeof Put> {
   static override summary = 'Upload one file.';
@@ -17,6 +26,8 @@ export default class Put extends TransferCommand<typeof Put> {
     checksum: writeFlags.checksum,
     'disable-multipart': writeFlags['disable-multipart'],
     ...encryptionFlags,
+    ...dryRunFlags,
+    ...statsFlags,
     parallel: Flags.integer({
       char: 'P',
       default: 4,
@@ -29,7 +40,7 @@ export default class Put extends TransferCommand<typeof Put> {
 
   async run(): Promise<void> {
     const [file = '', to = ''] = await this.given();
-    const { PART_SIZE_MIN, parseSize, planCopies } = await loadTransfers();
+    const { PART_SIZE_MIN, parseSize, CopyRun } = await loadTransfers();
     const { flags } = this;
     const [source, target] = [this.location(file, 'source'), this.location(to, 'target')];
     if (source.kind !== 'local')
@@ -38,12 +49,8 @@ export default class Put extends TransferCommand<typeof Put> {
     const partSizeBytes = parseSize(flags['part-size'], '--part-size');
     if (partSizeBytes < PART_SIZE_MIN)
       throw new UsageError('A part cannot be smaller than 5 MiB.', 'Use a larger --part-size.');
-    const plan = planCopies([source], target, { isRecursive: false, signal: this.signal });
+    const copies = new CopyRun([source], target, { isRecursive: false, signal: this.signal });
     const context = await this.context(flags, { partSizeBytes, partParallel: flags.parallel });
-    await this.copyAll(plan, await this.runOptions(flags, false), context, {
-      failureText: (name) => `Failed to upload \`${name}\`.`,
-      isSummary: false,
-      isMirror: false,
-    });
+    await this.copyAll('upload', copies, await this.runOptions(flags, false), context);
   }
 }

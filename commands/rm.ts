@@ -1,12 +1,21 @@
 import { Flags } from '@oclif/core';
-import { loadTransfers, type Location, type RemovalOptions, type RemovalResult } from '../src/operations/index.js';
+import { compareKeys, LIST_KEYS_MAX } from '../src/base/index.js';
+import {
+  loadTransfers,
+  type Location,
+  type RemovalOptions,
+  type RemovalResult,
+  type TransferTotals,
+} from '../src/operations/index.js';
 import {
   ageFlags,
+  dryRunFlags,
   EXIT_HELP,
   Failure,
   filterFlags,
   formatTime,
   printable,
+  statsFlags,
   targetArguments,
   TransferCommand,
 } from '../src/view/index.js';
@@ -41,10 +50,8 @@ export default class Rm extends TransferCommand<typeof Rm> {
     'version-id': Flags.string({ aliases: ['vid'], description: 'use this object version' }),
     rewind: Flags.string({ description: 'remove the versions that were current at this point in time' }),
     incomplete: Flags.boolean({ char: 'I', description: 'remove incomplete multipart uploads' }),
-    'dry-run': Flags.boolean({
-      aliases: ['fake'],
-      description: 'report what would be removed without removing anything',
-    }),
+    ...dryRunFlags,
+    ...statsFlags,
     stdin: Flags.boolean({ description: 'read names from standard input, one per line' }),
     bypass: Flags.boolean({ description: 'bypass governance retention' }),
   };
@@ -70,7 +77,20 @@ export default class Rm extends TransferCommand<typeof Rm> {
       signal: this.signal,
     };
     const locations = texts.map((text) => this.#checked(text));
-    for (const location of locations) await this.#remove(location, options);
+    const remaining = new Set(locations);
+    const totals = this.startProgress({
+      action: 'remove',
+      noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
+      kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
+      remainder: (line) => ({ ...line, args: [...remaining].map(({ text }) => text) }),
+    });
+    for (const [index, location] of locations.entries()) {
+      const { failedCount } = totals;
+      const countAfter = (name: string): void =>
+        totals.countAhead((signal) => removalsAfter(name, locations.slice(index), { ...options, signal }));
+      await this.#remove(location, options, totals, flags.stdin ? undefined : countAfter);
+      if (totals.failedCount === failedCount) remaining.delete(location);
+    }
     if (!flags.stdin) return;
     let isFirst = true;
     const { createInterface } = await import('node:readline');
@@ -78,7 +98,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
       // Windows puts a byte order mark before the first line.
       const line = isFirst ? text.replace(/^\uFEFF/, '') : text;
       isFirst = false;
-      if (line !== '') await this.#remove(this.#checked(line), options);
+      if (line !== '') await this.#remove(this.#checked(line), options, totals);
     }
   }
 
@@ -99,16 +119,27 @@ export default class Rm extends TransferCommand<typeof Rm> {
     return this.location(text, recursive ? 'clear' : 'remove', recursive && dangerous && force);
   }
 
-  async #remove(location: Location, options: RemovalOptions): Promise<void> {
+  async #remove(
+    location: Location,
+    options: RemovalOptions,
+    totals: TransferTotals,
+    countAfter?: (name: string) => void,
+  ): Promise<void> {
     const { removeLocation } = await loadTransfers();
     const isMany = options.isRecursive || options.isVersions;
     try {
       for await (const result of removeLocation(location, options)) {
+        const { name, sizeBytes = 0, error } = result;
+        totals.plan(sizeBytes);
+        totals.settle(error === undefined ? 'done' : 'failed', sizeBytes);
+        if (error === undefined) totals.movedBytes += sizeBytes;
+        if (totals.itemCount === LIST_KEYS_MAX) countAfter?.(name);
         this.#report(result);
         await this.outputReady();
       }
     } catch (error) {
       this.signal.throwIfAborted();
+      totals.failedCount += 1;
       this.itemFailed(`Failed to remove \`${location.text}\`${isMany ? ' recursively' : ''}.`, error);
     }
   }
@@ -134,4 +165,16 @@ export default class Rm extends TransferCommand<typeof Rm> {
       `${verb} \`${printable(name)}\`${version}${modified}.`,
     );
   }
+}
+
+/** What is left to remove after the name `last` in the first location. */
+async function* removalsAfter(
+  last: string,
+  locations: readonly Location[],
+  options: RemovalOptions,
+): AsyncGenerator<RemovalResult> {
+  const { removeLocation } = await loadTransfers();
+  for (const [index, location] of locations.entries())
+    for await (const result of removeLocation(location, { ...options, isDryRun: true }))
+      if (index > 0 || compareKeys(result.name, last) > 0) yield result;
 }

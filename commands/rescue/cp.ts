@@ -1,7 +1,15 @@
 import { Flags } from '@oclif/core';
 import { plural, UsageError } from '../../src/base/index.js';
 import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/index.js';
-import { argument, EXIT, Failure, formatJsonTime, formatSize, RescueCommand } from '../../src/view/index.js';
+import {
+  argument,
+  EXIT,
+  Failure,
+  formatJsonTime,
+  formatSize,
+  RescueCommand,
+  statsFlags,
+} from '../../src/view/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
   static override summary = 'Recover objects from offline drives to a directory or a server.';
@@ -26,6 +34,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
   };
   static override flags = {
     ...RescueCommand.keyFlags,
+    ...statsFlags,
     versions: Flags.boolean({
       description: 'recover every readable version; in a directory, files are named KEY~TIME~ID',
     }),
@@ -49,7 +58,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
   async run(): Promise<void> {
     const words = await this.given(3);
     const [drives, source, target] = [words.slice(0, -2), this.source(words.at(-2) ?? ''), words.at(-1) ?? ''];
-    const { bucketsOf, contentKeysFrom, copyBucket, openRescue } = await loadRescue();
+    const { bucketsOf, contentKeysFrom, copyBucket, openRescue, plannedVersions } = await loadRescue();
     const keysFor = await contentKeysFrom(process.env, this.flags['enc-c']);
     const sink = await this.#sink(target, source.bucket === undefined, drives);
     if (this.flags.partial && sink.writePartial === undefined)
@@ -57,26 +66,31 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         'partial objects cannot be uploaded to a server',
         'use a directory as the destination with --partial',
       );
+    const noun = this.flags.versions ? 'version' : 'object';
+    const progress = this.startProgress({ action: 'copy', noun, kind: 'summarized' });
     const rescue = await openRescue(drives);
     const [counts, bytes] = [new Map<CopyResult['outcome'], number>(), { saved: 0 }];
     const startedMs = performance.now();
     try {
-      for (const bucket of source.bucket === undefined ? await bucketsOf(rescue) : [source.bucket]) {
-        const onFailure = (path: string, error: unknown): void =>
-          this.itemFailed(
-            `Unable to finish listing a directory on \`${path}\`; its objects are looked up by the names found ` +
-              'on other drives.',
-            error,
-          );
-        const options = {
-          prefix: source.prefix,
-          allVersions: this.flags.versions,
-          isPartial: this.flags.partial,
-          sink,
-          keysFor,
-          signal: this.signal,
-          onFailure,
-        };
+      const buckets = source.bucket === undefined ? await bucketsOf(rescue) : [source.bucket];
+      const onFailure = (path: string, error: unknown): void =>
+        this.itemFailed(
+          `Unable to finish listing a directory on \`${path}\`; its objects are looked up by the names found ` +
+            'on other drives.',
+          error,
+        );
+      const options = {
+        prefix: source.prefix,
+        allVersions: this.flags.versions,
+        isPartial: this.flags.partial,
+        sink,
+        keysFor,
+        signal: this.signal,
+        onFailure,
+        progress,
+      };
+      progress.countAhead((signal) => plannedVersions(rescue, buckets, { ...options, signal }));
+      for (const bucket of buckets) {
         for await (const result of copyBucket(rescue, bucket, options)) {
           counts.set(result.outcome, (counts.get(result.outcome) ?? 0) + 1);
           if (['copied', 'older', 'present'].includes(result.outcome)) bytes.saved += result.size;
@@ -85,6 +99,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         }
       }
     } finally {
+      progress.endPlan();
       await rescue.close();
     }
     this.#summarize(counts, bytes.saved, (performance.now() - startedMs) / 1000);
@@ -129,6 +144,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
       );
       return;
     }
+    if (why !== '') this.rememberError(`\`${name}\`: ${why}`);
     switch (outcome) {
       case 'copied':
         return this.print(`\`${name}\` -> \`${target}\``);

@@ -12,6 +12,8 @@ export interface RetryPolicy extends Backoff {
   readonly isRetried?: (error: unknown) => boolean;
   /** Judges a failure that may be part of an outage. */
   readonly judge?: ((error: unknown) => RetryDecision | undefined) | undefined;
+  /** Called before the delay that precedes each further attempt. */
+  readonly onRetry?: ((error: Error) => void) | undefined;
 }
 
 export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 10_000 };
@@ -60,6 +62,7 @@ export async function withRetry<T>(
         attemptsBefore.set(error, failures);
         throw error;
       }
+      policy.onRetry?.(error);
       const delayMs = withJitter(backoffMs((retries += before), policy), Math.random());
       const { minMs = 0, maxMs = Infinity } = decision ?? {};
       await sleep(Math.min(Math.max(delayMs, minMs), maxMs), undefined, { signal });

@@ -76,6 +76,7 @@ export interface S3Options extends ConnectionOptions {
   readonly encryption?: Encryption | undefined;
   /** Makes S3 requests wait for a server that has become unavailable. The server's own work has queues for that. */
   readonly outage?: OutageOptions | undefined;
+  readonly onRetry?: RetryPolicy['onRetry'];
 }
 
 export class S3Connection {
@@ -233,7 +234,7 @@ export class S3Connection {
   async #repeat<T>(request: S3Request, once: (sent: S3Request, mayBeDone: boolean) => Promise<T>): Promise<T> {
     const { method, bucket = '', body, attempts = REQUEST_RETRY.attempts } = request;
     const outage = request.attempts === undefined && request.plainPath === undefined ? this.#outage : undefined;
-    const policy = { ...REQUEST_RETRY, attempts, judge: outage?.watch(method) };
+    const policy = { ...REQUEST_RETRY, attempts, judge: outage?.watch(method), onRetry: this.#options.onRetry };
     let [reroutes, turns, resends, servedCount] = [0, 0, 0, this.#servedCount];
     let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {
@@ -255,6 +256,7 @@ export class S3Connection {
           else if (reroutes < REROUTES_MAX && (await this.#adapt(sent, route, error))) reroutes += 1;
           else if (resends < RESENDS_MAX && this.#mayBeCorrupted(request, error)) resends += 1;
           else throw error;
+          if (isQueued || resends > 0) policy.onRetry?.(error);
         }
       }
     };

@@ -15,14 +15,15 @@ export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-argum
 export type { LocalLocation, Location, RemoteLocation } from './transfer/location.js';
 export type {
   CopyItem,
+  CopyRun,
   ReadChoice,
   RemovalOptions,
   RemovalResult,
   RunOptions,
   TransferContext,
   TransferListener,
-  TransferTotals,
 } from './transfer/index.js';
+export { TransferTotals, type ActiveFile } from './transfer/totals.js';
 export type { MirrorListener, MirrorRunOptions } from './mirror/index.js';
 export { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp, type PerfResult, type PerfRow } from './perf/start.js';
 /** Uploads, downloads and copies. */

@@ -1,7 +1,7 @@
 /**
  * view: the command base classes and output formatting. `cli/` parses arguments and reports failures, `output/` has the
  * shared formatters, and the other directories render one group of commands each. Renderers are functions from values
- * to text; only `cli/command.ts` and `output/output.ts` write to the terminal.
+ * to text; only `cli/command.ts`, `output/output.ts` and `progress/display.ts` write to the terminal.
  */
 export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
 export { JobsCommand, jobArguments } from './admin/jobs-command.js';
@@ -35,7 +35,8 @@ export { argument, targetArguments } from './cli/positionals.js';
 export { MtsCommand } from './cli/command.js';
 export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './cli/exit-codes.js';
 export { convertSummary } from './drives/convert.js';
-export const loadProgress = () => import('./output/progress.js');
+export { ProgressCommand, statsFlags } from './progress/progress-command.js';
+export { dryRunFlags } from './cli/dry-run.js';
 export { Failure, failureSentence, failWith, parserMessage } from './cli/failure.js';
 export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';

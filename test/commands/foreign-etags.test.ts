@@ -7,6 +7,7 @@ import { Session } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { contentKeys } from '../offline/content-keys.js';
+import { convertListener } from '../offline/convert-listener.js';
 import { runMts } from './mts.js';
 import { saveAll } from '../offline/rescue-harness.js';
 
@@ -55,7 +56,7 @@ describe('objects whose ETag is not derived from their content', () => {
       keysFor: contentKeys({}),
       rootCredential: undefined,
       log: silentLog,
-      listener: { onVersion: () => undefined, onFailure: () => undefined, onDifference: () => undefined },
+      listener: convertListener(),
       signal: new AbortController().signal,
     });
     expect(report).toMatchObject({ doneCount: 2, failures: [] });

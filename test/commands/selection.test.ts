@@ -2,13 +2,8 @@
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { ConnectionError } from '../../src/client/index.js';
-import {
-  emptyTotals,
-  planCopies,
-  runTransfers,
-  transferContext,
-  untilUnreachable,
-} from '../../src/operations/transfer/index.js';
+import { TransferTotals } from '../../src/operations/index.js';
+import { planCopies, runTransfers, transferContext, untilUnreachable } from '../../src/operations/transfer/index.js';
 import type { RemoteLocation } from '../../src/operations/transfer/location.js';
 import { Harness } from './cp-harness.js';
 
@@ -40,12 +35,12 @@ test('mv --no-overwrite keeps an existing target and its source', async () => {
 });
 
 /** Uploads a directory in this process, one file at a time. */
-function upload(name: string, keepsExisting: boolean, totals = emptyTotals()): ReturnType<typeof runTransfers> {
+function upload(name: string, keepsExisting: boolean, totals = new TransferTotals()): ReturnType<typeof runTransfers> {
   const { signal } = new AbortController();
   const target: RemoteLocation = { kind: 'remote', text: 'loc/bkt', alias: 'loc', s3: h.s3, bucket: 'bkt', key: '' };
   const plan = planCopies([{ kind: 'local', text: h.path(name) }], target, { isRecursive: true, signal });
   const options = { metadata: {}, isPreserving: false, isMove: false, itemParallel: 1, keepsExisting };
-  const listener = untilUnreachable({ onStart: () => {}, onBytes: () => {}, onFailed: () => {} });
+  const listener = untilUnreachable({ onStart: () => {}, onFailed: () => {} });
   const context = {
     ...transferContext(h.configDir, signal, { partSizeBytes: 5 * 2 ** 20 }),
     retry: { attempts: 1, firstMs: 1, maxMs: 1 },
@@ -67,7 +62,7 @@ test.each([1, 3 * 2 ** 20, 6 * 2 ** 20])(
 test('a copy stops when the server is unreachable', async () => {
   for (let index = 0; index < 10; index += 1) h.file(`many/${index}`, 'x');
   const put = vi.spyOn(h.s3, 'put').mockRejectedValue(new ConnectionError('refused', 'ECONNREFUSED', undefined));
-  const totals = emptyTotals();
+  const totals = new TransferTotals();
   await expect(upload('many', false, totals)).rejects.toThrow('unreachable');
   expect(totals.failedCount).toBe(3);
   put.mockRestore();

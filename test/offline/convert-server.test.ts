@@ -20,6 +20,7 @@ import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { IS_SOAK } from '../soak.js';
 import { contentKeys } from './content-keys.js';
+import { convertListener } from './convert-listener.js';
 
 let root: string;
 let server: RunningServer;
@@ -75,7 +76,7 @@ function run(
   } = {},
 ): ReturnType<typeof convertDrives> {
   const { isDryRun = false, target = location, onVersion = () => undefined } = more;
-  const listener = { onVersion, onFailure: () => undefined, onDifference: () => undefined };
+  const listener = convertListener(onVersion);
   return convertDrives({
     sources: fixture.layout,
     target,
@@ -165,7 +166,7 @@ it('versions and delete markers are copied in order, even if a run stopped betwe
   for (const stopAt of [3, 8]) {
     let count = 0;
     const onVersion = (): void => {
-      if (++count === stopAt) throw new Error('killed');
+      if (++count >= stopAt) throw new Error('killed');
     };
     await expect(run(fixture, { onVersion })).rejects.toThrow('killed');
   }
@@ -327,9 +328,8 @@ it('metadata in any script is copied, and a failing object is reported without b
     rootCredential: undefined,
     log: silentLog,
     listener: {
-      onVersion: () => undefined,
+      ...convertListener(),
       onFailure: ({ key }) => void failures.push(key),
-      onDifference: () => undefined,
     },
     signal: new AbortController().signal,
   });

@@ -16,13 +16,12 @@ import type { Store } from '../../src/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { contentKeys } from './content-keys.js';
+import { convertListener } from './convert-listener.js';
 
 let root: string;
 
 beforeEach(() => (root = mkdtempSync(join(tmpdir(), 'mts-test-convert-'))));
 afterEach(() => rmSync(root, { recursive: true }));
-
-const listener = { onVersion: () => undefined, onFailure: () => undefined, onDifference: () => undefined };
 
 function run(
   fixture: Pick<Fixture, 'layout'>,
@@ -43,7 +42,7 @@ function run(
     keysFor: contentKeys(more.keys ?? {}),
     rootCredential: more.rootCredential,
     log: silentLog,
-    listener: { ...listener, onVersion },
+    listener: convertListener(onVersion),
     signal,
   });
 }
@@ -120,7 +119,7 @@ it('an interrupted conversion is completed by the same command, which writes not
   await expect(
     run(fixture, target, {
       onVersion: () => {
-        if (++seen === 6) throw new Error('killed');
+        if (++seen >= 6) throw new Error('killed');
       },
     }),
   ).rejects.toThrow('killed');

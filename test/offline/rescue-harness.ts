@@ -12,6 +12,7 @@ import {
   type CopyResult,
   type Rescue,
 } from '../../src/offline/rescue/index.js';
+import { TransferTotals } from '../../src/operations/index.js';
 import { MTS } from '../e2e/server-process.js';
 import { contentKeys } from './content-keys.js';
 
@@ -48,6 +49,7 @@ async function saveFrom(
       allVersions,
       isPartial,
       sink,
+      progress: new TransferTotals(),
       keysFor: contentKeys(keys),
     }))
       results.push(result);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../src/client/index.js';
-import { Session, type RemoteLocation } from '../../src/operations/index.js';
+import { Session, TransferTotals, type RemoteLocation } from '../../src/operations/index.js';
 import { startServer } from '../../src/index.js';
 import { bucketsOf, copyBucket, openRescue, serverSink } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
@@ -54,6 +54,7 @@ async function copyTo(
         allVersions: false,
         isPartial: false,
         sink,
+        progress: new TransferTotals(),
         keysFor,
       }))
         outcomes.push(`${outcome}${why}`);
@@ -101,7 +102,14 @@ describe('rescue cp --versions to a server', () => {
     const rescue = await openRescue([join(root, 'versioned')]);
     const location = { kind: 'remote', text: 'new', alias: 'new', s3, bucket, key: '' } as const;
     const sink = serverSink(location, { keepsVersions: true });
-    const options = { prefix: '', allVersions: true, isPartial: false, sink, keysFor: contentKeys({}) };
+    const options = {
+      prefix: '',
+      allVersions: true,
+      isPartial: false,
+      sink,
+      progress: new TransferTotals(),
+      keysFor: contentKeys({}),
+    };
     const outcomes: string[] = [];
     try {
       for await (const { outcome, why } of copyBucket(rescue, 'notes', options)) outcomes.push(`${outcome}${why}`);

@@ -9,7 +9,6 @@ import { frameOf } from '../../src/tui/frame.js';
 import { plainText } from '../../src/tui/line.js';
 import { clusterObject } from '../../src/view/admin/cluster-status.js';
 import { healProgressLine, HealTally } from '../../src/view/admin/heal.js';
-import { progressLine } from '../../src/view/output/progress.js';
 import type { HealResultItem } from '../../src/client/admin/types.js';
 import { answer, withServer, type Reply } from '../client/fake-server.js';
 import { dashboard, request } from '../tui/states.js';
@@ -76,12 +75,10 @@ test("the dashboard omits only the errors that doctor's checks expect", async ()
   });
 });
 
-test('progress lines escape the control characters in names', () => {
+test('the progress line of a heal escapes the control characters in names', () => {
   const name = 'a\u001b[2J\n';
   const tally = new HealTally();
   tally.add({ type: 'object', bucket: 'b', object: name, before: {}, after: {} } as HealResultItem);
   const facts = { elapsedMs: 1, bytesPerSecond: 0, objectsTotal: undefined, width: 120, frame: 0 };
-  const state = { caption: name, movedBytes: 0, sizeBytes: 0, itemCount: 0, doneCount: 0 };
-  for (const line of [healProgressLine(tally, facts), progressLine(state, 0, 120)])
-    expect(line).toContain('a\\u001b[2J\\n');
+  expect(healProgressLine(tally, facts)).toContain('a\\u001b[2J\\n');
 });

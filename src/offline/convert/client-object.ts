@@ -1,6 +1,7 @@
 /** A version as its client wrote it: decompressed and, given the keys, decrypted for sending to a server. */
 import { clientEtag, Content, isTransformed } from '../../content/index.js';
 import { etagOf, exportVersion, requireOnDrives, type ObjectInfo, type VersionSource } from '../../store/index.js';
+import { counted, type OnBytes } from '../content/counted.js';
 import type { KeysFor } from '../content/keys.js';
 import type { SourceStore } from './open-drives.js';
 
@@ -20,10 +21,12 @@ export async function clientObject(
   bucket: string,
   version: ObjectInfo,
   keysFor: KeysFor,
+  onBytes?: OnBytes,
 ): Promise<ClientObject> {
   const { key } = version;
   requireOnDrives(version);
-  const stored = exportVersion(source, bucket, version).read;
+  const { read } = exportVersion(source, bucket, version);
+  const stored: VersionSource['read'] = (range) => counted(read(range), onBytes);
   if (!isTransformed(version))
     return {
       size: version.size,

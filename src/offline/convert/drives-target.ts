@@ -13,16 +13,18 @@ import {
   type VersionInfo,
   type VersionSource,
 } from '../../store/index.js';
+import { counted, type OnBytes } from '../content/counted.js';
 import type { SourceStore } from './open-drives.js';
 import { ALREADY_CONFIGURED, occupied, type ConvertTarget, type SettingNote } from './target.js';
 
 export function drivesTarget(source: SourceStore, target: Store): ConvertTarget {
   return {
+    passCount: 1,
     beginBucket: (bucket, settings) => importBucket(target, bucket, settings),
     endBucket: () => Promise.resolve(),
     key: (bucket) => ({
-      take: async (version) => ({
-        isFound: await takeVersion(version, { source, target, bucket }),
+      take: async (version, onBytes) => ({
+        isFound: await takeVersion(version, { source, target, bucket, onBytes }),
         differences: [],
       }),
     }),
@@ -45,11 +47,13 @@ interface Work {
   readonly source: SourceStore;
   readonly target: Store;
   readonly bucket: string;
+  readonly onBytes: OnBytes;
 }
 
 /** Returns true if the version already existed. */
-async function takeVersion(version: VersionInfo, { source, target, bucket }: Work): Promise<boolean> {
-  const exported = exportVersion(source, bucket, version);
+async function takeVersion(version: VersionInfo, { source, target, bucket, onBytes }: Work): Promise<boolean> {
+  const stored = exportVersion(source, bucket, version);
+  const exported: VersionSource = { ...stored, read: (range) => counted(stored.read(range), onBytes) };
   const found = await findCopy(target, bucket, version);
   if (version.kind === 'delete-marker') {
     if (found === undefined) await target.importVersion(exported);

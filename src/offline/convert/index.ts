@@ -77,6 +77,9 @@ export async function convertDrives(options: ConvertOptions): Promise<ConvertRep
     }
 
     async function brought(to: ConvertTarget): Promise<Omit<ConvertReport, 'isDryRun' | 'isExact'>> {
+      const { progress } = listener;
+      [progress.itemCount, progress.sizeBytes] = [totals.versionCount, totals.sizeBytes];
+      progress.endPlan();
       const { failures, differences, notes } = await convert(source.store, to, totals, listener, signal);
       return { ...totals, failures, differences: Object.fromEntries(differences), notes };
     }

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { errorMessage, forEachParallel, isStorageError, StorageError } from '../../base/index.js';
 import { ConnectionError } from '../../client/index.js';
 import { withoutTier } from '../../format/index.js';
+import type { TransferTotals } from '../../operations/index.js';
 import type { VersionInfo } from '../../store/index.js';
 import type { SourceStore } from './open-drives.js';
 import type { ConvertTarget, Difference, SettingNote } from './target.js';
@@ -36,8 +37,8 @@ export interface ConvertDifference extends Omit<ConvertFailure, 'reason'> {
 }
 
 export interface ConvertListener {
-  /** Called before a version is copied. */
-  onVersion(name: string, totals: ConvertTotals): void;
+  /** Updated during the run. */
+  readonly progress: TransferTotals;
   onFailure(failure: ConvertFailure): void;
   /** Called if the target has a version but could not preserve all its attributes. */
   onDifference(difference: ConvertDifference): void;
@@ -117,14 +118,19 @@ async function convertKey(
   versions: readonly VersionInfo[],
   { target, bucket, settings, totals, listener, outcome }: KeyWork,
 ): Promise<void> {
+  const { progress } = listener;
   const keyTarget = await target.key(bucket, settings, versions);
   for (const version of [...versions].reverse()) {
-    listener.onVersion(`${bucket}/${version.key}`, totals);
+    const file = { name: `${bucket}/${version.key}`, sizeBytes: version.kind === 'object' ? version.size : 0 };
     try {
-      const { isFound, differences } = await keyTarget.take(version);
+      const { isFound, differences } = await progress.whileReading(file, target.passCount, (onBytes) =>
+        keyTarget.take(version, onBytes),
+      );
+      progress.settle(isFound ? 'skipped' : 'done', file.sizeBytes);
+      if (!isFound) progress.movedBytes += file.sizeBytes;
       if (isFound) totals.foundCount++;
       totals.doneCount++;
-      if (version.kind === 'object') totals.doneBytes += version.size;
+      totals.doneBytes += file.sizeBytes;
       if (differences.length > 0)
         listener.onDifference({ bucket, key: version.key, versionId: version.versionId, what: differences });
       for (const difference of differences)
@@ -132,6 +138,7 @@ async function convertKey(
     } catch (error) {
       if (error instanceof ConnectionError || isStorageError(error, 'aborted')) throw error;
       const failure = { bucket, key: version.key, versionId: version.versionId, reason: errorMessage(error) };
+      progress.settle('failed', file.sizeBytes);
       outcome.failures.push(failure);
       listener.onFailure(failure);
     }

@@ -12,6 +12,7 @@ import type { RemoteLocation } from '../../operations/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { loadTransfer } from '../../replication/index.js';
 import type { ObjectInfo, VersionInfo } from '../../store/index.js';
+import type { OnBytes } from '../content/counted.js';
 import type { KeysFor } from '../content/keys.js';
 import { sendPlain } from '../content/send.js';
 import { clientObject } from './client-object.js';
@@ -43,6 +44,7 @@ export async function openServerTarget(
   const toSuspend = new Set<string>();
   return {
     isExact,
+    passCount: 2,
     async beginBucket(bucket, settings) {
       const { notes, endsSuspended } = await prepareBucket(s3, bucket, settings);
       if (endsSuspended) toSuspend.add(bucket);
@@ -70,29 +72,31 @@ interface Work {
   readonly isExact: boolean;
   readonly keysFor: KeysFor;
   readonly signal: AbortSignal;
+  readonly onBytes?: OnBytes;
 }
 
 /** For targets that preserve version IDs, and for unversioned buckets: each version is looked up by its ID. */
 class NamedVersions implements KeyTarget {
   constructor(private readonly work: Work) {}
 
-  async take(version: VersionInfo): ReturnType<KeyTarget['take']> {
-    const { s3, bucket, key, settings, signal } = this.work;
+  async take(version: VersionInfo, onBytes: OnBytes): ReturnType<KeyTarget['take']> {
+    const work = { ...this.work, onBytes };
+    const { s3, bucket, key, settings, signal } = work;
     const versionId = settings.versioning === 'unversioned' ? undefined : version.versionId;
     const there = await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing);
     if (version.kind === 'delete-marker') {
       if (there === 'marker') return { isFound: true, differences: [] };
-      if (there !== undefined) throw occupied(this.work);
+      if (there !== undefined) throw occupied(work);
       await (await loadTransfer()).sendDeleteMarker({ s3, bucket, protocol: 'replica', signal }, key, version);
       if ((await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing)) !== 'marker')
         throw new StorageError('checksum-mismatch', 'the server did not store the delete marker');
       return { isFound: false, differences: [] };
     }
-    if (there === 'marker') throw occupied(this.work);
+    if (there === 'marker') throw occupied(work);
     const isFound = there !== undefined;
-    if (isFound && !(await isSame(this.work, version, versionId))) throw occupied(this.work);
-    if (!isFound) await writeChecked(this.work, version, versionId);
-    return { isFound, differences: await differencesOf(this.work, version, versionId) };
+    if (isFound && !(await isSame(work, version, versionId))) throw occupied(work);
+    if (!isFound) await writeChecked(work, version, versionId);
+    return { isFound, differences: await differencesOf(work, version, versionId) };
   }
 }
 
@@ -106,19 +110,20 @@ class OrderedVersions implements KeyTarget {
     private readonly there: readonly VersionEntry[],
   ) {}
 
-  async take(version: VersionInfo): ReturnType<KeyTarget['take']> {
-    const { s3, bucket, key, signal } = this.work;
+  async take(version: VersionInfo, onBytes: OnBytes): ReturnType<KeyTarget['take']> {
+    const work = { ...this.work, onBytes };
+    const { s3, bucket, key, signal } = work;
     const found = this.there[this.#next];
     this.#next++;
     if (version.kind === 'delete-marker') {
-      if (found?.isDeleteMarker === false) throw occupied(this.work);
+      if (found?.isDeleteMarker === false) throw occupied(work);
       if (found === undefined) await s3.delete(bucket, key, { signal });
       return { isFound: found !== undefined, differences: ['time', 'version-id'] };
     }
-    if (found !== undefined && (found.isDeleteMarker || !(await isSame(this.work, version, found.versionId))))
-      throw occupied(this.work);
-    const versionId = found?.versionId ?? (await writeChecked(this.work, version, undefined));
-    return { isFound: found !== undefined, differences: await differencesOf(this.work, version, versionId) };
+    if (found !== undefined && (found.isDeleteMarker || !(await isSame(work, version, found.versionId))))
+      throw occupied(work);
+    const versionId = found?.versionId ?? (await writeChecked(work, version, undefined));
+    return { isFound: found !== undefined, differences: await differencesOf(work, version, versionId) };
   }
 }
 
@@ -149,7 +154,7 @@ async function writeChecked(
   versionId: string | undefined,
 ): Promise<string | undefined> {
   const { s3, bucket, key, isExact, signal } = work;
-  const object = await clientObject(work.source, bucket, version, work.keysFor);
+  const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
   const { size, read } = object;
   const parts = await partSizes(object, object.etag, (start, length) => read({ start, length }));
   const sentId = await sendPlain(
@@ -165,7 +170,7 @@ async function writeChecked(
 /** Compares the bytes. */
 async function isSame(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<boolean> {
   const { s3, bucket, key, signal } = work;
-  const object = await clientObject(work.source, bucket, version, work.keysFor);
+  const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
   const there = await s3.get(bucket, key, { versionId, signal });
   if (there.sizeBytes !== object.size) {
     there.body.destroy();

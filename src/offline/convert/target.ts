@@ -2,6 +2,7 @@
 import { StorageError } from '../../base/index.js';
 import type { BucketSettings } from '../../bucket/index.js';
 import type { VersionInfo } from '../../store/index.js';
+import type { OnBytes } from '../content/counted.js';
 
 /** An attribute of a version that differs from the source. */
 export type Difference = 'etag' | 'time' | 'version-id' | 'metadata';
@@ -23,10 +24,12 @@ interface Taken {
 /** Receives the versions of one key sequentially, oldest first. */
 export interface KeyTarget {
   /** Copies the version unless it exists, then reads it back and compares. Throws StorageErrors. */
-  take(version: VersionInfo): Promise<Taken>;
+  take(version: VersionInfo, onBytes: OnBytes): Promise<Taken>;
 }
 
 export interface ConvertTarget {
+  /** How often the source of a new version is read. */
+  readonly passCount: number;
   /** Creates the bucket unless it exists, with its settings. Never overwrites a setting on the target. */
   beginBucket(bucket: string, settings: BucketSettings): Promise<readonly SettingNote[]>;
   /** Called after all versions are copied. */

@@ -9,6 +9,7 @@ import {
   readSalvaged,
   type StoredVersion,
 } from '../../store/index.js';
+import { counted, type OnBytes } from '../content/counted.js';
 import type { KeysFor } from '../content/keys.js';
 
 /** A version that is to be read as its client wrote it. */
@@ -18,6 +19,7 @@ export interface RescueRead extends StoredVersion {
   /** Original sizes of the object and its parts. */
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
+  readonly onBytes?: OnBytes;
 }
 
 /** Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt. */
@@ -40,10 +42,12 @@ export function clientBytes(
     readonly signal?: AbortSignal | undefined;
   } = {},
 ): AsyncIterable<Uint8Array> {
-  const { content } = read;
-  return content === undefined
-    ? readSalvaged(read, options)
-    : content.read((range) => readSalvaged(read, { range, signal: options.signal }), options.range);
+  const { content, onBytes } = read;
+  const chunks =
+    content === undefined
+      ? readSalvaged(read, options)
+      : content.read((range) => readSalvaged(read, { range, signal: options.signal }), options.range);
+  return onBytes === undefined ? chunks : counted(chunks, onBytes);
 }
 
 /**

@@ -2,6 +2,7 @@
 import { isStorageError, mapInOrder, orUndefined, StorageError } from '../../base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../content/index.js';
+import type { TransferTotals } from '../../operations/index.js';
 import { etagOf, lostCopyError, whereOnTier, type SalvagedVersion, type StoredVersion } from '../../store/index.js';
 import { clientRead, type RescueRead } from './content.js';
 import type { KeysFor } from '../content/keys.js';
@@ -26,6 +27,8 @@ export interface CopyJob {
 
 /** The destination of a copy. */
 export interface CopySink {
+  /** How often a large version is read. */
+  readonly passCount: number;
   /**
    * Stores the whole version and returns its location and whether it already existed. Rejects with read-quorum or
    * checksum-mismatch if the drives cannot supply it.
@@ -58,6 +61,8 @@ export interface CopyOptions extends Omit<KeysOptions, 'scan'> {
   readonly isPartial: boolean;
   readonly sink: CopySink;
   readonly keysFor: KeysFor;
+  /** Updated during the run. */
+  readonly progress: TransferTotals;
 }
 
 /** Objects being saved at once. */
@@ -69,17 +74,38 @@ export async function* copyBucket(
   bucket: string,
   options: CopyOptions,
 ): AsyncGenerator<CopyResult, void> {
-  for await (const results of mapInOrder(
-    rescuedKeys(rescue, bucket, { ...options, scan: 'normal' }),
-    UNDER_WAY,
-    (key) =>
-      key.isNamesake
-        ? refuseNamesake(key, options)
-        : options.allVersions
-          ? copyVersions(key, options)
-          : copyBest(key, options),
-  ))
+  const { progress } = options;
+  const copy = async (key: RescuedKey): Promise<CopyResult[]> => {
+    const results = await (key.isNamesake ? refuseNamesake : options.allVersions ? copyVersions : copyBest)(
+      key,
+      options,
+    );
+    for (const { outcome, size } of results) {
+      if (outcome === 'marker') continue;
+      progress.plan(size);
+      progress.settle(outcome === 'copied' ? 'done' : outcome === 'present' ? 'skipped' : 'failed', size);
+      if (outcome === 'copied') progress.movedBytes += size;
+    }
+    return results;
+  };
+  for await (const results of mapInOrder(rescuedKeys(rescue, bucket, { ...options, scan: 'normal' }), UNDER_WAY, copy))
     yield* results;
+}
+
+/** The versions that `copyBucket` tries first, to count them. */
+export async function* plannedVersions(
+  rescue: Rescue,
+  buckets: readonly string[],
+  options: CopyOptions,
+): AsyncGenerator<{ readonly sizeBytes: number }> {
+  for (const bucket of buckets) {
+    for await (const key of rescuedKeys(rescue, bucket, { ...options, scan: 'normal', onFailure: undefined })) {
+      if (!options.allVersions && latestOf(key)?.salvaged.version.kind === 'delete-marker') continue;
+      const objects = objectsOf(key).filter((candidate) => !isLeftover(candidate));
+      for (const { salvaged } of options.allVersions ? objects : objects.slice(0, 1))
+        yield { sizeBytes: clientSize(salvaged.version as ObjectVersion) };
+    }
+  }
 }
 
 interface Candidate {
@@ -196,7 +222,12 @@ async function copyOne(candidate: Candidate, isLatest: boolean, options: CopyOpt
   const obstacle = whereOnTier(version);
   if (obstacle !== undefined) return unsaved(info, 'failed', obstacle);
   try {
-    const { target, isPresent } = await options.sink.write(await jobOf(candidate, isLatest, options));
+    const { sink, progress } = options;
+    const job = await jobOf(candidate, isLatest, options);
+    const file = { name: `${info.bucket}/${info.key}`, sizeBytes: info.size };
+    const { target, isPresent } = await progress.whileReading(file, sink.passCount, (onBytes) =>
+      sink.write({ ...job, read: { ...job.read, onBytes } }),
+    );
     return { ...info, outcome: isPresent ? 'present' : 'copied', target, holes: [], why: '' };
   } catch (error) {
     return failed(info, (isStorageError(error, 'read-quorum') ? lostCopyError(version) : undefined) ?? error);

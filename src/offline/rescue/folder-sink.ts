@@ -63,6 +63,7 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
     return made;
   };
   return {
+    passCount: 1,
     async write(job) {
       const path = pathOf(job);
       if (job.key.endsWith('/')) {

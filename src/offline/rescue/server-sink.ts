@@ -31,6 +31,7 @@ export function serverSink(target: RemoteLocation, { keepsVersions = false } = {
     return { bucket: into, key: prefix + key, name: `${target.alias}/${into}/${prefix}${key}` };
   };
   return {
+    passCount: 2,
     async write(job) {
       const needsVersioning = keepsVersions && !(job.isLatest && job.read.version.versionId === NULL_VERSION_ID);
       const location = await locationOf(job.bucket, job.key, needsVersioning);

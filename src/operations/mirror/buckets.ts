@@ -6,6 +6,7 @@ import type { Location, RemoteLocation } from '../transfer/location.js';
 import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import type { MirrorRunOptions } from './run.js';
+import { ListingError } from './side-by-side.js';
 
 interface MirroredBucket {
   readonly name: string;
@@ -23,12 +24,18 @@ export async function* mirrorBuckets(
 ): AsyncGenerator<MirroredBucket> {
   if (source.kind === 'remote' && source.bucket !== '') return;
   const [buckets, names] = [options.excludeBuckets.map(compilePattern), new NameFilter(options)];
-  const present = new Set((await target.s3.listBuckets(options.signal)).map((bucket) => bucket.name));
-  for (const name of await namesIn(source, options.signal)) {
+  const list = (side: ListingError['side'], location: Location): Promise<string[]> =>
+    namesIn(location, options.signal).catch((error: unknown) => {
+      throw new ListingError(side, error);
+    });
+  const present = new Set(await list('target', target));
+  const { dryRun } = options.transfer;
+  for (const name of await list('source', source)) {
     if (matchesAny(buckets, name) || names.excludes(`${name}/`) || names.skipsDirectory(`${name}/`)) continue;
     const isNew = !present.has(name);
     try {
-      if (isNew && source.kind === 'remote' && options.transfer.isPreserving)
+      if (dryRun !== undefined) dryRun.addBucket(target.alias, name);
+      else if (isNew && source.kind === 'remote' && options.transfer.isPreserving)
         await createLike(source.s3, target.s3, name, region);
       else if (isNew) await target.s3.createBucket(name, { region });
       yield { name, isNew };

@@ -2,4 +2,5 @@
 export { mirrorBuckets } from './buckets.js';
 export { compareFolders, DIFFERENCE } from './differences.js';
 export { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
+export { ListingError } from './side-by-side.js';
 export { watchMirror } from './watch.js';

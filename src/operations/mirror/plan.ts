@@ -4,7 +4,7 @@
  */
 import { realpath } from 'node:fs/promises';
 import { join, resolve, withSlashes } from '../../platform/index.js';
-import { mapInOrder, UsageError } from '../../base/index.js';
+import { compareKeys, mapInOrder, UsageError } from '../../base/index.js';
 import { agesOf, passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, locationName, type Location } from '../transfer/location.js';
 import { InvalidName, LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
@@ -58,6 +58,11 @@ class CompleteListing {
 
 export type { CompleteListing };
 
+/** A file needs no copy: it is equal, or exists and is kept. */
+const SKIP = { kind: 'skip' } as const;
+
+type Comparison = Pick<ContentComparison, 'areEqual' | 'isPrefix'>;
+
 export type MirrorAction =
   | { readonly kind: 'copy'; readonly item: CopyItem; readonly name: string }
   /** Comes last, if there is something to remove. `listing` is the reason if nothing may be. */
@@ -74,6 +79,8 @@ interface Extra {
   readonly kind: 'extra';
   readonly name: string;
 }
+
+type Decision = MirrorAction | Extra | typeof SKIP | undefined;
 
 /** Decides by name and storage class whether something takes part in the mirroring. */
 class MirrorFilter {
@@ -156,15 +163,16 @@ export async function* planMirror(
   source: Location,
   target: Location,
   options: MirrorOptions,
-  comparison: ContentComparison,
+  comparison: Comparison,
   scope?: PlanScope,
+  onSkip?: () => void,
 ): AsyncGenerator<MirrorAction> {
   refuseNesting(source, target, options);
   const { signal } = options;
   const filter = new MirrorFilter(options);
   const isAdmitted = (entry: MirrorEntry | undefined, location: Location): boolean =>
     entry === undefined || filter.admits(entry, bucketOf(location, location === source ? target : source, entry.name));
-  const decide = async (pair: Pair): Promise<MirrorAction | Extra | undefined> => {
+  const decide = async (pair: Pair): Promise<Decision> => {
     if (!isAdmitted(pair.source, source)) return undefined;
     if (pair.source === undefined && !isAdmitted(pair.target && { ...pair.target, storageClass: '' }, target))
       return undefined;
@@ -185,10 +193,26 @@ export async function* planMirror(
     if (action?.kind === 'obstacle' && hidesEntries(action.reason))
       gap ??= new Error(`The listing is incomplete, so nothing is removed: ${action.reason.message}`);
     if (action?.kind === 'extra') extras.push(action.name);
+    else if (action?.kind === 'skip') onSkip?.();
     else if (action !== undefined) yield action;
   }
   if (paths.length > 0) yield { kind: 'temporaries', paths };
   if (extras.length > 0) yield { kind: 'remove', listing: gap ?? new CompleteListing(extras) };
+}
+
+/** Estimates the copies after the name `last` without reading any content. */
+export async function* estimateCopies(
+  source: Location,
+  target: Location,
+  options: MirrorOptions,
+  last: string,
+): AsyncGenerator<CopyItem> {
+  const bySize: Comparison = {
+    areEqual: (from, to) => Promise.resolve(from.sizeBytes === to.sizeBytes),
+    isPrefix: () => Promise.resolve(false),
+  };
+  for await (const action of planMirror(source, target, { ...options, isRemoving: false }, bySize))
+    if (action.kind === 'copy' && compareKeys(action.name, last) > 0) yield action.item;
 }
 
 /** True if the reason of an obstacle leaves unknown what is there. */
@@ -199,9 +223,9 @@ async function actionFor(
   source: Location,
   target: Location,
   options: MirrorOptions,
-  comparison: ContentComparison,
+  comparison: Comparison,
   scope: PlanScope | undefined,
-): Promise<MirrorAction | Extra | undefined> {
+): Promise<Decision> {
   if (from?.obstacle !== undefined) {
     const isAbove = to !== undefined && to.name !== from.name;
     return isAbove
@@ -225,10 +249,10 @@ async function actionFor(
   const invalid = nameError(source, target, from);
   if (to === undefined || invalid !== undefined) return copy(invalid);
   const isOwnCopy = scope?.isOwnCopy(from, to) === true;
-  if (options.isKeepingExisting === true && !isOwnCopy && to.name === from.name) return undefined;
+  if (options.isKeepingExisting === true && !isOwnCopy && to.name === from.name) return SKIP;
   const refusal = to.obstacle === undefined && to.isLink !== true ? undefined : await overwriteError(target, to);
   if (refusal !== undefined) return copy(refusal);
-  if (await comparison.areEqual(from, to)) return undefined;
+  if (await comparison.areEqual(from, to)) return SKIP;
   if (options.isOverwriting || isOwnCopy) return copy();
   // The file may have been incomplete when the watch began.
   if (scope !== undefined && source.kind === 'local' && (await comparison.isPrefix(from, to))) return copy();

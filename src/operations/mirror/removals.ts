@@ -7,12 +7,18 @@ import { ExactNames, join, resolve } from '../../platform/index.js';
 import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
+import type { DryRun } from '../transfer/dry-run.js';
 import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import { listFolder } from './listing.js';
 import type { CompleteListing } from './plan.js';
 
 const ASK_PARALLEL = 16;
+
+interface RemovalOptions {
+  readonly dryRun: DryRun | undefined;
+  readonly signal: AbortSignal;
+}
 
 interface RemovalListener {
   onRemove(target: Location): void;
@@ -30,18 +36,18 @@ export interface RemovalScope {
 }
 
 /**
- * Removes the extras from the target, or only reports them if `isDryRun`. Stops and rejects if the source is empty, is
+ * Removes the extras from the target, or only reports them in a dry run. Stops and rejects if the source is empty, is
  * unreachable or contains one of the names.
  */
 export async function removeExtras(
   { extras: names }: CompleteListing,
   source: Location,
   target: Location,
-  isDryRun: boolean,
-  signal: AbortSignal,
+  options: RemovalOptions,
   listener: RemovalListener,
   scope?: RemovalScope,
 ): Promise<void> {
+  const { signal } = options;
   if (scope?.mayBeEmpty() !== true) await refuseEmpty(source, signal);
   // In reverse order, so that directories come after their contents.
   for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {
@@ -59,8 +65,7 @@ export async function removeExtras(
     });
     await scope?.confirmSource();
     const locations = batch.filter((name) => !present.has(name)).map((name) => childLocation(target, name));
-    if (isDryRun) locations.forEach((location) => listener.onRemove(location));
-    else await removeLocations(locations, signal, listener);
+    await removeLocations(locations, options, listener);
   }
 }
 
@@ -101,21 +106,23 @@ async function isThere(folder: Location, name: string, signal: AbortSignal): Pro
 /** Removes files, empty directories and objects. Missing entries are not an error. */
 async function removeLocations(
   locations: readonly Location[],
-  signal: AbortSignal,
+  { dryRun, signal }: RemovalOptions,
   listener: RemovalListener,
 ): Promise<void> {
   const buckets = new Map<string, RemoteLocation[]>();
   for (const location of locations) {
-    if (location.kind === 'local') await removeFile(location, listener);
+    if (location.kind === 'local') await removeFile(location, dryRun, listener);
+    else if (dryRun !== undefined) listener.onRemove(location);
     else buckets.set(location.bucket, [...(buckets.get(location.bucket) ?? []), location]);
   }
   for (const objects of buckets.values()) await removeObjects(objects, signal, listener);
 }
 
-async function removeFile(location: Location, listener: RemovalListener): Promise<void> {
+async function removeFile(location: Location, dryRun: DryRun | undefined, listener: RemovalListener): Promise<void> {
   try {
+    if (dryRun !== undefined) dryRun.remove(location.text);
     // A directory that still contains excluded entries is kept.
-    if (location.text.endsWith('/')) await rmdir(location.text);
+    else if (location.text.endsWith('/')) await rmdir(location.text);
     else await unlink(location.text);
     listener.onRemove(location);
   } catch (error) {

@@ -7,24 +7,20 @@ import { ConnectionError, isS3Error } from '../../client/index.js';
 import type { TransferContext } from '../transfer/context.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import type { Location } from '../transfer/location.js';
-import {
-  emptyTotals,
-  runTransfers,
-  type RunOptions,
-  type TransferListener,
-  type TransferTotals,
-} from '../transfer/run.js';
+import { runTransfers, type Planned, type RunOptions, type TransferListener } from '../transfer/run.js';
 import { removeTemporaries } from '../transfer/sink/temporary-files.js';
+import { TransferTotals } from '../transfer/totals.js';
 import type { Evidence } from '../transfer/transfer.js';
+import { ServerUnreachable, untilUnreachable } from '../transfer/unreachable.js';
+import { NoFile } from '../transfer/walk.js';
 import { KnownPairs } from './known-pairs.js';
-import { planMirror, type CompleteListing, type MirrorOptions, type PlanScope } from './plan.js';
+import { estimateCopies, planMirror, type CompleteListing, type MirrorOptions, type PlanScope } from './plan.js';
 import { removeExtras, type RemovalScope } from './removals.js';
 import { ContentComparison } from './same-content.js';
 import { spellingGuard } from './spelling.js';
 
 export interface MirrorRunOptions extends MirrorOptions {
   readonly transfer: RunOptions;
-  readonly isDryRun: boolean;
   /** Continue even after a failure that will affect the remaining objects. */
   readonly isSkippingErrors: boolean;
   /** Nothing is removed if more files or objects than this would be. */
@@ -34,7 +30,7 @@ export interface MirrorRunOptions extends MirrorOptions {
 }
 
 export interface MirrorListener extends TransferListener {
-  onRemove(target: Location, totals: TransferTotals): void;
+  onRemove(target: Location, planned: Planned): void;
   onRemoveFailed(target: Location, error: unknown): void;
   /** The target differs, but overwriting was not requested. */
   onConflict(target: Location, reason: 'size' | 'content'): void;
@@ -60,10 +56,12 @@ export async function runMirror(
   options: MirrorRunOptions,
   context: TransferContext,
   listener: MirrorListener,
+  totals = new TransferTotals(),
   watch?: WatchState,
-): Promise<TransferTotals> {
-  const { signal, isDryRun, memoryDir, deleteMax = Infinity } = options;
-  const totals = emptyTotals();
+): Promise<void> {
+  const { signal, memoryDir, deleteMax = Infinity } = options;
+  const { dryRun } = options.transfer;
+  const failedBefore = totals.failedCount;
   const known = watch?.known ?? (await KnownPairs.open(memoryDir, source, target));
   const comparison = new ContentComparison(source, target, known, context);
   const names = new WeakMap<CopyItem, string>();
@@ -75,22 +73,27 @@ export async function runMirror(
 
   /** Yields the planned copies and handles the other actions as a side effect. */
   async function* copies(): AsyncGenerator<CopyItem> {
-    for await (const action of planMirror(source, target, options, comparison, watch)) {
+    const onSkip = (): void => void (totals.skippedCount += 1);
+    for await (const action of planMirror(source, target, options, comparison, watch, onSkip)) {
       if (isStopped) return;
       if (action.kind === 'copy') {
         names.set(action.item, action.name);
         guardSpelling?.(action.item, action.name);
-        if (isDryRun) pretend(action.item, totals, listener);
-        else yield action.item;
+        yield action.item;
       } else if (action.kind === 'remove') ({ listing } = action);
       else if (action.kind === 'temporaries') temporaries = action.paths;
-      else if (action.kind === 'conflict') listener.onConflict(action.target, action.reason);
-      else listener.onObstacle(action.location, action.reason);
+      else if (action.kind === 'conflict') {
+        totals.skippedCount += 1;
+        totals.conflictCount += 1;
+        listener.onConflict(action.target, action.reason);
+      } else {
+        totals[action.reason instanceof NoFile ? 'skippedCount' : 'failedCount'] += 1;
+        listener.onObstacle(action.location, action.reason);
+      }
     }
   }
   const watched: TransferListener = {
     onStart: (item, all) => listener.onStart(item, all),
-    onBytes: (all) => listener.onBytes(all),
     onDone: (item, evidence) => {
       const name = names.get(item);
       if (name === undefined) return;
@@ -100,6 +103,7 @@ export async function runMirror(
     onFailed: (item, error) => {
       if (options.isRemoving && IN_THE_WAY.has(errorCode(error))) {
         totals.failedCount -= 1;
+        totals.failedBytes -= item.sizeBytes ?? 0;
         blocked.push(item);
         return;
       }
@@ -108,15 +112,28 @@ export async function runMirror(
       listener.onFailed(item, error);
     },
   };
+  const transfer: RunOptions = {
+    ...options.transfer,
+    planAfter: (last, stop) => estimateCopies(source, target, { ...options, signal: stop }, names.get(last) ?? ''),
+  };
   let isWhole = false;
   try {
-    await runTransfers(copies(), options.transfer, context, watched, totals);
+    await runTransfers(
+      copies(),
+      transfer,
+      context,
+      options.isSkippingErrors ? watched : untilUnreachable(watched),
+      totals,
+    );
     isWhole = !isStopped;
+  } catch (error) {
+    if (!(error instanceof ServerUnreachable)) throw error;
+    return listener.onObstacle(source, error);
   } finally {
-    if (!isDryRun && watch?.names === undefined) await known.save(isWhole);
+    if (dryRun === undefined && watch?.names === undefined) await known.save(isWhole);
   }
   // After a failure, the next run may resume them.
-  if (!isDryRun && totals.failedCount === 0) await removeTemporaries(temporaries);
+  if (dryRun === undefined && totals.failedCount === failedBefore) await removeTemporaries(temporaries);
   const remove = async (complete: CompleteListing | Error): Promise<void> => {
     const failed = (location: Location, error: unknown): void => {
       totals.failedCount += 1;
@@ -131,11 +148,15 @@ export async function runMirror(
           `${total} removals exceed --max-delete ${deleteMax}, so ${total === count ? 'nothing' : 'nothing more'} is ` +
             'removed. Check the source, or raise the limit.',
         );
+      totals.extraCount = totals.removedCount + count;
       const onRemove = (location: Location): void => {
-        if (location.kind === 'remote' || !location.text.endsWith('/')) watch?.onRemoved();
+        if (location.kind === 'remote' || !location.text.endsWith('/')) {
+          totals.removedCount += 1;
+          watch?.onRemoved();
+        }
         listener.onRemove(location, totals);
       };
-      await removeExtras(complete, source, target, isDryRun, signal, { onRemove, onRemoveFailed: failed }, watch);
+      await removeExtras(complete, source, target, { dryRun, signal }, { onRemove, onRemoveFailed: failed }, watch);
     } catch (error) {
       signal.throwIfAborted();
       failed(target, error);
@@ -143,11 +164,9 @@ export async function runMirror(
   };
   if (listing !== undefined && !isStopped) await remove(listing);
   if (blocked.length > 0) {
-    const { itemCount, sizeBytes } = totals;
-    await runTransfers(Readable.from(blocked), options.transfer, context, listener, totals);
-    Object.assign(totals, { itemCount, sizeBytes });
+    for (const { sizeBytes } of blocked) totals.unplan(sizeBytes);
+    await runTransfers(Readable.from(blocked), transfer, context, listener, totals);
   }
-  return totals;
 }
 
 /** A file exists where a directory is needed, or vice versa. The removals may resolve the conflict. */
@@ -161,18 +180,4 @@ const FOR_ALL = new Set([
 function isForAll(error: unknown): boolean {
   if (error instanceof ConnectionError) return true;
   return isS3Error(error, ...FOR_ALL) || FOR_ALL.has(errorCode(error));
-}
-
-/** The totals of a dry run are those that the real one would have. */
-function pretend(item: CopyItem, totals: TransferTotals, listener: TransferListener): void {
-  totals.itemCount += 1;
-  if (item.refusal !== undefined) {
-    totals.failedCount += 1;
-    listener.onFailed(item, item.refusal);
-    return;
-  }
-  totals.doneCount += 1;
-  totals.sizeBytes += item.sizeBytes ?? 0;
-  totals.movedBytes += item.sizeBytes ?? 0;
-  listener.onStart(item, totals);
 }

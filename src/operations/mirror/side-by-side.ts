@@ -1,11 +1,23 @@
 /** Two listings in key order, merged by name. */
-import { compareKeys } from '../../base/index.js';
+import { compareKeys, errorMessage } from '../../base/index.js';
 import { isFolder, type MirrorEntry } from './listing.js';
 
 /** The source and target entries for one name. */
 export interface Pair {
   readonly source: MirrorEntry | undefined;
   readonly target: MirrorEntry | undefined;
+}
+
+/** One side could not be listed. */
+export class ListingError extends Error {
+  override readonly name = 'ListingError';
+
+  constructor(
+    readonly side: keyof Pair,
+    cause: unknown,
+  ) {
+    super(`Unable to list the ${side}: ${errorMessage(cause)}`, { cause });
+  }
 }
 
 /**
@@ -52,7 +64,7 @@ class Side {
 
   constructor(
     entries: AsyncIterable<MirrorEntry>,
-    private readonly name: string,
+    private readonly name: keyof Pair,
   ) {
     this.#entries = entries[Symbol.asyncIterator]();
   }
@@ -60,8 +72,12 @@ class Side {
   async advance(): Promise<void> {
     const before = this.head;
     if (before?.obstacle !== undefined && before.name.endsWith('/')) this.#obstacle = before;
-    const next = await this.#entries.next();
-    this.head = next.done === true ? undefined : next.value;
+    try {
+      const next = await this.#entries.next();
+      this.head = next.done === true ? undefined : next.value;
+    } catch (error) {
+      throw new ListingError(this.name, error);
+    }
     if (before === undefined || this.head === undefined || compareKeys(before.name, this.head.name) < 0) return;
     throw new Error(
       `The ${this.name} listing is not sorted by name (\`${this.head.name}\` came after \`${before.name}\`), ` +

@@ -7,7 +7,9 @@ import { isS3Error } from '../../client/index.js';
 import type { TransferContext } from '../transfer/context.js';
 import { SourceChanged } from '../transfer/errors.js';
 import { locationName, type Location } from '../transfer/location.js';
+import type { Planned } from '../transfer/run.js';
 import { inodeOf } from '../transfer/source/file-source.js';
+import { TransferTotals } from '../transfer/totals.js';
 import { Changes } from './changes.js';
 import { KnownPairs } from './known-pairs.js';
 import { directoryFilter, hidesEntries } from './plan.js';
@@ -34,9 +36,10 @@ export async function watchMirror(
   options: MirrorRunOptions,
   context: TransferContext,
   listener: WatchListener,
+  totals = new TransferTotals(),
 ): Promise<void> {
   const known = await KnownPairs.open(options.memoryDir, source, target);
-  await new Watch(source, target, options, context, listener, known).run();
+  await new Watch(source, target, options, context, listener, totals, known).run();
 }
 
 class Watch {
@@ -64,6 +67,7 @@ class Watch {
     private readonly options: MirrorRunOptions,
     private readonly context: TransferContext,
     private readonly listener: WatchListener,
+    private readonly totals: TransferTotals,
     private readonly known: KnownPairs,
   ) {
     this.#events =
@@ -153,7 +157,15 @@ class Watch {
 
   /** Mirrors `names` and everything below them, or everything if undefined. */
   async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
-    const { source, target, options, listener } = this;
+    const { source, target, options, listener, totals } = this;
+    const isDryRun = options.transfer.dryRun !== undefined;
+    const { itemCount, sizeBytes, doneCount } = totals;
+    // The totals cover the whole watch, and a reported change has those of its comparison.
+    const planned = (): Planned => ({
+      itemCount: totals.itemCount - itemCount,
+      sizeBytes: totals.sizeBytes - sizeBytes,
+    });
+    if (names === undefined) totals.skippedCount = totals.conflictCount = 0;
     const tracksCopies = source.kind === 'local' && !options.isOverwriting;
     let hasFailed = false;
     const isNews = (location: Location, message: string): boolean => {
@@ -162,11 +174,9 @@ class Watch {
       return !isKnown || names !== undefined;
     };
     const filtered: MirrorListener = {
-      onStart: (item, totals) => {
-        if (!options.isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`))
-          listener.onStart(item, totals);
+      onStart: (item) => {
+        if (!isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`)) listener.onStart(item, planned());
       },
-      onBytes: (totals) => listener.onBytes(totals),
       onFailed: (item, error) => {
         if (error === item.refusal) {
           if (isNews(item.target, String(error))) listener.onFailed(item, error);
@@ -175,8 +185,8 @@ class Watch {
         hasFailed = true;
         if (this.#failureCount > 0 || !isOutdated(error)) listener.onFailed(item, error);
       },
-      onRemove: (location, totals) => {
-        if (!options.isDryRun || isNews(location, 'removal')) listener.onRemove(location, totals);
+      onRemove: (location) => {
+        if (!isDryRun || isNews(location, 'removal')) listener.onRemove(location, planned());
       },
       onRemoveFailed: (location, error) => {
         hasFailed = true;
@@ -190,7 +200,7 @@ class Watch {
         if (isNews(location, String(reason))) listener.onObstacle(location, reason);
       },
     };
-    const { doneCount } = await runMirror(source, target, options, this.context, filtered, {
+    await runMirror(source, target, options, this.context, filtered, totals, {
       names,
       known: this.known,
       removedCount: this.#removedCount,
@@ -203,9 +213,9 @@ class Watch {
         if (tracksCopies && (!this.#isFirstComparison || this.#changes.isBusy(name)))
           this.known.add(name, ownCopy(state), targetState);
       },
-      onRemoved: () => (this.#removedCount += options.isDryRun ? 0 : 1),
+      onRemoved: () => (this.#removedCount += isDryRun ? 0 : 1),
     });
-    return { hasFailed, doneCount };
+    return { hasFailed, doneCount: totals.doneCount - doneCount };
   }
 }
 

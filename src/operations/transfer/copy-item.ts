@@ -62,7 +62,6 @@ export async function copyItem(
   context: TransferContext,
   onBytes: (count: number) => void,
 ): Promise<Evidence | undefined> {
-  if (item.refusal !== undefined) throw item.refusal;
   item.checkTarget?.();
   const held: { stream?: StreamSink } = {};
   const attempt = async (isRepeated: boolean): Promise<Evidence | undefined> => {
@@ -147,7 +146,7 @@ async function openSink(
   return new FileSink(local, { finish: isPreserving ? await attributesOf(source) : undefined, keepsExisting }, context);
 }
 
-function objectAt(location: RemoteLocation): ObjectLocation {
+export function objectAt(location: RemoteLocation): ObjectLocation {
   if (location.bucket === '' || location.key === '') {
     throw new UsageError(
       `Object name cannot be empty: \`${location.text}\` has no object key.`,

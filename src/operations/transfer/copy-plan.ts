@@ -45,7 +45,7 @@ export interface CopyItem extends ObjectState {
   checkTarget?: () => void;
 }
 
-interface CopyPlanOptions extends AgeLimits {
+export interface CopyPlanOptions extends AgeLimits {
   readonly isRecursive: boolean;
   /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
@@ -64,6 +64,7 @@ export async function* planCopies(
   sources: readonly Location[],
   target: Location,
   options: CopyPlanOptions,
+  observer?: { onItem(item: CopyItem): void; onSourceEnd(): void },
 ): AsyncGenerator<CopyItem> {
   const targetIsFolder = options.isRecursive || (await isFolder(target, options.signal));
   if (sources.length > 1 && !targetIsFolder) {
@@ -80,14 +81,21 @@ export async function* planCopies(
           source.kind === 'remote' &&
           item.source.kind === 'remote' &&
           options.filter?.selects(relativeName(source, item.source.bucket, item.source.key)) === false;
-        if (isFilteredOut) continue;
-        if (ages === undefined) yield item;
-        else if (item.modifiedMs === undefined) yield { ...item, refusal: unknownAge(item) };
-        else if (passesAge(item.modifiedMs, ages)) yield { ...item, ages };
+        const selected = isFilteredOut ? undefined : selectByAge(item, ages);
+        if (selected === undefined) continue;
+        observer?.onItem(selected);
+        yield selected;
       }
+      observer?.onSourceEnd();
     }
   }
   yield* options.isMove === true && sources.length > 1 ? await withDistinctTargets(plan()) : plan();
+}
+
+function selectByAge(item: CopyItem, ages: AgeLimits | undefined): CopyItem | undefined {
+  if (ages === undefined) return item;
+  if (item.modifiedMs === undefined) return { ...item, refusal: unknownAge(item) };
+  return passesAge(item.modifiedMs, ages) ? { ...item, ages } : undefined;
 }
 
 /** Completes the plan before the first transfer. Throws UsageError if one source would overwrite another's copy. */

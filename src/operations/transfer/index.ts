@@ -1,6 +1,8 @@
 /** Planning, running and argument parsing for uploads, downloads and copies. */
 export { parseChecksum } from './checksum.js';
 export { planCopies, type CopyItem } from './copy-plan.js';
+export { CopyRun } from './copy-run.js';
+export { DryRun } from './dry-run.js';
 export { parseAttributes, parseTags } from './attributes.js';
 export { transferContext, type TransferContext } from './context.js';
 export { changedHeaders } from './metadata.js';
@@ -12,5 +14,5 @@ export { copyFromInput, copyToStream, type ReadChoice } from './streams.js';
 export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
 export { parseRateLimit, throttled } from './rate-limit.js';
 export { removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
-export { emptyTotals, runTransfers, type RunOptions, type TransferListener, type TransferTotals } from './run.js';
+export { runTransfers, type RunOptions, type TransferListener } from './run.js';
 export { ServerUnreachable, untilUnreachable } from './unreachable.js';

@@ -29,7 +29,7 @@ const haveSameName = (source: RemoteLocation, target: RemoteLocation): boolean =
   target.bucket === source.bucket && target.key === source.key;
 
 /** Call it before the copy. */
-export async function refuseMoveOntoItself(item: CopyItem, opened: Source): Promise<void> {
+export async function refuseMoveOntoItself(item: CopyItem, opened: Source | undefined): Promise<void> {
   const { source, target } = item;
   if (source.kind === 'remote' && target.kind === 'remote') {
     if (haveSameName(source, target) && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);

@@ -1,11 +1,12 @@
 /**
  * Pulls from `items` ahead of the reader, at most `limit` items, so that slow planning and slow work overlap.
- * `onItem` is called as soon as each item is pulled.
+ * `onItem` is called as soon as each item is pulled, and `onEnd` after the last.
  */
 export async function* readAhead<T>(
   items: AsyncIterable<T>,
   limit: number,
-  onItem: (item: T) => void,
+  onItem: (item: T, isFull: boolean) => void,
+  onEnd?: () => void,
 ): AsyncGenerator<T> {
   const ready: T[] = [];
   let isOpen = true;
@@ -16,7 +17,7 @@ export async function* readAhead<T>(
     try {
       for await (const item of items) {
         if (!isOpen) break;
-        onItem(item);
+        onItem(item, ready.length + 1 >= limit);
         ready.push(item);
         wakeReader();
         if (ready.length >= limit) await new Promise<void>((resume) => (wakePlanner = resume));
@@ -25,6 +26,7 @@ export async function* readAhead<T>(
       failure = { error };
     }
     isOpen = false;
+    onEnd?.();
     wakeReader();
   })();
   const mayCome = (): boolean => isOpen;

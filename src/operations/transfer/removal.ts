@@ -2,8 +2,8 @@
  * Implements `rm` for objects, prefixes, versions, incomplete uploads and local files. Listing and deletion form one
  * stream of results, so a million keys need no more memory than one page.
  */
-import { lstat, rm, stat } from 'node:fs/promises';
-import { join, resolve } from '../../platform/index.js';
+import { access, constants, lstat, rm, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from '../../platform/index.js';
 import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
 import { isS3Error, knownTime, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';
@@ -22,7 +22,7 @@ import {
   type Location,
   type RemoteLocation,
 } from './location.js';
-import { deleteVerified, type ListedRange, type SeenItem } from './verified-delete.js';
+import { deleteVerified, idOf, type ListedRange, type SeenItem } from './verified-delete.js';
 import { walkFiles, walkObjects, walkObjectsAt, walkVersions } from './walk.js';
 
 export interface RemovalOptions {
@@ -51,6 +51,8 @@ interface RemoteRemoval extends RemovalOptions {
 export interface RemovalResult {
   /** alias/bucket/key, or a path. */
   readonly name: string;
+  /** Undefined if unknown. */
+  readonly sizeBytes?: number | undefined;
   readonly versionId: string;
   /** True if a delete marker was created; `versionId` is then its ID. */
   readonly isDeleteMarker: boolean;
@@ -62,6 +64,7 @@ export interface RemovalResult {
 
 /** An object or version to delete. */
 interface Victim extends SeenItem {
+  readonly sizeBytes: number | undefined;
   readonly modifiedAt?: Date | undefined;
 }
 
@@ -104,11 +107,13 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
   const { versionId, signal } = options;
   if (!options.selects(bucket, key)) return;
   let seen: Victim['seen'];
+  let sizeBytes: number | undefined;
   try {
     await refuseOtherKey(location, signal);
     const head = await s3.head(bucket, key, { versionId, signal });
     if (hasAge(options) && !passesAge(knownTime(head).getTime(), options)) return;
     if (isVerified(options, versionId)) seen = head;
+    ({ sizeBytes } = head);
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(location, `${key.replace(/\/$/, '')}/`, signal))) {
       throw new UsageError(
@@ -125,7 +130,7 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
       );
   }
-  yield* removeBatch(location, [{ key, versionId, seen }], undefined, options);
+  yield* removeBatch(location, [{ key, versionId, sizeBytes, seen }], undefined, options);
 }
 
 async function* removeMany(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
@@ -167,7 +172,7 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     }
     const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
     const seen = isVerified(options, versionId) ? entry : undefined;
-    batch.push({ key: entry.key, versionId, modifiedAt: entry.modifiedAt, seen });
+    batch.push({ key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, seen });
   }
   yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
   if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(location, other);
@@ -182,18 +187,20 @@ async function* removeBatch(
   if (batch.length === 0) return;
   const nameOf = (key: string): string => locationName(remoteAt(location, location.bucket, key));
   if (options.isDryRun) {
-    for (const { key, versionId = '', modifiedAt } of batch) {
-      yield { name: nameOf(key), versionId, isDeleteMarker: false, modifiedAt, isDryRun: true };
+    for (const { key, versionId = '', sizeBytes, modifiedAt } of batch) {
+      yield { name: nameOf(key), sizeBytes, versionId, isDeleteMarker: false, modifiedAt, isDryRun: true };
     }
     return;
   }
   const headers = options.isBypassing ? { 'x-amz-bypass-governance-retention': 'true' } : {};
+  const sizes = new Map(batch.map((victim) => [idOf(victim), victim.sizeBytes]));
   for (const outcome of await deleteVerified(location, batch, range, { headers, signal: options.signal })) {
     const { key, versionId, isDeleteMarker, deleteMarkerVersionId, error } = outcome;
     // Deleting a delete marker by version ID does not create one.
     const isMade = isDeleteMarker && versionId === undefined;
     yield {
       name: nameOf(key),
+      sizeBytes: sizes.get(idOf(outcome)),
       versionId: (isMade ? deleteMarkerVersionId : versionId) ?? '',
       isDeleteMarker: isMade,
       isDryRun: false,
@@ -227,16 +234,21 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
   const path = resolve(location.text);
   const stats = await lstat(path).catch(() => undefined);
   if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
-  const remove = async (file: string, name: string, modifiedMs: number): Promise<RemovalResult | undefined> => {
+  const remove = async (
+    file: string,
+    name: string,
+    sizeBytes: number,
+    modifiedMs: number,
+  ): Promise<RemovalResult | undefined> => {
     if (!passesAge(modifiedMs, options)) return undefined;
     // The walk may have seen the file long ago.
     if (hasAge(options) && file !== path && !passesAge((await stat(file)).mtimeMs, options)) return undefined;
-    if (!options.isDryRun) await rm(file);
-    return { name, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
+    await (options.isDryRun ? access(dirname(file), constants.W_OK) : rm(file));
+    return { name, sizeBytes, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
   };
   if (!stats.isDirectory()) {
     if (options.filter?.selects(baseName(location)) === false) return;
-    const result = await remove(path, locationName(location), stats.mtimeMs);
+    const result = await remove(path, locationName(location), stats.size, stats.mtimeMs);
     if (result) yield result;
     return;
   }
@@ -245,7 +257,7 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
   }
   for await (const file of walkFiles(path, options.signal, options.filter)) {
     if (options.filter?.selects(file.name) === false) continue;
-    const result = await remove(file.path, join(locationName(location), file.name), file.modifiedMs);
+    const result = await remove(file.path, join(locationName(location), file.name), file.sizeBytes, file.modifiedMs);
     if (result) yield result;
   }
   const isWhole =

@@ -6,42 +6,36 @@ import { Concurrency } from './concurrency.js';
 import { SLOT_COUNT, type TransferContext } from './context.js';
 import { copyItem, type CopyOptions } from './copy-item.js';
 import type { CopyItem } from './copy-plan.js';
+import type { DryRun } from './dry-run.js';
 import { exists } from './location.js';
 import { SMALL_BYTES_MAX } from './parts.js';
 import { readAhead } from './read-ahead.js';
+import { TransferTotals } from './totals.js';
 import type { Evidence } from './transfer.js';
+import { NoFile } from './walk.js';
 
 /** Concurrent objects that are not small, unless `--max-workers` is set. */
 const LARGE_PARALLEL_DEFAULT = 8;
 /** Items planned ahead of the work, so that totals are known early. */
 const PLAN_AHEAD_MAX = 10_000;
 
-/** The totals of a run, updated as it progresses. */
-export interface TransferTotals {
-  /** Items and bytes planned so far. */
-  itemCount: number;
-  sizeBytes: number;
-  /** Bytes that have moved. */
-  movedBytes: number;
-  doneCount: number;
-  failedCount: number;
-}
+export type Planned = Pick<TransferTotals, 'itemCount' | 'sizeBytes'>;
 
 export interface TransferListener {
   /** Before an item's first byte moves. */
-  onStart(item: CopyItem, totals: TransferTotals): void;
-  onBytes(totals: TransferTotals): void;
+  onStart(item: CopyItem, planned: Planned): void;
   onDone?(item: CopyItem, evidence: Evidence): void;
+  onSkipped?(item: CopyItem): void;
   onFailed(item: CopyItem, error: unknown): void;
 }
 
 export interface RunOptions extends CopyOptions {
   /** 0 or undefined: the default. */
   readonly itemParallel?: number | undefined;
-}
-
-export function emptyTotals(): TransferTotals {
-  return { itemCount: 0, sizeBytes: 0, movedBytes: 0, doneCount: 0, failedCount: 0 };
+  /** If set, items are only checked. */
+  readonly dryRun?: DryRun | undefined;
+  /** Plans the items after `last` a second time, to count them. */
+  readonly planAfter?: (last: CopyItem, signal: AbortSignal) => AsyncIterable<CopyItem>;
 }
 
 /**
@@ -53,33 +47,52 @@ export async function runTransfers(
   options: RunOptions,
   context: TransferContext,
   listener: TransferListener,
-  totals: TransferTotals = emptyTotals(),
+  totals = new TransferTotals(),
 ): Promise<TransferTotals> {
-  const onBytes = (count: number): void => {
-    totals.movedBytes += count;
-    listener.onBytes(totals);
+  const { dryRun, planAfter } = options;
+  const onPlanned = (item: CopyItem, isFull: boolean): void => {
+    totals.plan(item.sizeBytes);
+    if (isFull && planAfter !== undefined && dryRun === undefined)
+      totals.countAhead((signal) => planAfter(item, signal));
   };
-  const planned = readAhead(items, PLAN_AHEAD_MAX, (item) => {
-    totals.itemCount += 1;
-    totals.sizeBytes += item.sizeBytes ?? 0;
-  });
+  totals.isCounted = false;
+  const planned = readAhead(items, PLAN_AHEAD_MAX, onPlanned, () => totals.endPlan());
+  const skip = (item: CopyItem): void => {
+    totals.settle('skipped', item.sizeBytes);
+    listener.onSkipped?.(item);
+  };
   const run = async (item: CopyItem): Promise<void> => {
     context.signal.throwIfAborted();
+    const { sizeBytes = 0 } = item;
+    const file = totals.activate(item.source.text, sizeBytes);
+    const onBytes = (count: number): void => {
+      totals.movedBytes += count;
+      if (file !== undefined) file.movedBytes += count;
+    };
     try {
-      const isKept = options.keepsExisting === true && (await exists(item.target, context.signal));
-      if (!isKept && item.refusal === undefined) listener.onStart(item, totals);
-      const evidence = isKept ? undefined : await copyItem(item, options, context, onBytes);
-      totals.sizeBytes += (evidence?.sizeBytes ?? 0) - (item.sizeBytes ?? 0);
-      if (evidence === undefined) return void (totals.itemCount -= 1);
-      totals.doneCount += 1;
+      if (options.keepsExisting === true && (await exists(item.target, context.signal))) return skip(item);
+      if (item.refusal !== undefined) throw item.refusal;
+      if (dryRun !== undefined) await dryRun.checkCopy(item, options.isMove);
+      listener.onStart(item, totals);
+      if (dryRun !== undefined) {
+        onBytes(sizeBytes);
+        return totals.settle('done');
+      }
+      const evidence = await copyItem(item, options, context, onBytes);
+      if (evidence === undefined) return skip(item);
+      totals.sizeBytes += evidence.sizeBytes - sizeBytes;
+      totals.settle('done');
       listener.onDone?.(item, evidence);
     } catch (error) {
       context.signal.throwIfAborted();
-      totals.failedCount += 1;
+      totals.settle(error instanceof NoFile ? 'skipped' : 'failed', sizeBytes);
       listener.onFailed(item, error);
+    } finally {
+      if (file !== undefined) totals.active.delete(file);
     }
   };
-  const { itemParallel = 0 } = options;
+  // A dry run reports in order, unless it needs a request for each item.
+  const itemParallel = dryRun !== undefined && options.keepsExisting !== true ? 1 : (options.itemParallel ?? 0);
   // Each holds a response or a file open.
   const large = new Slots(itemParallel === 0 ? LARGE_PARALLEL_DEFAULT : SLOT_COUNT);
   const concurrency = new Concurrency();

@@ -55,7 +55,7 @@ export async function deleteVerified(
   ];
 }
 
-const idOf = ({ key, versionId = '' }: DeleteItem): string => `${versionId}/${key}`;
+export const idOf = ({ key, versionId = '' }: DeleteItem): string => `${versionId}/${key}`;
 
 async function changedItems(
   { s3, bucket, key: prefix }: RemoteLocation,

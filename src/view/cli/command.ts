@@ -7,10 +7,11 @@ import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/c
 import { lastValues, lenient, spellBooleans, UsageError, withLimit } from '../../base/index.js';
 import type { Encryption } from '../../client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
+import type { CommandLine } from './command-line.js';
 import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
 import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
-import { refuseAmbiguousFilters } from './filter-flags.js';
+import { refuseAmbiguousFilters, type GivenFlag } from './filter-flags.js';
 import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
 import { completeWrites, Output } from '../output/output.js';
@@ -86,7 +87,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
-  #flagNames: ReadonlySet<string> = new Set();
+  #givenFlags: readonly GivenFlag[] = [];
 
   /** Aborted by Ctrl-C and SIGTERM. */
   protected get signal(): AbortSignal {
@@ -120,7 +121,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
     const given = parsed.raw.filter((token) => token.type === 'flag');
-    this.#flagNames = new Set(given.map(({ flag }) => flag));
+    this.#givenFlags = given;
     this.terminal = describeTerminal(this.flags['no-color']);
     this.#output.hasColors = this.terminal.hasColour && !this.flags.json;
     this.paint = await loadPalette(this.#output.hasColors);
@@ -152,7 +153,20 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
 
   /** True if the flag is on the command line, which distinguishes `--flag=false` from an omitted flag. */
   protected hasFlag(name: keyof FlagsOf<T> & string): boolean {
-    return this.#flagNames.has(name);
+    return this.#givenFlags.some(({ flag }) => flag === name);
+  }
+
+  protected get commandLine(): CommandLine {
+    const values: Readonly<Record<string, unknown>> = this.flags;
+    const flags = this.#givenFlags.map(({ flag: name, input }) => {
+      const value = values[name];
+      return { name, value: typeof value === 'boolean' ? value : input };
+    });
+    return { flags, args: this.#arguments };
+  }
+
+  protected get isDryRun(): boolean {
+    return (this.flags as { 'dry-run'?: boolean })['dry-run'] === true;
   }
 
   /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */
@@ -174,6 +188,17 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   /** A line of a result that has no JSON form of its own. */
   protected print(line: string): void {
     this.#output.line(line);
+  }
+
+  /** Like `say`, on standard error, for information that is not a result. */
+  protected note(object: object, text: string): void {
+    this.#output.flush();
+    process.stderr.write(`${forStandardError(this.flags.json ? JSON.stringify(object) : text)}\n`);
+  }
+
+  /** The number of results printed so far. */
+  protected get lineCount(): number {
+    return this.#output.lineCount;
   }
 
   /** Clears the terminal and prints `text` at its top. */
@@ -223,6 +248,12 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return () => this.#cleanups.delete(cleanup);
   }
 
+  /** Called before a request or a transfer is attempted again. */
+  protected retried(_error: Error): void {}
+
+  /** Prints what comes last, also after a fatal error or Ctrl-C. */
+  protected conclude(_exitCode: number): void {}
+
   protected override async catch(error: Error & { exitCode?: number; oclif?: { exit?: number } }): Promise<void> {
     if (this.signal.aborted) return new Promise(() => {});
     if (error.oclif?.exit !== undefined && error.name === 'Error' && error.message.startsWith('EEXIT')) {
@@ -241,6 +272,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   protected override async finally(error: Error | undefined): Promise<void> {
+    if (!this.signal.aborted) this.conclude(Number(process.exitCode ?? EXIT.ok));
     this.#output.flush();
     await this.#output.ready();
     this.session?.close();
@@ -285,6 +317,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       configDir: configDir ?? defaultConfigDir(),
       insecure,
       outage: this.waitsInOutage ? outageOptions((text) => this.#notice(text)) : undefined,
+      onRetry: (error: Error) => this.retried(error),
       encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
       customHeaders: {
@@ -322,6 +355,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     this.#interrupt.abort(new Error('interrupted'));
     const cleanups = Promise.allSettled([...this.#cleanups].map((cleanup) => cleanup()));
     await withLimit(cleanups, CLEANUP_TIMEOUT_MS);
+    this.conclude(code);
     this.#output.flush();
     process.exit(code);
   }

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { setFlagsFromString } from 'node:v8';
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
-import { MtsCommand } from '../cli/command.js';
+import { ProgressCommand } from '../progress/progress-command.js';
 
 /** `bucket/prefix`; no bucket stands for all. */
 export interface RescueSource {
@@ -14,7 +14,7 @@ export interface RescueSource {
 /** Heap growth that triggers a full GC. Without it, a scan of millions of objects accumulates 100 MB of garbage. */
 const HEAP_GROWING_PERCENT = 20;
 
-export abstract class RescueCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class RescueCommand<T extends typeof Command> extends ProgressCommand<T> {
   /** Flags of commands that read object data. */
   static readonly keyFlags = {
     'enc-c': Flags.string({

@@ -3,13 +3,13 @@
  */
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
-import type { Encryption } from '../../client/index.js';
+import { RETRY_DEFAULT, type Encryption } from '../../client/index.js';
 import {
   chooseVersion,
   loadTransfers,
   parseCutoff,
   parseRewind,
-  type CopyItem,
+  type CopyRun,
   type ReadChoice,
   type RemovalOptions,
   type RunOptions,
@@ -17,11 +17,10 @@ import {
   type TransferListener,
   type TransferTotals,
 } from '../../operations/index.js';
-import { MtsCommand } from '../cli/command.js';
+import { dryRunFlags } from '../cli/dry-run.js';
+import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../cli/failure.js';
-import { printable } from '../output/printable.js';
-import type { ProgressDisplay } from '../output/progress.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 import { deferOptimization } from '../cli/defer-optimization.js';
 
@@ -52,6 +51,8 @@ export const ageFlags = {
 export const bulkFlags = {
   ...writeFlags,
   ...ageFlags,
+  ...dryRunFlags,
+  ...statsFlags,
   md5: Flags.boolean({ hidden: true, exclusive: ['checksum'], description: 'the same as --checksum MD5' }),
   preserve: Flags.boolean({
     char: 'a',
@@ -102,16 +103,15 @@ interface TransferFlags {
   readonly 'limit-download'?: string | undefined;
 }
 
-/** The output options of a run. */
-export interface RunView {
-  readonly failureText: (source: string) => string;
-  /** No line per object, only the totals. */
-  readonly isSummary: boolean;
-  /** A mirror has more fields and always ends with the table; a copy shows it only without a progress bar. */
+interface LineOptions {
+  readonly verb: 'copy' | 'move' | 'download' | 'upload';
+  /** No line per object. */
+  readonly isSilent: boolean;
+  /** The lines of a mirror have more fields. */
   readonly isMirror: boolean;
 }
 
-export abstract class TransferCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class TransferCommand<T extends typeof Command> extends ProgressCommand<T> {
   protected override encryption(paths: readonly string[]): Encryption | undefined {
     return encryptionFrom(this.flags as Parameters<typeof encryptionFrom>[0], paths);
   }
@@ -146,7 +146,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
   }
 
   protected async runOptions(flags: TransferFlags, isMove: boolean): Promise<RunOptions> {
-    const { parseAttributes, parseTags } = await loadTransfers();
+    const { DryRun, parseAttributes, parseTags } = await loadTransfers();
     return {
       metadata: parseAttributes(flags.attr),
       tags: parseTags(flags.tags),
@@ -154,6 +154,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       isPreserving: flags.preserve ?? false,
       itemParallel: flags['max-workers'],
       isMove,
+      dryRun: this.isDryRun ? new DryRun(this.signal) : undefined,
     };
   }
 
@@ -167,6 +168,7 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       checksum: parseChecksum(flags.md5 === true ? 'MD5' : flags.checksum),
       uploadLimit: parseRateLimit(flags['limit-upload'], '--limit-upload'),
       downloadLimit: parseRateLimit(flags['limit-download'], '--limit-download'),
+      retry: { ...RETRY_DEFAULT, onRetry: (error) => this.retried(error) },
       ...parts,
     });
   }
@@ -206,85 +208,76 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
     }
   }
 
-  /** Copies the items and shows progress. `cp`, `mv`, `put` and `get` each add only a plan. */
+  /** Runs the copies and shows their progress. */
   protected async copyAll(
-    items: AsyncIterable<CopyItem>,
+    verb: LineOptions['verb'],
+    copies: CopyRun,
     options: RunOptions,
     context: TransferContext,
-    view: RunView,
   ): Promise<void> {
-    const { runTransfers, ServerUnreachable, untilUnreachable } = await loadTransfers();
-    const display = await this.openDisplay(view);
-    let totals: TransferTotals;
+    const { ownStream, ServerUnreachable } = await loadTransfers();
+    const { target } = copies;
+    const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === process.stdout && !this.isDryRun;
+    const listener = await this.copyListener({ verb, isSilent: isDataOnStdout, isMirror: false });
+    const startMs = performance.now();
+    const totals = this.startProgress({
+      action: options.isMove ? 'move' : 'copy',
+      noun: 'file',
+      kind: isDataOnStdout ? 'log' : copies.isBulk ? 'bulk' : 'single',
+      remainder: ({ flags }) => ({ flags, args: [...copies.remainingSources, target].map(({ text }) => text) }),
+    });
     try {
-      totals = await this.untilDone(runTransfers(items, options, context, untilUnreachable(display.listener)));
+      await this.untilDone(copies.run(options, context, listener, totals));
     } catch (error) {
       if (error instanceof ServerUnreachable) throw error;
       throw new Failure('Unable to prepare URL for copying.', error);
-    } finally {
-      display.close();
     }
-    display.summarize(totals);
+    if (!isDataOnStdout) this.printTotals(totals, startMs);
   }
 
-  /** The lines, progress bar and totals of a run, as the flags and the terminal require. */
-  protected async openDisplay(view: RunView): Promise<{
-    listener: TransferListener;
-    close(): void;
-    summarize(totals: TransferTotals): void;
-  }> {
-    const { ownStream, locationName, sourceName } = await loadTransfers();
-    const startMs = performance.now();
-    const hasBar = this.terminal.isTty && !this.flags.quiet && !this.flags.json;
-    const bar = hasBar ? await openProgress() : undefined;
-    let caption = '';
-    let isDataOnStdout = false;
+  /** Prints a line for each copy, unless the progress display replaces them. */
+  protected async copyListener({ verb, isSilent, isMirror }: LineOptions): Promise<TransferListener> {
+    const { locationName, sourceName } = await loadTransfers();
+    const { isDryRun } = this;
+    const hasLines = !isSilent && (isDryRun || !this.isInteractive);
     let flushing: NodeJS.Timeout | undefined;
     const flush = (): void => {
       flushing = undefined;
       this.flushOutput();
     };
-    const show = (totals: TransferTotals): void => bar?.update({ caption, ...totals });
     return {
-      listener: {
-        onStart: (item, totals) => {
-          const [source, target] = [sourceName(item.source), locationName(item.target)];
-          deferOptimization(THREAD_START_MS);
-          if (hasBar) caption = printable(source);
-          show(totals);
-          isDataOnStdout ||= item.target.kind === 'local' && ownStream(item.target.text) === process.stdout;
-          if (hasBar || view.isSummary || isDataOnStdout) return;
-          this.say(
-            {
-              status: 'success',
-              source,
-              target,
-              size: item.sizeBytes ?? 0,
-              totalCount: totals.itemCount,
-              ...(view.isMirror ? { totalSize: totals.sizeBytes, eventTime: '', eventType: '' } : { totalSize: 0 }),
-            },
-            transferLine(source, target),
-          );
-          flushing ??= setTimeout(flush, FLUSH_MS).unref();
-        },
-        onBytes: show,
-        onFailed: (item, error) => this.notCopied(view.failureText(sourceName(item.source)), error),
+      onStart: (item, planned) => {
+        deferOptimization(THREAD_START_MS);
+        if (!hasLines) return;
+        flushing ??= setTimeout(flush, FLUSH_MS).unref();
+        const [source, target, size] = [sourceName(item.source), locationName(item.target), item.sizeBytes ?? 0];
+        if (isDryRun) return this.sayPlanned(source, target, size);
+        this.say(
+          {
+            status: 'success',
+            source,
+            target,
+            size,
+            totalCount: planned.itemCount,
+            ...(isMirror ? { totalSize: planned.sizeBytes, eventTime: '', eventType: '' } : { totalSize: 0 }),
+          },
+          transferLine(source, target),
+        );
       },
-      close: () => bar?.close(),
-      summarize: (totals) => {
-        if (isDataOnStdout) return;
-        const summary = { ...totals, elapsedMs: performance.now() - startMs };
-        if (this.flags.json) this.say(transferTotalsJson(summary), undefined);
-        else if (!hasBar || view.isMirror) this.print(transferTable(summary));
-      },
+      onFailed: (item, error) => this.notCopied(`Failed to ${verb} \`${sourceName(item.source)}\`.`, error),
     };
   }
 
-  /** Reports a problem without failing the command. */
-  protected mention(what: string, cause?: unknown): void {
-    const exitCode = process.exitCode;
-    this.itemFailed(what, cause);
-    process.exitCode = exitCode;
+  /** One step of a dry run. */
+  protected sayPlanned(source: string, target: string, size: number, line = transferLine(source, target)): void {
+    this.say({ status: 'success', source, target, size, dryRun: true }, `DRYRUN: ${line}`);
+  }
+
+  /** mc's table or JSON object. On a terminal, the summary replaces it. */
+  protected printTotals({ sizeBytes, movedBytes }: TransferTotals, startMs: number): void {
+    const summary = { sizeBytes, movedBytes, elapsedMs: performance.now() - startMs };
+    if (this.flags.json) this.document(transferTotalsJson(summary));
+    else if (!this.isInteractive) this.print(transferTable(summary));
   }
 
   /** Pipes, sockets and dangling symlinks are skipped; any other item that could not be copied is a failure. */
@@ -300,10 +293,4 @@ export abstract class TransferCommand<T extends typeof Command> extends MtsComma
       throw new UsageError(`The source ${source} and destination ${target} cannot be subdirectories of each other`);
     }
   }
-}
-
-/** Loaded only for interactive use. */
-async function openProgress(): Promise<ProgressDisplay> {
-  const progress = await import('../output/progress.js');
-  return new progress.ProgressDisplay(process.stdout);
 }

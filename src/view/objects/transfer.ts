@@ -5,7 +5,7 @@ import { printable } from '../output/printable.js';
 import { formatPreciseSize } from '../output/size.js';
 
 /** `03m07s`, with hours in front from one hour on. */
-export function transferDuration(ms: number): string {
+function transferDuration(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   const two = (value: number): string => String(value).padStart(2, '0');
   const hours = Math.floor(seconds / 3600);

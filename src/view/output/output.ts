@@ -26,11 +26,13 @@ export function completeWrites(stdout: Writable): void {
 export class Output {
   /** True if lines may contain the palette's colors. */
   hasColors = false;
+  lineCount = 0;
   #held: string[] = [];
   #heldCharacters = 0;
   #mustWait = false;
 
   line(text: string): void {
+    this.lineCount += 1;
     this.#held.push(process.stdout.isTTY === true ? terminalText(text, this.hasColors) : text, '\n');
     this.#heldCharacters += text.length + 1;
     if (this.#heldCharacters >= PIECE_CHARACTERS || process.stdout.isTTY === true) this.flush();

@@ -26,6 +26,7 @@ import {
   type MirrorRunOptions,
 } from '../../../src/operations/mirror/index.js';
 import { S3 } from '../../../src/client/s3.js';
+import { DryRun } from '../../../src/operations/transfer/dry-run.js';
 import { transferContext } from '../../../src/operations/transfer/index.js';
 import type { Location } from '../../../src/operations/transfer/location.js';
 import { startServer, type RunningServer } from '../../../src/server/index.js';
@@ -83,17 +84,16 @@ const emptyReport = (): Report => ({ copied: [], removed: [], failed: [], passed
 async function mirror(
   source: Location,
   target: Location,
-  own: Partial<MirrorRunOptions> = {},
+  { isDryRun, ...own }: Partial<MirrorRunOptions> & { isDryRun?: boolean } = {},
   reported = emptyReport(),
   run: (...given: Parameters<typeof watchMirror>) => Promise<unknown> = runMirror,
 ): Promise<Report> {
   const { signal = new AbortController().signal } = own;
   setMaxListeners(0, signal);
   const options: MirrorRunOptions = {
-    transfer: { metadata: {}, isPreserving: false, isMove: false },
+    transfer: { metadata: {}, isPreserving: false, isMove: false, dryRun: isDryRun ? new DryRun(signal) : undefined },
     isOverwriting: true,
     isRemoving: false,
-    isDryRun: false,
     isSkippingErrors: false,
     exclude: [],
     excludeBuckets: [],
@@ -105,7 +105,6 @@ async function mirror(
   const nameOf = (location: Location): string => (location.kind === 'local' ? location.text : location.key);
   await run(source, target, options, transferContext(path('config'), signal), {
     onStart: (item) => reported.copied.push(nameOf(item.source)),
-    onBytes: () => {},
     onFailed: (_item, error) => reported.failed.push(String(error)),
     onRemove: (location) => reported.removed.push(nameOf(location)),
     onRemoveFailed: (_location, error) => reported.failed.push(String(error)),

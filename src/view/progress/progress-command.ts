@@ -1,0 +1,141 @@
+/** The base of the commands that show their progress and end with a summary. */
+import { Flags, type Command } from '@oclif/core';
+import { TransferTotals } from '../../operations/index.js';
+import { commandText, type CommandLine } from '../cli/command-line.js';
+import { MtsCommand } from '../cli/command.js';
+import { EXIT } from '../cli/exit-codes.js';
+import { Failure, failureSentence } from '../cli/failure.js';
+import { parseIntervalMs } from '../cli/interval.js';
+import { NO_COLOURS } from '../output/terminal.js';
+import type { ProgressDisplay } from './display.js';
+import { StatusMeter, type Run } from './status.js';
+import { countsObject, statsLine, statsObject, summaryText, type Ending } from './text.js';
+
+/** A command that ends sooner does not load the display. */
+const DISPLAY_AFTER_MS = 200;
+const REPEATED_ERRORS_MAX = 5;
+
+export const statsFlags = {
+  stats: Flags.string({
+    helpValue: 'INTERVAL',
+    description: 'log the progress to standard error at this interval, e.g. 30s, and a summary at the end',
+  }),
+};
+
+interface RunOptions extends Pick<Run, 'action' | 'noun'> {
+  /**
+   * `single` has one item, whose error says everything. `summarized` prints a summary of its own. `log` prints a line for
+   * each event, and has no display.
+   */
+  readonly kind: 'bulk' | 'single' | 'summarized' | 'log';
+  /** Narrows the command line to the work that is left. */
+  readonly remainder?: (line: CommandLine) => CommandLine;
+}
+
+export abstract class ProgressCommand<T extends typeof Command> extends MtsCommand<T> {
+  #run: (Run & RunOptions) | undefined;
+  #display: ProgressDisplay | undefined;
+  #displayTimer: NodeJS.Timeout | undefined;
+  #statsTimer: NodeJS.Timeout | undefined;
+  /** The first errors, and the number of result lines before them. */
+  #errors: { readonly lineCount: number; readonly sentences: string[] } | undefined;
+
+  /** True if a person is watching standard output. */
+  protected get isInteractive(): boolean {
+    return this.terminal.isTty && !this.flags.quiet && !this.flags.json;
+  }
+
+  /** Shows the returned totals until the command ends. */
+  protected startProgress(options: RunOptions): TransferTotals {
+    const { isDryRun } = this;
+    const statsMs = parseIntervalMs((this.flags as { stats?: string }).stats, '--stats') ?? 0;
+    const hasDisplay = this.isInteractive && !isDryRun && options.kind !== 'log' && process.env['TERM'] !== 'dumb';
+    const totals = new TransferTotals(!isDryRun && (hasDisplay || statsMs > 0));
+    const run = (this.#run = { ...options, isDryRun, totals, startMs: performance.now(), retryCount: 0 });
+    if (hasDisplay) this.#displayTimer = setTimeout(() => void this.#openDisplay(), DISPLAY_AFTER_MS).unref();
+    if (statsMs > 0) {
+      const meter = new StatusMeter(run);
+      this.#statsTimer = setInterval(() => {
+        const [status, now] = [meter.measure(performance.now()), new Date()];
+        this.note(statsObject(status, now), statsLine(status, now));
+      }, statsMs).unref();
+    }
+    return totals;
+  }
+
+  protected override retried(error: Error): void {
+    if (this.#run === undefined) return;
+    this.#run.retryCount += 1;
+    this.#run.lastRetry = { atMs: performance.now(), error };
+  }
+
+  protected override itemFailed(what: string, cause?: unknown): void {
+    super.itemFailed(what, cause);
+    this.rememberError(failureSentence(new Failure(what, cause)));
+  }
+
+  /** The summary repeats the first errors if results have pushed them off the screen. */
+  protected rememberError(sentence: string): void {
+    const { sentences } = (this.#errors ??= { lineCount: this.lineCount, sentences: [] });
+    if (sentences.length < REPEATED_ERRORS_MAX) sentences.push(sentence);
+  }
+
+  /** Reports a problem without failing the command. */
+  protected mention(what: string, cause?: unknown): void {
+    const { exitCode } = process;
+    super.itemFailed(what, cause);
+    process.exitCode = exitCode;
+  }
+
+  protected override conclude(exitCode: number): void {
+    clearTimeout(this.#displayTimer);
+    clearInterval(this.#statsTimer);
+    this.#display?.close();
+    super.conclude(exitCode);
+    this.#run?.totals.endPlan();
+    if (this.#run !== undefined && exitCode !== EXIT.brokenPipe)
+      this.#summarize(
+        this.#run,
+        exitCode === EXIT.ok ? 'Done' : exitCode === EXIT.failed ? 'Incomplete' : 'Interrupted',
+      );
+    this.#run = undefined;
+  }
+
+  async #openDisplay(): Promise<void> {
+    const { ProgressDisplay } = await import('./display.js');
+    if (this.#run !== undefined) this.#display = new ProgressDisplay(this.#run, this.paint);
+  }
+
+  /** Scripts parse standard output, and cron mails standard error, so a successful run adds to neither unless asked. */
+  #summarize(run: Run & RunOptions, ending: Ending): void {
+    const { kind, totals } = run;
+    const isOnScreen = this.isInteractive && kind !== 'log';
+    const isRequested = run.isDryRun || this.#statsTimer !== undefined;
+    const isNotable = (ending !== 'Done' || process.stderr.isTTY === true) && kind === 'bulk';
+    if (!isOnScreen && !isRequested && (!isNotable || this.flags.json || this.flags.quiet)) return;
+    // The error of a run that never began needs no figures.
+    if (ending === 'Incomplete' && totals.itemCount + totals.skippedCount + totals.failedCount === 0) return;
+    const lines = isOnScreen ? this.#hiddenErrors() : [];
+    if (kind !== 'summarized' || ending === 'Interrupted')
+      lines.push(summaryText(run, ending, performance.now() - run.startMs, isOnScreen ? this.paint : NO_COLOURS));
+    const command = ending === 'Done' ? undefined : this.#retryCommand(run);
+    if (command !== undefined) lines.push(`To retry the rest, run:\n  ${command}`);
+    if (lines.length === 0) return;
+    if (isOnScreen) return this.print(lines.join('\n'));
+    const sizes = { total: totals.sizeBytes, transferred: totals.movedBytes };
+    this.note({ type: 'summary', ...sizes, ...countsObject(run), retryCommand: command }, lines.join('\n'));
+  }
+
+  #hiddenErrors(): string[] {
+    const errors = this.#errors;
+    if (errors === undefined || this.lineCount - errors.lineCount < (process.stdout.rows || 24) / 2) return [];
+    return ['First errors:', ...errors.sentences.map((sentence) => `  ${this.paint.itemError(sentence)}`)];
+  }
+
+  #retryCommand({ isDryRun, kind, remainder }: Run & RunOptions): string | undefined {
+    if (isDryRun || kind === 'log') return undefined;
+    const line = remainder?.(this.commandLine) ?? this.commandLine;
+    const readsInput = line.flags.some(({ name, value }) => name === 'stdin' || value === '-');
+    return commandText(this.words, line) + (readsInput ? '  # with the same standard input' : '');
+  }
+}
