@@ -50,9 +50,7 @@ export function inspect(inspected: Inspected): string[] {
   }
   for (const disk of disks) {
     for (const [path] of disk.files()) {
-      // The nodes are running, so a job may be saving its state right now.
-      if (path.startsWith('/.minio.sys/tmp/') && !path.includes('%2Fmts%2Fjobs%2F'))
-        found.push(`${disk.path}${path} was left behind`);
+      if (path.startsWith('/.minio.sys/tmp/')) found.push(`${disk.path}${path} was left behind`);
       if (path.includes('/mts/missed/')) found.push(`${disk.path}${path} is still noted`);
     }
   }

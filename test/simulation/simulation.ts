@@ -262,6 +262,10 @@ async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors)
   }
   for (const [key, values] of seen)
     if (values.size > 1) found.push(`nodes see different objects ${key} after the heal: ${[...values].join(', ')}`);
+  // The scanner may be saving its state at this moment.
+  const isWriting = (): boolean =>
+    cluster.disks.some((disk) => [...disk.files()].some(([path]) => path.startsWith('/.minio.sys/tmp/')));
+  for (let waits = 0; waits < 10 && isWriting(); waits++) await clients.sleep(100);
   for (const [pool, paths] of cluster.poolPaths.entries()) {
     const disks = cluster.disks.filter(({ path }) => paths.includes(path));
     const inspected = { disks, contents: clients.contents, victim: faults.victim };

@@ -1,9 +1,14 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../src/format/index.js';
+import { objectRef, withLock } from '../../../src/store/context.js';
 import type { Store } from '../../../src/store/store.js';
+import { putObject } from '../../../src/store/write/put.js';
+import { writeOnlyCopy } from '../../../src/store/write/only-copy.js';
+import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
-import { BUCKET, body, finalizeWithMd5, md5 } from '../test-set.js';
+import { BUCKET, body, contextOver, finalizeWithMd5, md5 } from '../test-set.js';
 
 const put = { metaUser: new Map(), finalize: finalizeWithMd5 };
 const suspended = Buffer.from('<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>');
@@ -52,3 +57,24 @@ it.each(CHANGES)(
     expect(holders).toEqual([false, true]);
   },
 );
+
+it('does not acknowledge a system document whose older copy stays in another pool', async () => {
+  await using first = new FreshDeployment(1);
+  await using second = new FreshDeployment(1);
+  const { id } = first.deployment;
+  const faulty = new FaultyDrive(first.drives[0]!);
+  const pools = [poolOf([[faulty]], id, 0), poolOf([second.drives], id, 1)];
+  const context = contextOver({ id, pools });
+  const ref = objectRef(SYSTEM_VOLUME, 'config/document.json');
+  await putObject(context, ref.bucket, ref.key, body(Buffer.from('old')), { ...put, versioning: 'unversioned' });
+  const moveToSecondPool = (): Promise<string> =>
+    withLock(context, 'document', (lock) =>
+      writeOnlyCopy(context, { ref, set: pools[1]!.sets[0]!, versionId: NULL_VERSION_ID, lock }, () =>
+        Promise.resolve('written'),
+      ),
+    );
+  faulty.misbehave('stage', { fail: 'drive-faulty' });
+  await expect(moveToSecondPool()).rejects.toMatchObject({ code: 'write-quorum' });
+  faulty.behave();
+  expect(await moveToSecondPool()).toBe('written');
+});
