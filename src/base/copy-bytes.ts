@@ -5,3 +5,7 @@
 export function copyBytes(source: Uint8Array, target: Uint8Array): void {
   if (target.length > 0) Buffer.from(target.buffer, target.byteOffset, target.length).fill(source);
 }
+
+export function totalLength(buffers: readonly Uint8Array[]): number {
+  return buffers.reduce((sum, buffer) => sum + buffer.length, 0);
+}

@@ -28,7 +28,7 @@ export const MINIO_CALLS: Readonly<Record<CallName, string>> = {
   dropParts: 'Delete',
   openData: 'ReadFileStream',
   readData: 'ReadFileStream',
-  readFrame: 'ReadFileStream',
+  readFrames: 'ReadFileStream',
   closeData: 'ReadFileStream',
   statParts: 'CheckParts',
   verifyPart: 'VerifyFile',

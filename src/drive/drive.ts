@@ -116,8 +116,11 @@ export interface DataReader {
    * settles; after `drive-timeout` the hung call may still write into it, so it must never be used again.
    */
   read(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
-  /** Like `read`, for the data after the hash of the frame at `offset`. A hash mismatch is also `frame-corrupt`. */
-  readFrame(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
+  /**
+   * Like `read`, for the data of consecutive frames from `offset` on, in one call. The pieces must lie in shared memory.
+   * A hash mismatch in any of them is also `frame-corrupt`.
+   */
+  readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void>;
   close(): void;
 }
 

@@ -99,8 +99,11 @@ export interface Calls {
     args: readonly [reader: number, partNumber: number, offset: number, target: Uint8Array | BytesRef | number];
     result: Uint8Array | undefined;
   };
-  /** As `readData` for a frame, which is verified. */
-  readFrame: Calls['readData'];
+  /** Fills shared memory with the data of consecutive frames, which are verified. */
+  readFrames: {
+    args: readonly [reader: number, partNumber: number, offset: number, pieces: readonly (Uint8Array | BytesRef)[]];
+    result: void;
+  };
   closeData: { args: readonly [reader: number]; result: void };
   statParts: {
     args: readonly [volume: string, path: string, dataDir: string, partNumbers: readonly number[]];

@@ -151,9 +151,9 @@ class HeldReader implements DataReader {
     await this.reader.read(partNumber, offset, target);
   }
 
-  async readFrame(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
+  async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
     await this.#isHeld;
-    await this.reader.readFrame(partNumber, offset, target);
+    await this.reader.readFrames(partNumber, offset, pieces);
   }
 
   close(): void {

@@ -19,11 +19,11 @@ export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / SMALL_PER_SLOT / PAGE_SIZE
 /** Slabs of up to this many bytes come from the arena; larger ones get memory of their own. */
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
-/** The most second slabs in use at once. With more transfers than this, the others keep the drives and cores busy. */
-export const SPARE_SLABS_MAX = 8;
+/** The most spare slabs in use at once. With more transfers, each makes smaller calls and does not work ahead. */
+export const SPARE_SLABS_MAX = 32;
 
 const WASM_PAGE_SIZE = 65536;
-const ARENA_SIZE_DEFAULT = 96 * 1024 * 1024;
+const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
 
 /** A piece of shared memory for one holder. */
 export interface Slab {
@@ -34,7 +34,7 @@ export interface Slab {
 }
 
 export interface ArenaOptions {
-  /** The total size of all slabs; 96 MiB by default. */
+  /** The total size of all slabs; 144 MiB by default. */
   readonly sizeBytes?: number;
   /** Bytes at the start of the memory that are never allocated. */
   readonly reservedBytes?: number;
@@ -99,7 +99,7 @@ export class Arena {
     return this.#waiters.size > 0 ? undefined : this.#take(size);
   }
 
-  /** A second slab for the holder of one, if there is one to spare. */
+  /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
     const slab = this.#spareCount < SPARE_SLABS_MAX ? this.tryAcquire(size) : undefined;
     if (slab === undefined) return undefined;

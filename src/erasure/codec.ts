@@ -46,7 +46,7 @@ export function tryAcquireSlab(size: number): Slab | undefined {
   return processArena().tryAcquire(size);
 }
 
-/** A second slab of the process's arena for the holder of one, if there is one to spare. */
+/** A further slab of the process's arena for the holder of one, if there is one to spare. */
 export function trySpareSlab(size: number): Slab | undefined {
   return processArena().trySpare(size);
 }

@@ -433,20 +433,20 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(targets.map(textOf)).toEqual(['he', 'llo']);
       });
 
-      it('return a frame only if its hash matches', async () => {
+      it('return frames only if all their hashes match', async () => {
         const piece = Buffer.alloc(3000, 'piece');
         const damaged = Buffer.from(piece);
         damaged[1234]! ^= 1;
-        const frames = Buffer.concat([highwayHash256(piece), piece, highwayHash256(piece), damaged]);
+        const other = Buffer.alloc(piece.length, 'other');
+        const hash = highwayHash256(piece);
+        const frames = Buffer.concat([hash, piece, highwayHash256(other), other, hash, damaged]);
         const dataDir = await putWithParts(drive, 'bucket', 'key', frames);
         const reader = drive.openData('bucket', 'key', dataDir);
         const size = 32 + piece.length;
-        for (const target of [new Uint8Array(piece.length), new Uint8Array(new SharedArrayBuffer(piece.length))]) {
-          await reader.readFrame(1, 0, target);
-          expect(Buffer.from(target).equals(piece)).toBe(true);
-          await refusal(reader.readFrame(1, size, target), 'frame-corrupt');
-          await refusal(reader.readFrame(1, size + 1, target), 'frame-corrupt');
-        }
+        const targets = [0, 1].map(() => new Uint8Array(new SharedArrayBuffer(piece.length)));
+        await reader.readFrames(1, 0, targets);
+        expect(Buffer.concat(targets).equals(Buffer.concat([piece, other]))).toBe(true);
+        for (const offset of [1, size, 2 * size]) await refusal(reader.readFrames(1, offset, targets), 'frame-corrupt');
         reader.close();
       });
 

@@ -1,9 +1,8 @@
 /**
  * A drive that does as another does, until it is told to misbehave: fail, be slow, hang, flip bits, forget the end.
  */
-import { StorageError, type DriveErrorCode } from '../../src/base/index.js';
-import { checkFrame } from '../../src/drive/frame.js';
-import { HIGHWAY_HASH_SIZE } from '../../src/hash/index.js';
+import { StorageError, totalLength, type DriveErrorCode } from '../../src/base/index.js';
+import { FrameTargets } from '../../src/drive/frame.js';
 import type {
   ChangedName,
   CommitOptions,
@@ -248,11 +247,13 @@ export class FaultyDrive implements Drive {
     };
     return {
       read,
-      readFrame: async (partNumber, offset, target) => {
-        const frame = new Uint8Array(HIGHWAY_HASH_SIZE + target.length);
-        await read(partNumber, offset, frame);
-        target.set(frame.subarray(HIGHWAY_HASH_SIZE));
-        checkFrame(frame.subarray(0, HIGHWAY_HASH_SIZE), target, partNumber, this.endpoint);
+      readFrames: async (partNumber, offset, pieces) => {
+        const targets = new FrameTargets(pieces);
+        const frames = new Uint8Array(totalLength(targets.all));
+        await read(partNumber, offset, frames);
+        let at = 0;
+        for (const target of targets.all) target.set(frames.subarray(at, (at += target.length)));
+        targets.check(partNumber, this.endpoint);
       },
       close: () => reader.close(),
     };

@@ -10,6 +10,8 @@ import type { NodeProcess } from './node.js';
 /** Size of an object: inline, in part files, of several stripes, empty. */
 const SIZES = [0, 11, 3000, 70_000, 300_000, 600_000, 1_300_000] as const;
 const SIZE_WEIGHTS = { 0: 1, 1: 6, 2: 6, 3: 4, 4: 3, 5: 2, 6: 1 };
+/** More blocks than one drive call takes. It replaces the largest size in every seventh seed. */
+const SEVERAL_RUNS_SIZE = 7_400_000;
 const PART_SIZES = [11, 3000, 70_000] as const;
 /** The part numbers of an upload, in the order in which they are sent. */
 const PART_ORDERS = [[1], [1, 1], [1, 1, 2], [1, 2, 1], [1, 2, 1, 2], [1, 1, 2, 3]] as const;
@@ -469,7 +471,13 @@ export class Clients {
     this.#versions.set(name, [...(this.#versions.get(name) ?? []), { versionId, value }]);
   }
 
-  #content(size: number = SIZES[Number(this.cluster.world.chance.weighted(SIZE_WEIGHTS))]!): Content {
+  #size(): number {
+    const { chance, seed } = this.cluster.world;
+    const size = SIZES[Number(chance.weighted(SIZE_WEIGHTS))]!;
+    return size === SIZES.at(-1) && seed % 7 === 1 ? SEVERAL_RUNS_SIZE : size;
+  }
+
+  #content(size: number = this.#size()): Content {
     const number = ++this.#lastNumber;
     const bytes = new Uint8Array(size);
     let state = (number * 2_654_435_761) >>> 0;

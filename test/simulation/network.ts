@@ -311,7 +311,7 @@ export class SimulatedPeer implements Peer {
           finish();
           if ('error' in outcome) reject(asError(outcome.error));
           else {
-            if (into !== undefined && outcome.data !== undefined) into.set(outcome.data);
+            if (into !== undefined && outcome.data !== undefined) scatter(into, outcome.data);
             resolve(outcome.value);
           }
         },
@@ -552,4 +552,9 @@ function joined(pieces: readonly Uint8Array[]): Uint8Array {
 
 function asError(reason: unknown): Error {
   return reason instanceof Error ? reason : new Error(String(reason));
+}
+
+function scatter(into: CallOptions['into'], bytes: Uint8Array): void {
+  let at = 0;
+  for (const target of [into ?? []].flat()) target.set(bytes.subarray(at, (at += target.length)));
 }

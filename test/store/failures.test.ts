@@ -357,7 +357,7 @@ describe('a read', () => {
   });
 
   it('fails midway instead of returning wrong bytes if the drives go offline', async () => {
-    const bytes = content(5_000_000, 8);
+    const bytes = content(16 * 1024 * 1024);
     await testSet.put('r/midway', bytes);
     const opened = await openObject(testSet.context, BUCKET, 'r/midway', {});
     const chunks: Buffer[] = [];

@@ -1,5 +1,5 @@
 /** The two streams of a local drive: a part file being written, and a data dir being read. */
-import { BULK_BYTES_MIN, StorageError, toError } from '../../base/index.js';
+import { assert, BULK_BYTES_MIN, StorageError, toError } from '../../base/index.js';
 import { arenaMemory } from '../../erasure/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
 import { ARENA, type BytesRef, type PartName } from '../messages.js';
@@ -60,19 +60,30 @@ export class LocalDataReader implements DataReader {
     private readonly reader: number,
   ) {}
 
-  read(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
-    return this.#read('readData', partNumber, offset, target);
-  }
-
-  readFrame(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
-    return this.#read('readFrame', partNumber, offset, target);
-  }
-
-  async #read(call: 'readData' | 'readFrame', partNumber: number, offset: number, target: Uint8Array): Promise<void> {
-    if (this.#isClosed) throw new StorageError('file-not-found', 'cannot read from a closed data directory');
-    if (target.length >= BULK_BYTES_MIN) this.link.flushSoon();
-    const bytes = await this.link.call(call, [this.reader, partNumber, offset, sharedRef(target) ?? target.length]);
+  async read(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
+    this.#begin(target.length);
+    const bytes = await this.link.call('readData', [
+      this.reader,
+      partNumber,
+      offset,
+      sharedRef(target) ?? target.length,
+    ]);
     if (bytes !== undefined) target.set(bytes);
+  }
+
+  async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
+    this.#begin(pieces[0]?.length ?? 0);
+    const refs = pieces.map(sharedRef);
+    assert(
+      refs.every((ref) => ref !== undefined),
+      'frames are read into shared memory',
+    );
+    await this.link.call('readFrames', [this.reader, partNumber, offset, refs]);
+  }
+
+  #begin(sizeBytes: number): void {
+    if (this.#isClosed) throw new StorageError('file-not-found', 'cannot read from a closed data directory');
+    if (sizeBytes >= BULK_BYTES_MIN) this.link.flushSoon();
   }
 
   close(): void {

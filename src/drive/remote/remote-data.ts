@@ -1,8 +1,8 @@
 /** The two streams of a remote drive. Each is bound to one connection and loses its open files if that breaks. */
-import { StorageError, toError } from '../../base/index.js';
+import { StorageError, toError, totalLength } from '../../base/index.js';
 import type { CallOptions } from '../../net/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
-import { checkFrame } from '../frame.js';
+import { FrameTargets } from '../frame.js';
 import { SHARD_BYTES_MAX } from './remote-calls.js';
 
 /** How a remote drive's streams make calls: the operation without `drive.`, and what follows the drive's address. */
@@ -136,12 +136,12 @@ export class RemoteDataReader implements DataReader {
   }
 
   /** Verified on this side, so that the check covers the network transfer. */
-  async readFrame(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
+  async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (this.#isClosed) throw closed();
-    const hash = await this.#outcomeOf(
-      this.#call('readFrame', [this.#number, partNumber, offset, target.length], target),
-    );
-    checkFrame(hash as Uint8Array, target, partNumber, undefined);
+    const targets = new FrameTargets(pieces);
+    const length = totalLength(targets.all);
+    await this.#outcomeOf(this.#call('readData', [this.#number, partNumber, offset, length], targets.all));
+    targets.check(partNumber, undefined);
   }
 
   close(): void {
@@ -159,7 +159,7 @@ export class RemoteDataReader implements DataReader {
     }
   }
 
-  #call(operation: string, args: readonly unknown[], into?: Uint8Array): Promise<unknown> {
+  #call(operation: string, args: readonly unknown[], into?: CallOptions['into']): Promise<unknown> {
     return this.calls.callOn(operation, args, { connection: this.#connection, ...(into !== undefined && { into }) });
   }
 }

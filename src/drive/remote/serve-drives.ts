@@ -232,7 +232,7 @@ class DriveHost {
     return this.#read(call, 0);
   }
 
-  /** The response's value is the frame's hash. */
+  /** Called by version 0.3.0 and earlier. The response's value is the frame's hash. */
   readFrame(call: IncomingCall): Promise<unknown> {
     return this.#read(call, HIGHWAY_HASH_SIZE);
   }

@@ -119,8 +119,8 @@ export class ThreadCalls {
         return this.#readXlMeta(...args);
       case 'readData':
         return this.#readers.read(args[0], args[1], args[2], this.#target(args[3]));
-      case 'readFrame':
-        return this.#readers.readFrame(args[0], args[1], args[2], this.#target(args[3]));
+      case 'readFrames':
+        return this.#readers.readFrames(args[0], args[1], args[2], this.#bytesOf(args[3], buffers));
       case 'openData':
         return this.#readers.open(...args);
       case 'closeData':
@@ -132,10 +132,7 @@ export class ThreadCalls {
       case 'settle':
         return this.#transactions.settle(...args);
       case 'writePart':
-        return this.#writers.write(
-          args[0],
-          args[1].map((part) => (part instanceof Uint8Array ? part : (this.#inArena(part) ?? bytesAt(buffers, part)))),
-        );
+        return this.#writers.write(args[0], this.#bytesOf(args[1], buffers));
       case 'closePart':
         return this.#writers.close(...args);
       case 'abortPart':
@@ -213,6 +210,10 @@ export class ThreadCalls {
 
   #inArena([buffer, offset, length]: BytesRef): Uint8Array | undefined {
     return buffer === ARENA ? new Uint8Array(this.arena, offset, length) : undefined;
+  }
+
+  #bytesOf(parts: readonly (Uint8Array | BytesRef)[], buffers: Parameters<typeof bytesAt>[0]): Uint8Array[] {
+    return parts.map((part) => (part instanceof Uint8Array ? part : (this.#inArena(part) ?? bytesAt(buffers, part))));
   }
 
   #target(target: Uint8Array | BytesRef | number): Uint8Array | number {

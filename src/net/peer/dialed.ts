@@ -1,5 +1,5 @@
 /** The dialing side of a connection: tracks its calls and streams, and ensures that each of them ends. */
-import { BULK_BYTES_MIN, InFlightMap, type Clock } from '../../base/index.js';
+import { BULK_BYTES_MIN, InFlightMap, totalLength, type Clock } from '../../base/index.js';
 import { PeerError } from './errors.js';
 import type { CallOptions, PeerStream } from './peer.js';
 import { ChannelStream } from './stream.js';
@@ -11,7 +11,7 @@ interface PendingCall {
   readonly operation: string;
   readonly deadlineMs: number;
   readonly deadlineAtMs: number;
-  readonly into: Uint8Array | undefined;
+  readonly into: readonly Uint8Array[];
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
   readonly unlisten: (() => void) | undefined;
@@ -68,7 +68,8 @@ export class DialedConnection {
   }
 
   call(operation: string, payload: unknown, options: CallOptions & { readonly deadlineMs: number }): Promise<unknown> {
-    const { deadlineMs, signal, data, inOrder, into } = options;
+    const { deadlineMs, signal, data, inOrder } = options;
+    const into = options.into instanceof Uint8Array ? [options.into] : (options.into ?? []);
     if (signal?.aborted === true) return Promise.reject(reasonOf(signal));
     if (this.#calls.size >= CALLS_MAX) return Promise.reject(this.#overloaded());
     return new Promise((resolve, reject) => {
@@ -78,7 +79,7 @@ export class DialedConnection {
         reject(this.#overloaded());
         return;
       }
-      if (into !== undefined && into.length >= BULK_BYTES_MIN) this.#channel.flushSoon();
+      if (totalLength(into) >= BULK_BYTES_MIN) this.#channel.flushSoon();
       const deadlineAtMs = this.#clock.monotonicMs() + deadlineMs;
       const unlisten = signal === undefined ? undefined : onAbort(signal, () => this.#giveUp(id, reasonOf(signal)));
       this.#calls.set(id, { operation, deadlineMs, deadlineAtMs, into, resolve, reject, unlisten });
@@ -142,12 +143,12 @@ export class DialedConnection {
     else throw new ProtocolError('invalid credit frame length');
   }
 
-  #memoryFor(kind: MessageKind, id: number, bytes: number): Uint8Array | undefined {
+  #memoryFor(kind: MessageKind, id: number, bytes: number): readonly Uint8Array[] | undefined {
     const call = kind === KIND.answer ? this.#calls.get(id) : undefined;
     if (call === undefined) return undefined;
-    if (call.into?.length !== bytes)
+    if (totalLength(call.into) !== bytes)
       throw new ProtocolError(
-        `the response to ${call.operation} has ${bytes} bytes of data, expected ${call.into?.length ?? 0}`,
+        `the response to ${call.operation} has ${bytes} bytes of data, expected ${totalLength(call.into)}`,
       );
     return call.into;
   }

@@ -34,8 +34,8 @@ export interface CallOptions {
   readonly data?: readonly Uint8Array[];
   /** Keeps its place among the calls with data, though it has none. */
   readonly inOrder?: boolean;
-  /** Filled with the response's data, which must have exactly this length. */
-  readonly into?: Uint8Array;
+  /** Filled with the response's data, which must have exactly this length in all. */
+  readonly into?: Uint8Array | readonly Uint8Array[];
   /** Makes the call on this connection or not at all: for state that the peer drops with the connection. */
   readonly connection?: number | undefined;
 }

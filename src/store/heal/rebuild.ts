@@ -123,7 +123,7 @@ async function rebuildStripe(
 ): Promise<Frames> {
   const buffer = memory.block(block.shardSize);
   try {
-    const shards = await readShards(block, erasure, readers, buffer, latency);
+    const [shards = []] = await readShards(block, erasure, readers, [buffer], latency);
     const frames = new Map<number, Uint8Array>();
     const targets = wanted.map((shard) => {
       // A separate buffer: a hung drive may still write from it when it recovers.

@@ -30,6 +30,29 @@ export function* planBlocks(
   }
 }
 
+/** The blocks of `planBlocks` that remain to be read. */
+export class BlockQueue {
+  next: BlockRead | undefined;
+  readonly #plan: Iterator<BlockRead, void>;
+
+  constructor(version: Pick<ObjectVersion, 'size' | 'parts' | 'erasure'>, range: ByteRange) {
+    this.#plan = planBlocks(version, range);
+    this.#advance();
+  }
+
+  /** Removes up to `count` blocks. */
+  take(count: number): BlockRead[] {
+    const taken: BlockRead[] = [];
+    for (; taken.length < count && this.next !== undefined; this.#advance()) taken.push(this.next);
+    return taken;
+  }
+
+  #advance(): void {
+    const step = this.#plan.next();
+    this.next = step.done === true ? undefined : step.value;
+  }
+}
+
 /** Throws range-invalid for a range that is not within an object of this size. */
 export function checkRange(size: number, { start, length }: ByteRange): void {
   if (start >= 0 && length >= 0 && start + length <= size) return;

@@ -12,19 +12,24 @@ export type Shards = (Uint8Array | undefined)[];
 
 type Shape = Pick<ErasureLayout, 'dataShards' | 'parityShards'>;
 
-/** Reads k intact shards from the first sources that deliver them. Throws read-quorum. */
+/**
+ * Reads k intact shards of consecutive blocks of a part, from `block` on, one block for each memory. They come from the
+ * first sources that deliver all of them. Throws read-quorum.
+ */
 export async function readShards(
   block: PartBlock,
   { dataShards, parityShards }: Shape,
   sources: readonly ShardSource[],
-  memory: BlockMemory,
+  memories: readonly BlockMemory[],
   latency: Latency,
-): Promise<Shards> {
+): Promise<Shards[]> {
   const able = sources.filter((source) => source.mayHave(block.partNumber));
-  const good = await raceShards(dataShards, able, (source) => source.read(block, memory), latency);
-  const shards: Shards = new Array<Uint8Array | undefined>(dataShards + parityShards).fill(undefined);
-  for (const { shard, piece } of good) shards[shard] = piece;
-  return shards;
+  const good = await raceShards(dataShards, able, (source) => source.read(block, memories), latency);
+  return memories.map((_, index) => {
+    const shards: Shards = new Array<Uint8Array | undefined>(dataShards + parityShards).fill(undefined);
+    for (const { shard, pieces } of good) shards[shard] = pieces[index];
+    return shards;
+  });
 }
 
 /**

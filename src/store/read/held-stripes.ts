@@ -57,7 +57,7 @@ export function stripeOf(
 async function readPiece(reader: ShardReader, block: BlockRead): Promise<Uint8Array | undefined> {
   const piece = new Uint8Array(new SharedArrayBuffer(block.shardSize));
   try {
-    await reader.read(block, piece, (call) => call);
+    await reader.read(block, [piece]);
     return piece;
   } catch (error) {
     if (error instanceof StorageError) return undefined;

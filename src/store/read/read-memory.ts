@@ -1,10 +1,9 @@
-/** The memory of one read: a slab divided into a buffer per block in flight, each with its data shards contiguous. */
+/** Memory for reading: a slab divided into a buffer per block in flight, each with its data shards contiguous. */
 import { isStorageError } from '../../base/index.js';
 import { trySpareSlab, type Slab } from '../../erasure/index.js';
 import { acquireSlab } from '../slabs.js';
 
 export class ReadMemory {
-  readonly #slabs: Slab[] = [];
   readonly #free: Uint8Array[] = [];
   #pending = 0;
   #isReleased = false;
@@ -12,11 +11,13 @@ export class ReadMemory {
   #isLost = false;
 
   private constructor(
-    slab: Slab,
+    private readonly slab: Slab,
     readonly dataShards: readonly number[],
     readonly bufferCount: number,
   ) {
-    this.#add(slab);
+    const bufferSize = slab.bytes.length / bufferCount;
+    for (let end = slab.bytes.length; end > 0; end -= bufferSize)
+      this.#free.push(slab.bytes.subarray(end - bufferSize, end));
   }
 
   /**
@@ -31,20 +32,15 @@ export class ReadMemory {
     return this.#isReleased;
   }
 
-  /** True if `bufferCount` buffers are free. Takes a second slab if necessary and one is spare. */
-  hasFreeBuffers(): boolean {
-    if (this.#free.length >= this.bufferCount) return true;
-    const [first, second] = this.#slabs;
-    const spare = first === undefined || second !== undefined ? undefined : trySpareSlab(first.bytes.length);
-    if (spare !== undefined) this.#add(spare);
-    return spare !== undefined;
+  /** True if no block is in flight. */
+  get isUnused(): boolean {
+    return this.#free.length === this.bufferCount;
   }
 
-  #add(slab: Slab): void {
-    this.#slabs.push(slab);
-    const bufferSize = slab.bytes.length / this.bufferCount;
-    for (let end = slab.bytes.length; end > 0; end -= bufferSize)
-      this.#free.push(slab.bytes.subarray(end - bufferSize, end));
+  /** As much memory again, if there is a slab to spare. */
+  trySpare(): ReadMemory | undefined {
+    const slab = trySpareSlab(this.slab.bytes.length);
+    return slab && new ReadMemory(slab, this.dataShards, this.bufferCount);
   }
 
   /** A buffer for one block. At most `bufferCount` blocks are in flight, but a late call may still occupy a buffer. */
@@ -57,18 +53,15 @@ export class ReadMemory {
     this.#free.push(buffer);
   }
 
-  /** Keeps the memory until a call that fills part of it has ended. */
-  async use(call: Promise<void>): Promise<void> {
+  /** Keeps the memory until `readEnded`. */
+  readStarted(): void {
     this.#pending++;
-    try {
-      await call;
-    } catch (error) {
-      if (isStorageError(error, 'drive-timeout')) this.#isLost = true;
-      throw error;
-    } finally {
-      this.#pending--;
-      this.#releaseUnused();
-    }
+  }
+
+  readEnded(mayContinue: boolean): void {
+    this.#isLost ||= mayContinue;
+    this.#pending--;
+    this.#releaseUnused();
   }
 
   release(): void {
@@ -78,7 +71,7 @@ export class ReadMemory {
 
   #releaseUnused(): void {
     if (!this.#isReleased || this.#pending > 0 || this.#isLost) return;
-    for (const slab of this.#slabs) slab.release();
+    this.slab.release();
   }
 }
 
@@ -100,9 +93,12 @@ export class BlockMemory {
 
   /**
    * The buffer to read a shard's piece into: a data shard's own, or for a parity shard that of a data shard it
-   * replaces. Allocates a new one if it is taken.
+   * replaces. Allocates a new one if it is taken or released. The drive has it until `readEnded`.
    */
-  piece(shard: number): Uint8Array {
+  lend(shard: number): Uint8Array {
+    this.#pending++;
+    this.memory.readStarted();
+    if (this.#isReleased || this.memory.isReleased) this.#unused.length = 0;
     const at = shard < this.memory.dataShards.length ? this.#unused.indexOf(shard) : this.#unused.length - 1;
     const [taken] = at < 0 ? [] : this.#unused.splice(at, 1);
     return this.#ownPlace(taken) ?? new Uint8Array(new SharedArrayBuffer(this.shardSize));
@@ -128,18 +124,12 @@ export class BlockMemory {
       : this.buffer?.subarray(shard * this.shardSize, (shard + 1) * this.shardSize);
   }
 
-  /** Waits for a call that fills a piece of this block. */
-  async use(call: Promise<void>): Promise<void> {
-    this.#pending++;
-    try {
-      await this.memory.use(call);
-    } catch (error) {
-      if (isStorageError(error, 'drive-timeout')) this.#isLost = true;
-      throw error;
-    } finally {
-      this.#pending--;
-      this.#giveBack();
-    }
+  readEnded(failure: unknown): void {
+    const mayContinue = isStorageError(failure, 'drive-timeout');
+    this.#isLost ||= mayContinue;
+    this.#pending--;
+    this.memory.readEnded(mayContinue);
+    this.#giveBack();
   }
 
   release(): void {

@@ -36,22 +36,23 @@ export class ShardReader {
   }
 
   /**
-   * Fills `piece` with the drive's piece of a block. `use` receives each call that writes into it. Throws
-   * frame-corrupt, and what the drive throws.
+   * Fills `pieces`, in shared memory, with the drive's pieces of `block` and of the blocks that follow it in its part.
+   * Throws frame-corrupt, and what the drive throws.
    */
-  async read(block: PartBlock, piece: Uint8Array, use: (call: Promise<void>) => Promise<void>): Promise<void> {
+  async read(block: PartBlock, pieces: readonly Uint8Array[]): Promise<void> {
     const { partNumber, index, frameOffset } = block;
     if (this.#outdatedParts?.has(partNumber) === true)
       throw new StorageError('frame-corrupt', `part.${partNumber} belongs to another write`);
     const part = this.#own.parts.find(({ number }) => number === partNumber);
-    if (part?.fileHash === undefined) {
-      await use(this.#reader.readFrame(partNumber, frameOffset, piece));
-      return;
+    if (part?.fileHash === undefined) return this.#reader.readFrames(partNumber, frameOffset, pieces);
+    let offset = frameOffset - index * FRAME_HASH_SIZE;
+    for (const piece of pieces) {
+      const isWhole = shardFileSize(part.size, this.#own.erasure) === piece.length;
+      if (!isWhole) await this.#verify(partNumber, part.size, part.fileHash);
+      await this.#reader.read(partNumber, offset, piece);
+      if (isWhole && !sameBytes(hashOf(piece, part.fileHash), part.fileHash.hash)) throw damaged(partNumber);
+      offset += piece.length;
     }
-    const isWhole = shardFileSize(part.size, this.#own.erasure) === piece.length;
-    if (!isWhole) await this.#verify(partNumber, part.size, part.fileHash);
-    await use(this.#reader.read(partNumber, frameOffset - index * FRAME_HASH_SIZE, piece));
-    if (isWhole && !sameBytes(hashOf(piece, part.fileHash), part.fileHash.hash)) throw damaged(partNumber);
   }
 
   /** The first bytes of the drive's piece of a block, not verified. Throws what the drive throws. */
@@ -111,8 +112,13 @@ function inlineReader(stream: Uint8Array): DataReader {
   };
   return {
     read: (partNumber, offset, target) => fill(partNumber, target, stream.subarray(offset, offset + target.length)),
-    readFrame: (partNumber, frameOffset, target) =>
-      fill(partNumber, target, intactPiece(stream, { frameOffset, shardSize: target.length })),
+    async readFrames(partNumber, offset, pieces) {
+      let frameOffset = offset;
+      for (const piece of pieces) {
+        await fill(partNumber, piece, intactPiece(stream, { frameOffset, shardSize: piece.length }));
+        frameOffset += FRAME_HASH_SIZE + piece.length;
+      }
+    },
     close: () => undefined,
   };
 }

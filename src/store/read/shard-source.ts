@@ -46,18 +46,27 @@ export class ShardSource implements RaceParticipant {
     return this.#lacks?.has(partNumber) !== true;
   }
 
-  /** The drive's piece of a block, verified. Throws frame-corrupt, and what the drive throws. */
-  async read(block: PartBlock, memory: BlockMemory): Promise<{ readonly shard: number; readonly piece: Uint8Array }> {
+  /**
+   * The drive's verified pieces of consecutive blocks of a part, from `block` on, one for each memory. Throws
+   * frame-corrupt, and what the drive throws.
+   */
+  async read(
+    block: PartBlock,
+    memories: readonly BlockMemory[],
+  ): Promise<{ readonly shard: number; readonly pieces: readonly Uint8Array[] }> {
     const { checkRecord } = this.#options;
     if (checkRecord !== undefined) await this.#check(checkRecord);
-    const piece = memory.piece(this.shard);
+    const pieces = memories.map((memory) => memory.lend(this.shard));
+    let failure: unknown;
     try {
-      await this.#reader.read(block, piece, (call) => memory.use(call));
+      await this.#reader.read(block, pieces);
     } catch (error) {
-      this.#note(error, block.partNumber);
+      this.#note((failure = error), block.partNumber);
       throw error;
+    } finally {
+      for (const memory of memories) memory.readEnded(failure);
     }
-    return { shard: this.shard, piece };
+    return { shard: this.shard, pieces };
   }
 
   /** As `ShardReader.sample`. A failure does not count against the source. */

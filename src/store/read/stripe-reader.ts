@@ -1,14 +1,14 @@
 /**
- * Reads a version from its shards block by block, with read-ahead. Every frame is verified, and missing, corrupted or
+ * Reads a version from its shards in runs of blocks, with read-ahead. Every frame is verified, and missing, corrupted or
  * late shards are reconstructed from the others.
  */
-import { StorageError } from '../../base/index.js';
+import { groupBy, isStorageError, StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { LARGE_SLAB_SIZE, blockCount, shardSize as shardSizeOf } from '../../erasure/index.js';
 import { parseXlMeta, type ObjectVersion } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import type { ByteRange } from '../types.js';
-import { planBlocks, type BlockRead } from './block-plan.js';
+import { BlockQueue, type BlockRead } from './block-plan.js';
 import { describeShard, distinctShards, type DriveShard, type StoredVersion } from './drive-shard.js';
 import { isMultipart } from './etag-check.js';
 import { completeData, readShards, type Shards } from './good-shards.js';
@@ -20,10 +20,23 @@ import { raceShards } from './shard-race.js';
 import { ShardReader } from './shard-reader.js';
 import { ShardSource } from './shard-source.js';
 
-/** Decoded bytes: slices of memory that `release` frees. */
-interface ReadyBytes {
-  readonly slices: readonly Uint8Array[];
+/** Each call to a drive has a fixed cost, so one call fills up to this many slabs. */
+const RUN_SLABS_MAX = 3;
+/** A client that takes longer for a block gains nothing from spare slabs, and would hold them for long. */
+const SLOW_BLOCK_MS = 200;
+
+/** Decoded blocks, in memory that `release` frees. */
+interface Run {
+  readonly blocks: readonly BlockRead[];
+  /** The wanted bytes of each block. */
+  readonly slices: readonly (readonly Uint8Array[])[];
   readonly release: () => void;
+}
+
+/** A block, and the memory that it is read into. */
+interface PlacedBlock {
+  readonly block: BlockRead;
+  memory: BlockMemory;
 }
 
 interface StripeReaderOptions {
@@ -41,10 +54,12 @@ export class StripeReader {
   readonly #partCheck: PartCheck | undefined;
   readonly #latency: Latency;
   readonly #onDamage: StripeReaderOptions['onDamage'];
-  /** Memory of the blocks in flight, from the first read on. */
-  #memory: Promise<ReadMemory> | undefined;
-  /** Blocks that were prefetched on open and not yet returned. */
-  #early: (ReadyBytes & { readonly block: BlockRead })[] = [];
+  /** The reader's own memory, from the first read on. */
+  #memory: ReadMemory | undefined;
+  /** Held for one run each. */
+  readonly #spares = new Set<ReadMemory>();
+  /** The first blocks, if they were prefetched. */
+  #early: Run | undefined;
   #isClosed = false;
 
   /** Pins the version's data on every drive that may have it. */
@@ -84,8 +99,7 @@ export class StripeReader {
     const [part] = parts;
     if (size === 0 || part === undefined) return;
     if (readsAll || size <= erasure.blockSizeBytes) {
-      const blocks = take(planBlocks(this.#version, { start: 0, length: size }), this.#bufferCount);
-      this.#early = await Promise.all(blocks.map(async (block) => ({ ...(await this.#readBlock(block)), block })));
+      this.#early = await this.#readRun(new BlockQueue(this.#version, { start: 0, length: size }), RUN_SLABS_MAX);
       return;
     }
     await raceShards(erasure.dataShards, this.#sources, (source) => source.find(part.number), this.#latency);
@@ -93,23 +107,20 @@ export class StripeReader {
 
   /** The bytes of a range; each slice is valid until the next is requested. Throws range-invalid, read-quorum. */
   async *read(range: ByteRange, signal: AbortSignal | undefined): AsyncGenerator<Uint8Array, void> {
-    const plan = planBlocks(this.#version, range);
-    let blocks = take(plan, this.#bufferCount);
-    let next: Promise<ReadyBytes> | undefined;
+    let slabCount = RUN_SLABS_MAX;
     try {
-      while (blocks.length > 0) {
-        const { slices, release } = await (next ?? this.#readBlocks(blocks));
-        blocks = take(plan, this.#bufferCount);
-        // Read-ahead doubles the memory. With many readers there is none to spare, and the others fill the idle time.
-        next =
-          blocks.length > 0 && (await this.#memory)?.hasFreeBuffers() === true ? this.#readBlocks(blocks) : undefined;
-        // Awaited above; until then a rejection must not count as unhandled.
-        next?.catch(() => undefined);
-        for (const slice of slices) {
+      const queue = new BlockQueue(this.#version, range);
+      let next: Run | Promise<Run> | undefined = this.#takeEarly(queue);
+      while (next !== undefined || queue.next !== undefined) {
+        const run: Run = await (next ?? this.#readRun(queue, slabCount));
+        next = slabCount > 1 ? this.#readAhead(queue) : undefined;
+        const startedMs = performance.now();
+        for (const slice of joinNeighbours(run.slices.flat())) {
           if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
           yield slice;
         }
-        release();
+        run.release();
+        slabCount = performance.now() - startedMs > SLOW_BLOCK_MS * run.blocks.length ? 1 : RUN_SLABS_MAX;
       }
     } finally {
       this.close();
@@ -119,28 +130,59 @@ export class StripeReader {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    for (const { release } of this.#early) release();
-    this.#early = [];
+    this.#early = undefined;
     for (const source of this.#sources) source.close();
-    void this.#memory?.then((memory) => memory.release());
+    for (const memory of this.#spares) memory.release();
+    this.#memory?.release();
   }
 
-  /** A prefetched block, trimmed to the requested range. */
-  #takeEarly({ partNumber, index, from, to }: BlockRead): ReadyBytes | undefined {
-    const at = this.#early.findIndex(({ block }) => block.partNumber === partNumber && block.index === index);
-    const [early] = at < 0 ? [] : this.#early.splice(at, 1);
-    return early && { slices: cutSlices(early.slices, from, to), release: early.release };
+  /** The prefetched blocks with which the queue begins, trimmed to its range. */
+  #takeEarly(queue: BlockQueue): Run | undefined {
+    const early = this.#early;
+    this.#early = undefined;
+    if (early === undefined) return undefined;
+    const slices = early.blocks.map(({ partNumber, index }, at) => {
+      const [wanted] = queue.take(queue.next?.partNumber === partNumber && queue.next.index === index ? 1 : 0);
+      return wanted === undefined ? [] : cutSlices(early.slices[at] ?? [], wanted.from, wanted.to);
+    });
+    return { ...early, slices };
   }
 
-  async #blockMemory(block: BlockRead): Promise<BlockMemory> {
+  /** The next blocks, in the reader's own memory and in spare slabs. */
+  async #readRun(queue: BlockQueue, slabCount: number): Promise<Run> {
     const { size, erasure } = this.#version;
-    const { dataShards, blockSizeBytes } = erasure;
-    this.#memory ??= ReadMemory.open(
-      this.#dataShards(),
-      shardSizeOf(Math.min(size, blockSizeBytes), dataShards),
-      this.#bufferCount,
-    );
-    return (await this.#memory).block(block.shardSize);
+    const shardSize = shardSizeOf(Math.min(size, erasure.blockSizeBytes), erasure.dataShards);
+    const own = (this.#memory ??= await ReadMemory.open(this.#dataShards(), shardSize, this.#bufferCount));
+    if (!this.#isClosed) return this.#readPlaced(this.#place(queue, own, slabCount));
+    own.release();
+    throw new StorageError('aborted', 'The read was closed');
+  }
+
+  /** With many readers there is no memory to spare for this, and the others fill the idle time. */
+  #readAhead(queue: BlockQueue): Promise<Run> | undefined {
+    if (queue.next === undefined || this.#isClosed) return undefined;
+    const first = this.#memory?.isUnused === true ? this.#memory : this.#trySpare();
+    const run = first && this.#readPlaced(this.#place(queue, first, RUN_SLABS_MAX));
+    // Awaited by the caller; until then a rejection must not count as unhandled.
+    run?.catch(() => undefined);
+    return run;
+  }
+
+  #place(queue: BlockQueue, first: ReadMemory, slabCount: number): PlacedBlock[] {
+    const placed: PlacedBlock[] = [];
+    // The blocks of old releases are large enough by themselves.
+    let left = this.#version.erasure.blockSizeBytes > LARGE_SLAB_SIZE ? 1 : slabCount;
+    for (let slab: ReadMemory | undefined = first; slab !== undefined;) {
+      for (const block of queue.take(slab.bufferCount)) placed.push({ block, memory: slab.block(block.shardSize) });
+      slab = --left > 0 && queue.next !== undefined ? this.#trySpare() : undefined;
+    }
+    return placed;
+  }
+
+  #trySpare(): ReadMemory | undefined {
+    const spare = this.#memory?.trySpare();
+    if (spare !== undefined) this.#spares.add(spare);
+    return spare;
   }
 
   /** All data shards in read order, followed by those that no drive has. */
@@ -150,43 +192,56 @@ export class StripeReader {
     return [...read.filter((shard) => all.includes(shard)), ...all.filter((shard) => !read.includes(shard))];
   }
 
-  /** How many blocks are read at once: as many as a slab holds. */
+  /** The number of blocks that a slab holds. */
   get #bufferCount(): number {
     const { size, erasure } = this.#version;
     return Math.max(1, Math.min(Math.floor(LARGE_SLAB_SIZE / erasure.blockSizeBytes), blockCount(size, erasure)));
   }
 
-  /** The blocks form a single slice unless a shard is late, missing or corrupted. */
-  async #readBlocks(blocks: readonly BlockRead[]): Promise<ReadyBytes> {
-    const ready = await Promise.all(blocks.map((block) => this.#readBlock(block)));
-    return {
-      slices: joinNeighbours(ready.flatMap(({ slices }) => slices)),
-      // The free list is LIFO: releasing in reverse gives the next blocks their buffers in the same order.
-      release: () => ready.reverse().forEach((block) => block.release()),
+  /** After a failure, `close` frees the memory. */
+  async #readPlaced(placed: readonly PlacedBlock[]): Promise<Run> {
+    const parts = [...groupBy(placed, ({ block }) => String(block.partNumber)).values()];
+    const slices = (await Promise.all(parts.map((blocks) => this.#readInPart(blocks)))).flat();
+    const release = (): void => {
+      // The free list is LIFO: releasing in reverse keeps the next blocks adjacent.
+      for (const { memory } of placed.toReversed()) {
+        memory.release();
+        if (this.#spares.delete(memory.memory)) memory.memory.release();
+      }
     };
+    return { blocks: placed.map(({ block }) => block), slices, release };
   }
 
-  async #readBlock(block: BlockRead): Promise<ReadyBytes> {
-    const early = this.#takeEarly(block);
-    if (early !== undefined) return early;
+  /** The wanted bytes of consecutive blocks of one part, with one call to each drive. */
+  async #readInPart(placed: readonly PlacedBlock[]): Promise<Uint8Array[][]> {
     const { erasure } = this.#version;
-    const sources = this.#partCheck === undefined ? this.#sources : await this.#partCheck.sourcesOf(block);
-    // Memory that is taken after `close` would never be released.
+    const first = placed[0]?.block;
+    if (first === undefined) return [];
+    const sources = this.#partCheck === undefined ? this.#sources : await this.#partCheck.sourcesOf(first);
     if (this.#isClosed) throw new StorageError('aborted', 'The read was closed');
-    const memory = await this.#blockMemory(block);
+    const memories = placed.map(({ memory }) => memory);
+    let stripes: Shards[];
     try {
-      const shards = await readShards(block, erasure, sources, memory, this.#latency);
+      stripes = await readShards(first, erasure, sources, memories, this.#latency);
+    } catch (error) {
+      if (placed.length === 1 || !isStorageError(error, 'read-quorum')) throw error;
+      // Drives can be corrupted in different blocks, so each block may still have enough shards.
+      for (const one of placed) {
+        one.memory.release();
+        one.memory = one.memory.memory.block(one.block.shardSize);
+      }
+      return (await Promise.all(placed.map((one) => this.#readInPart([one])))).flat();
+    }
+    return placed.map(({ block, memory }, at) => {
+      const shards = stripes[at] ?? [];
       completeData(
         shards,
         erasure,
         (shard) => memory.rebuilt(shard, shards),
         (shard) => isNeeded(block, shard),
       );
-      return { slices: cutBlock(shards, erasure.dataShards, block), release: () => memory.release() };
-    } catch (error) {
-      memory.release();
-      throw error;
-    }
+      return cutBlock(shards, erasure.dataShards, block);
+    });
   }
 
   /**
@@ -237,17 +292,6 @@ function joinNeighbours(slices: readonly Uint8Array[]): Uint8Array[] {
     } else joined.push(slice);
   }
   return joined;
-}
-
-/** Up to `count` further values. */
-function take<T>(values: Iterator<T, void>, count: number): T[] {
-  const taken: T[] = [];
-  while (taken.length < count) {
-    const step = values.next();
-    if (step.done === true) break;
-    taken.push(step.value);
-  }
-  return taken;
 }
 
 function cutSlices(slices: readonly Uint8Array[], from: number, to: number): Uint8Array[] {

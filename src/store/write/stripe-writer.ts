@@ -1,6 +1,6 @@
 /**
- * Streams a body into part files: splits it into blocks, then encodes, hashes and writes them to all drives. Two
- * stripes are in flight: while the drives write one, the next is filled from the socket.
+ * Streams a body into part files: splits it into blocks, then encodes, hashes and writes them to all drives. While
+ * the drives write one run of blocks, the next is filled from the socket, as far as there are slabs to spare.
  */
 import { BLOCK_SIZE_BYTES } from '../../base/index.js';
 import { erasureCodec, trySpareSlab, type Codec, type Slab } from '../../erasure/index.js';
@@ -14,6 +14,11 @@ import type { ShardWriters } from './shard-writers.js';
 /** Bodies up to this size are digested on the calling thread: another thread costs more than it saves. */
 export const UNTHREADED_DIGEST_BYTES_MAX = 256 * 1024;
 
+/** Each call to a drive has a fixed cost, so one call takes up to this many blocks. */
+const RUN_BLOCKS_MAX = 5;
+/** A run ends with the first block after this time, so that slow clients and slow drives hold few slabs. */
+const RUN_MS_MAX = 500;
+
 export interface StripedBody {
   readonly size: number;
   readonly digests: DigestValues;
@@ -21,8 +26,6 @@ export interface StripedBody {
 
 /** One block's data, parity and hashes in one slab. */
 class Stripe {
-  /** Resolves when neither drives nor digests need the memory. */
-  free: Promise<void> = Promise.resolve();
   readonly block: Uint8Array;
   readonly #parity: Uint8Array;
   readonly #hashes: Uint8Array;
@@ -81,40 +84,104 @@ export async function writeStripes(
     threaded: body.size === undefined || body.size > UNTHREADED_DIGEST_BYTES_MAX,
   });
   const blockSize = Math.min(Math.max(body.size ?? BLOCK_SIZE_BYTES, 1), BLOCK_SIZE_BYTES);
-  const stripes: Stripe[] = [];
-  const nextStripe = async (i: number): Promise<Stripe> => {
-    const known = stripes[i % 2];
-    if (known !== undefined) return known;
-    const size = Stripe.slabSize(blockSize, layout);
-    const [first] = stripes;
-    // Waiting for a second slab while holding one could deadlock the writers.
-    const slab = first === undefined ? await acquireSlab(size) : trySpareSlab(size);
-    if (slab === undefined && first !== undefined) return first;
-    const stripe = new Stripe(slab ?? (await acquireSlab(size)), blockSize, layout);
-    stripes.push(stripe);
-    return stripe;
-  };
+  const own = new Stripe(await acquireSlab(Stripe.slabSize(blockSize, layout)), blockSize, layout);
+  const runs = new Runs(own, layout, writers);
   try {
-    for (let i = 0; ; i++) {
-      const stripe = await nextStripe(i);
-      await stripe.free;
+    for (;;) {
+      const stripe = await runs.nextStripe();
       const size = await reader.fill(stripe.block.subarray(0, blockSize));
       if (size === 0) break;
-      const digested = digest.update(stripe.block.subarray(0, size));
-      const frames = stripe.encode(codec, size);
-      const written = writers.append((slot) => frames[(layout.distribution[slot] ?? 1) - 1] ?? []);
-      stripe.free = Promise.all([written, digested]).then(() => undefined);
-      // Awaited before the slab is reused; until then a rejection must not count as unhandled.
-      stripe.free.catch(() => undefined);
+      runs.add(digest.update(stripe.block.subarray(0, size)), stripe.encode(codec, size));
       if (size < blockSize || reader.size === body.size) break;
     }
-    for (const stripe of stripes) await stripe.free;
+    await runs.finish();
     return { size: reader.size, digests: await digest.finish() };
   } finally {
     digest.close();
-    for (const { slab, free } of stripes) {
-      const release = (): void => slab.release();
-      free.then(release, release);
+    runs.close();
+  }
+}
+
+/** Blocks that go to each drive in one call. */
+class Run {
+  readonly startedMs = performance.now();
+  readonly stripes: Stripe[] = [];
+  readonly frames: ReturnType<Stripe['encode']>[] = [];
+  /** The digest updates and the write, which read the stripes. */
+  readonly uses: Promise<void>[] = [];
+
+  use(call: Promise<void>): void {
+    // Awaited before the next run but one; until then a rejection must not count as unhandled.
+    call.catch(() => undefined);
+    this.uses.push(call);
+  }
+}
+
+/** The run that is being filled and the one that is being written. Without spare slabs, they take turns with one stripe. */
+class Runs {
+  #filling = new Run();
+  #writing: Promise<unknown> = Promise.resolve();
+  /** Resolves when the writer's own stripe is free; undefined if it is. */
+  #ownInUse: Promise<void> | undefined;
+
+  constructor(
+    private readonly own: Stripe,
+    private readonly layout: ErasureLayout,
+    private readonly writers: ShardWriters,
+  ) {}
+
+  /** Memory for the next block. Throws if an earlier run has failed. */
+  async nextStripe(): Promise<Stripe> {
+    const { own, layout } = this;
+    const { frames, startedMs } = this.#filling;
+    if (frames.length === RUN_BLOCKS_MAX || performance.now() - startedMs > RUN_MS_MAX) await this.#send();
+    const isOwnFree = this.#ownInUse === undefined && !this.#filling.stripes.includes(own);
+    // Waiting for a further slab while holding one could deadlock the writers.
+    const spare = isOwnFree ? undefined : trySpareSlab(own.slab.bytes.length);
+    if (!isOwnFree && spare === undefined) {
+      await this.#send();
+      await this.#ownInUse;
     }
+    const stripe = spare === undefined ? own : new Stripe(spare, own.blockSize, layout);
+    this.#filling.stripes.push(stripe);
+    return stripe;
+  }
+
+  add(digested: Promise<void> | void, frames: ReturnType<Stripe['encode']>): void {
+    this.#filling.frames.push(frames);
+    this.#filling.use(Promise.resolve(digested));
+  }
+
+  async finish(): Promise<void> {
+    await this.#send();
+    await this.#writing;
+  }
+
+  /** Frees each slab as soon as nothing reads it. */
+  close(): void {
+    this.#retire(this.#filling);
+    void Promise.resolve(this.#ownInUse).then(() => this.own.slab.release());
+  }
+
+  /** Starts writing the blocks so far, and waits for the run before them. */
+  #send(): Promise<unknown> {
+    const [run, previous] = [this.#filling, this.#writing];
+    if (run.frames.length === 0) return previous;
+    const { distribution } = this.layout;
+    run.use(this.writers.append((slot) => run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? [])));
+    this.#filling = new Run();
+    this.#writing = Promise.all(run.uses);
+    this.#writing.catch(() => undefined);
+    this.#retire(run);
+    return previous;
+  }
+
+  #retire({ stripes, uses }: Run): void {
+    const freed = Promise.allSettled(uses).then(() => {
+      for (const stripe of stripes)
+        if (stripe === this.own) this.#ownInUse = undefined;
+        else stripe.slab.release();
+    });
+    if (stripes.includes(this.own)) this.#ownInUse = freed;
   }
 }

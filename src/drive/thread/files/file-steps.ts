@@ -11,6 +11,7 @@ import {
   writevSync,
 } from 'node:fs';
 
+import { totalLength } from '../../../base/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import type { Syncs } from './syncs.js';
 
@@ -59,10 +60,6 @@ export function readAll(fd: number, buffers: readonly Uint8Array[], position: nu
     read += count;
   }
   return position + read;
-}
-
-export function totalLength(buffers: readonly Uint8Array[]): number {
-  return buffers.reduce((sum, buffer) => sum + buffer.length, 0);
 }
 
 /** The buffers without their first `count` bytes. */

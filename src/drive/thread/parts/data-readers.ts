@@ -4,11 +4,10 @@
  */
 import { closeSync, openSync, statSync } from 'node:fs';
 
-import { assert, StorageError } from '../../../base/index.js';
-import { HIGHWAY_HASH_SIZE } from '../../../hash/index.js';
+import { assert, StorageError, totalLength } from '../../../base/index.js';
 import { driveFailure, isErrno } from '../../failures.js';
-import { checkFrame } from '../../frame.js';
-import { readAll, totalLength } from '../files/file-steps.js';
+import { FrameTargets } from '../../frame.js';
+import { readAll } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import type { DriveRoot } from '../files/root.js';
 import { partFileOf } from '../old/old-objects.js';
@@ -30,7 +29,6 @@ export class DataReaders {
   readonly #readers = new Map<number, Reader>();
   readonly #openFolders = new Map<string, number>();
   readonly #atClose = new Map<string, (() => void)[]>();
-  readonly #hash = new Uint8Array(HIGHWAY_HASH_SIZE);
 
   constructor(private readonly root: DriveRoot) {}
 
@@ -62,12 +60,11 @@ export class DataReaders {
     return typeof target === 'number' ? bytes : undefined;
   }
 
-  /** Like `read`, for the data of the frame at `offset`. Throws frame-corrupt if it does not match its hash. */
-  readFrame(id: number, partNumber: number, offset: number, target: Uint8Array | number): Uint8Array | undefined {
-    const piece = typeof target === 'number' ? this.root.scratch(target) : target;
-    this.#read(id, partNumber, offset, [this.#hash, piece]);
-    checkFrame(this.#hash, piece, partNumber, this.root.path);
-    return typeof target === 'number' ? piece : undefined;
+  /** Reads the data of the frames from `offset` on. Throws frame-corrupt if one does not match its hash. */
+  readFrames(id: number, partNumber: number, offset: number, pieces: readonly Uint8Array[]): void {
+    const targets = new FrameTargets(pieces);
+    this.#read(id, partNumber, offset, targets.all);
+    targets.check(partNumber, this.root.path);
   }
 
   /** Fills the targets with what follows `offset`, one after another. */

@@ -16,8 +16,8 @@ export interface InboxEvents {
   message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void;
   /** Any other frame but `more`. */
   frame(kind: number, id: number, body: Buffer): void;
-  /** The buffer for a new message's data; undefined to discard the data. */
-  memoryFor(kind: MessageKind, id: number, dataBytes: number): Uint8Array | undefined;
+  /** The buffer for a new message's data; undefined to discard the data. A list is filled in order, and not returned. */
+  memoryFor(kind: MessageKind, id: number, dataBytes: number): Uint8Array | readonly Uint8Array[] | undefined;
   /** Returns the buffer of a message that will not be completed. */
   giveBack(kind: MessageKind, memory: Uint8Array): void;
 }
@@ -27,11 +27,15 @@ interface Partial {
   /** Copied out of the record, whose memory is used again. */
   readonly head: Buffer;
   readonly data: Uint8Array | undefined;
+  /** The memory that remains to be filled, head first. */
+  readonly unfilled: Uint8Array[];
   readonly totalBytes: number;
   filled: number;
 }
 
 const NOTHING = new Uint8Array(0);
+/** Up to this size, `set` is faster than `copyBytes`. */
+const SET_BYTES_MAX = 1024;
 
 export class Inbox {
   readonly #partials = new Map<number, Partial>();
@@ -85,8 +89,11 @@ export class Inbox {
     if (this.#partials.has(id))
       throw new ProtocolError('a message started before the previous one with the same ID ended');
     if (this.#partialBytes + totalBytes > INCOMING_BYTES_MAX) throw new ProtocolError('too many unfinished messages');
-    const data = dataBytes === 0 ? undefined : this.events.memoryFor(kind, id, dataBytes);
-    const partial: Partial = { kind, head: Buffer.allocUnsafe(headBytes), data, totalBytes, filled: 0 };
+    const memory = dataBytes === 0 ? undefined : this.events.memoryFor(kind, id, dataBytes);
+    const data = memory instanceof Uint8Array ? memory : undefined;
+    const head = Buffer.allocUnsafe(headBytes);
+    const unfilled = memory instanceof Uint8Array ? [head, memory] : [head, ...(memory ?? [])];
+    const partial: Partial = { kind, head, data, unfilled, totalBytes, filled: 0 };
     fill(partial, content);
     if (partial.filled === totalBytes) {
       this.events.message(kind, id, partial.head, data ?? NOTHING);
@@ -111,11 +118,14 @@ export class Inbox {
 }
 
 function fill(partial: Partial, bytes: Buffer): void {
-  const { head, data } = partial;
-  const ofHead = Math.max(0, Math.min(bytes.length, head.length - partial.filled));
-  if (ofHead > 0) head.set(bytes.subarray(0, ofHead), partial.filled);
-  const ofData = bytes.subarray(ofHead);
-  const at = partial.filled + ofHead - head.length;
-  if (data !== undefined && ofData.length > 0) copyBytes(ofData, data.subarray(at, at + ofData.length));
+  const { unfilled } = partial;
+  for (let at = 0, target = unfilled[0]; at < bytes.length && target !== undefined; target = unfilled[0]) {
+    const count = Math.min(target.length, bytes.length - at);
+    if (count <= SET_BYTES_MAX) target.set(bytes.subarray(at, at + count));
+    else copyBytes(bytes.subarray(at), target.subarray(0, count));
+    at += count;
+    if (count === target.length) unfilled.shift();
+    else unfilled[0] = target.subarray(count);
+  }
   partial.filled += bytes.length;
 }

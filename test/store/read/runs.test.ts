@@ -1,0 +1,73 @@
+/** Objects of many blocks, which are read and written in runs as far as there are spare slabs. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+
+import { trySpareSlab, type Slab } from '../../../src/erasure/index.js';
+import { openObject } from '../../../src/store/read/get.js';
+import { scaled } from '../../soak.js';
+import { BUCKET, TestSet, content } from '../test-set.js';
+
+const MIB = 1024 * 1024;
+
+/** Takes the spare slabs of the process, except for `left`. */
+function takeSpares(left = 0): Disposable & { readonly count: number } {
+  const slabs: Slab[] = [];
+  for (let slab = trySpareSlab(1); slab !== undefined; slab = trySpareSlab(1)) slabs.push(slab);
+  for (const slab of slabs.slice(0, left)) slab.release();
+  return { count: slabs.length, [Symbol.dispose]: () => slabs.forEach((slab) => slab.release()) };
+}
+
+const spareCount = (): number => takeSpares(Infinity).count;
+
+function corrupt(drive: string, key: string, offset: number): void {
+  const directory = join(drive, BUCKET, key);
+  const dataDir = readdirSync(directory).find((name) => name !== 'xl.meta')!;
+  const bytes = readFileSync(join(directory, dataDir, 'part.1'));
+  bytes[offset]! ^= 1;
+  writeFileSync(join(directory, dataDir, 'part.1'), bytes);
+}
+
+const cases = fc.record({
+  size: fc.integer({ min: MIB, max: 14 * MIB }),
+  spares: fc.constantFrom(0, 1, 2, 4, Infinity),
+  /** For each block, the drives on which it is corrupted. */
+  damage: fc.array(fc.subarray([0, 1, 2, 3], { maxLength: 2 }), { maxLength: 14 }),
+  bounds: fc.option(fc.tuple(fc.nat(), fc.nat()), { freq: 2 }),
+  readsAll: fc.boolean(),
+});
+
+it.each([4, 5])('returns the bytes that were written while each block has enough shards (%i drives)', async (count) => {
+  await using testSet = await TestSet.begin(count);
+  const frameSize = 32 + Math.ceil(MIB / (count - 2));
+  const sparesBefore = spareCount();
+  await fc.assert(
+    fc.asyncProperty(cases, async ({ size, spares, damage, bounds, readsAll }) => {
+      using _ = takeSpares(spares);
+      const bytes = content(size, size);
+      await testSet.put('key', bytes);
+      await testSet.idle();
+      for (const [block, drives] of damage.slice(0, Math.ceil(size / MIB)).entries())
+        for (const drive of drives) corrupt(testSet.paths[drive]!, 'key', block * frameSize + 32);
+      const [start = 0, end = size] = (bounds ?? []).map((bound) => bound % size).sort((a, b) => a - b);
+      const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll });
+      const chunks: Buffer[] = [];
+      for await (const chunk of opened.read({ start, length: end - start })) chunks.push(Buffer.from(chunk));
+      expect(Buffer.concat(chunks).equals(bytes.subarray(start, end))).toBe(true);
+    }),
+    { numRuns: scaled(15, 300) },
+  );
+  await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
+});
+
+it('frees its spare slabs after a failed upload and an abandoned download', async () => {
+  await using testSet = await TestSet.begin(4);
+  const sparesBefore = spareCount();
+  await testSet.put('key', content(14 * MIB));
+  const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
+  for await (const _ of opened.read(undefined)) break;
+  for (const drive of testSet.faulty) drive.misbehave('writePart', { fail: 'drive-faulty' }, 2);
+  await expect(testSet.put('other', content(24 * MIB))).rejects.toThrow('only 0 of 4');
+  await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
+});
