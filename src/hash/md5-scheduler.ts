@@ -7,8 +7,8 @@ import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';
 
 const WAIT_MS = 10;
-/** 1 MiB of each stream, which takes about 4 ms. */
-const WINDOWS_IN_STEP = 16;
+/** A slice of work: 512 KiB of each stream, which takes about 2 ms. */
+const SLICE_WINDOWS = 8;
 
 /** The MD5 of one body. Callbacks come in the order of the calls. */
 export interface ScheduledMd5 {
@@ -81,8 +81,7 @@ export class Md5Scheduler {
     }
     clearTimeout(this.#waiting);
     this.#waiting = undefined;
-    // Streams that are in step have no others to let in.
-    this.#lanes.work(this.#expected.size > 0 ? WINDOWS_IN_STEP : 1);
+    this.#lanes.work(SLICE_WINDOWS);
     this.afterWork();
     this.#schedule();
   }
