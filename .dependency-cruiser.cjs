@@ -1,4 +1,6 @@
 // The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
+// The package's entry point starts the server in a thread, without loading it.
+const embedded = '^src/server/embedded/index\\.ts$';
 const base = ['base', 'platform'];
 const belowStore = [
   ...base,
@@ -84,7 +86,7 @@ const rules = Object.entries(layers).flatMap(([name, allowed]) => [
     comment: `other modules import src/${name} through its index`,
     severity: 'error',
     from: { path: '^(src|commands)/', pathNot: [`^src/${name}/`, pages] },
-    to: { path: `^src/${name}/`, pathNot: [`^src/${name}/index\\.ts$`, portable] },
+    to: { path: `^src/${name}/`, pathNot: [`^src/${name}/index\\.ts$`, portable, embedded] },
   },
 ]);
 

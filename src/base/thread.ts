@@ -9,7 +9,7 @@ import { burstFlag } from './request-memory.js';
 export function startThread(
   script: URL,
   youngHeapMb: number,
-  { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData'> & { readonly oldHeapMb?: number } = {},
+  { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData' | 'env'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
   // The thread inherits the flag only if it exists by now.
   burstFlag();

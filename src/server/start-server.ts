@@ -46,7 +46,7 @@ export interface RunningServer extends AsyncDisposable {
 
 const CLOSE_LIMIT_MS = 5000;
 
-/** Starts a server in this process. Throws a UsageError if it cannot start. */
+/** Starts a server on this thread. Throws a UsageError if it cannot start. */
 export async function startServer(options: StartServerOptions = {}): Promise<RunningServer> {
   const { accessKey = DEFAULT_ACCESS_KEY, secretKey = DEFAULT_SECRET_KEY, port = 0, address = '127.0.0.1' } = options;
   checkKeys(accessKey, secretKey, { access: 'the option accessKey', secret: 'the option secretKey' });

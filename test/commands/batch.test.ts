@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { silentLog } from '../../src/base/index.js';
 import { BatchCalls } from '../../src/client/batch/index.js';
 import { md5Header, type BatchStatus, type S3 } from '../../src/client/index.js';
-import { startServer, type RunningServer } from '../../src/index.js';
+import { startServer, type RunningServer } from '../../src/server/index.js';
 import { openServer, type OpenServer } from '../../src/server/server.js';
 import { sealPayload } from '../../src/wire/index.js';
 import { metricValues } from '../admin/metric-values.js';

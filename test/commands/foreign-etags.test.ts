@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
 import { Session } from '../../src/operations/index.js';
-import { startServer } from '../../src/index.js';
+import { startServer } from '../../src/server/index.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { contentKeys } from '../offline/content-keys.js';
 import { convertListener } from '../offline/convert-listener.js';

@@ -8,7 +8,7 @@ import { JobsClient } from '../../src/client/admin/jobs.js';
 import type { S3 } from '../../src/client/index.js';
 import { Identities } from '../../src/client/identities/index.js';
 import { TierCalls } from '../../src/client/tiers/index.js';
-import { startServer, type RunningServer } from '../../src/index.js';
+import { startServer, type RunningServer } from '../../src/server/index.js';
 import { sealPayload } from '../../src/wire/index.js';
 import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
 import { metricValues } from '../admin/metric-values.js';

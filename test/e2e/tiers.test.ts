@@ -2,7 +2,7 @@
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/index.js';
+import { startServer, type RunningServer } from '../../src/server/index.js';
 import { SYSTEM_VOLUME } from '../../src/format/index.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';

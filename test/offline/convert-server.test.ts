@@ -10,7 +10,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { silentLog } from '../../src/base/index.js';
 import type { S3 } from '../../src/client/index.js';
 import { Session, type RemoteLocation } from '../../src/operations/index.js';
-import { startServer, type RunningServer } from '../../src/index.js';
+import { startServer, type RunningServer } from '../../src/server/index.js';
 import { ensureBucket } from '../../src/offline/content/bucket.js';
 import { convertDrives } from '../../src/offline/convert/index.js';
 import { openSource } from '../../src/offline/convert/open-drives.js';

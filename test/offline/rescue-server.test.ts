@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../src/client/index.js';
 import { Session, TransferTotals, type RemoteLocation } from '../../src/operations/index.js';
-import { startServer } from '../../src/index.js';
+import { startServer } from '../../src/server/index.js';
 import { bucketsOf, copyBucket, openRescue, serverSink } from '../../src/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { contentKeys } from './content-keys.js';

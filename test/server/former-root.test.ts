@@ -4,7 +4,7 @@ import { afterAll, expect, it } from 'vitest';
 
 import { Identities } from '../../src/client/identities/index.js';
 import { S3 } from '../../src/client/s3.js';
-import { startServer } from '../../src/index.js';
+import { startServer } from '../../src/server/index.js';
 import { openServer, type OpenServer } from '../../src/server/server.js';
 import type { Environment } from '../../src/server/settings/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';

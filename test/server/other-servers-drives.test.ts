@@ -12,7 +12,7 @@ import {
   ZERO_TIME_NS,
   type BucketDocumentName,
 } from '../../src/format/index.js';
-import { startServer } from '../../src/index.js';
+import { startServer } from '../../src/server/index.js';
 import { openSource, openTarget } from '../../src/offline/convert/open-drives.js';
 import { sealPayload } from '../../src/wire/index.js';
 import { temporaryFolder, WAIT_MS } from '../e2e/server-process.js';

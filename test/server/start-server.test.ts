@@ -12,9 +12,9 @@ import {
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
 import { silentLog } from '../../src/base/index.js';
-import { startServer, type RunningServer } from '../../src/index.js';
+import { startServer, UsageError, type RunningServer } from '../../src/index.js';
 import { openServer } from '../../src/server/server.js';
-import { wipe } from '../e2e/server-process.js';
+import { WAIT_MS, wipe } from '../e2e/server-process.js';
 import { reservePort } from '../ports.js';
 
 function clientOf(server: RunningServer): S3Client & Disposable {
@@ -42,6 +42,25 @@ describe('startServer', () => {
       { cwd: join(import.meta.dirname, '../..'), encoding: 'utf8' },
     );
     expect(stdout, stderr).toBe('200\n');
+  });
+
+  it('starts, serves, logs and closes while its caller has replaced timers and other globals', () => {
+    const program = `
+      const { execFileSync } = require('node:child_process');
+      const never = () => ({ ref() {}, unref() {} });
+      Object.assign(globalThis, { setTimeout: never, setInterval: never, setImmediate: never, AbortController: class {} });
+      Date.now = () => 0;
+      const lines = [];
+      const note = (line) => lines.push(line);
+      require('mts').startServer({ drives: 4, log: { info: note, warn: note, error: note } }).then(async (server) => {
+        const env = { ...process.env, MC_HOST_t: server.url.replace('//', '//minioadmin:minioadmin@') };
+        execFileSync(process.execPath, ['bin/run.js', 'mb', 't/bucket'], { env });
+        await server.close();
+        console.log(lines.join());
+      });`;
+    const options = { cwd: join(import.meta.dirname, '../..'), encoding: 'utf8', timeout: WAIT_MS } as const;
+    const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=commonjs', '--eval', program], options);
+    expect(stdout, stderr).toContain('formatted pool 1');
   });
 
   it('needs no options: it uses a free port, temporary drives and generated credentials', async () => {
@@ -106,6 +125,7 @@ describe('startServer', () => {
     );
     await expect(startServer({ drives, secretKey: 'short' })).rejects.toThrow('at least 8');
     await expect(startServer({ drives, port: 70_000 })).rejects.toThrow('not a valid listen address');
+    await expect(startServer({ drives: 0 })).rejects.toBeInstanceOf(UsageError);
     await expect(startServer({ drives: 0 })).rejects.toThrow('temporary drives');
     await expect(startServer({ drives: 17 })).rejects.toThrow('17 drives');
     await expect(startServer({ drives: [] })).rejects.toThrow('no drives specified');

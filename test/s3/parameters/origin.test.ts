@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { S3 } from '../../../src/client/index.js';
 import { Session } from '../../../src/operations/index.js';
-import { startServer } from '../../../src/index.js';
+import { startServer } from '../../../src/server/index.js';
 import { request } from '../requester.js';
 
 let server: Awaited<ReturnType<typeof startServer>>;
