@@ -26,6 +26,8 @@ export interface RequestSpec {
   readonly region?: string;
   /** Headers that are sent but not signed. */
   readonly unsigned?: Readonly<Record<string, string>>;
+  /** A header that is left out of SignedHeaders. */
+  readonly unlisted?: string;
   /** Changes the finished Authorization value. */
   readonly tamper?: (authorization: string) => string;
   /** What the client joins to one space in what it signs; runs of spaces where not given. */
@@ -55,7 +57,9 @@ export function sign(spec: RequestSpec): Signed {
     'x-amz-content-sha256': payloadHash,
   };
   for (const [name, value] of Object.entries(spec.headers ?? {})) headers[name.toLowerCase()] = value;
-  const names = Object.keys(headers).sort();
+  const names = Object.keys(headers)
+    .filter((name) => name !== spec.unlisted)
+    .sort();
   const [path = '', query = ''] = spec.target.split('?', 2);
   const pairs = query === '' ? [] : query.split('&').map((pair) => (pair.includes('=') ? pair : `${pair}=`));
   const canonical = [

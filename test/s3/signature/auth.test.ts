@@ -84,6 +84,12 @@ describe('a signature in the Authorization header', () => {
     expect(await get({ accessKey: 'nobody' })).toMatchObject({ status: 403, code: 'InvalidAccessKeyId' });
   });
 
+  it('need not list the payload hash, which it covers anyway', async () => {
+    const unlisted = 'x-amz-content-sha256';
+    expect((await get({ unlisted })).status).toBe(200);
+    expect((await get({ unlisted, unsigned: { [unlisted]: 'UNSIGNED-PAYLOAD' } })).code).toBe('SignatureDoesNotMatch');
+  });
+
   it('is refused when an x-amz- header is not signed', async () => {
     expect(await get({ unsigned: { 'x-amz-copy-source': '/photos/cat' } })).toMatchObject({
       status: 403,

@@ -87,7 +87,7 @@ export function verifyPresigned(request: RawRequest, context: AuthContext): Veri
     });
   }
   restoreSignedHeaders(request, signedHeaders);
-  refuseUnsignedHeaders(request, signedHeaders, 'x-amz-content-sha256');
+  refuseUnsignedHeaders(request, signedHeaders);
   refuseUnsignedExtensions(request, signedHeaders);
   const payloadHash =
     query.get('X-Amz-Content-Sha256') ?? header(request, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD';
@@ -208,11 +208,12 @@ const HARMLESS =
  * Host and all other x-amz- headers must be signed, and every signed header must have a value. Otherwise the holder of
  * a presigned PUT could add x-amz-copy-source and read with the signer's permissions.
  */
-function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly string[], exempt?: string): void {
+function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly string[]): void {
   if (!signedHeaders.includes('host')) throw notSigned('host');
   for (const name in request.message.headers) {
-    if (name.startsWith('x-amz-') && name !== exempt && !signedHeaders.includes(name) && !HARMLESS.test(name))
-      throw notSigned(name);
+    // The signature covers its value as the payload hash.
+    if (name === 'x-amz-content-sha256') continue;
+    if (name.startsWith('x-amz-') && !signedHeaders.includes(name) && !HARMLESS.test(name)) throw notSigned(name);
   }
   for (const name of signedHeaders) {
     if (signedHeaderValue(request, name) === undefined) {
