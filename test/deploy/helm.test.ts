@@ -37,6 +37,21 @@ it.each([
   expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
 });
 
+it('accepts the condition of a parent chart, and numbers and booleans as text', () => {
+  const values = {
+    enabled: true,
+    image: { repository: 'mts', tag: 20240101 },
+    environment: { A: 10_000_000, B: false },
+  };
+  expect(statefulSetOf(render(values)).spec.template.spec.containers[0]).toMatchObject({
+    image: 'mts:20240101',
+    env: expect.arrayContaining([
+      { name: 'A', value: '10000000' },
+      { name: 'B', value: 'false' },
+    ]) as unknown,
+  });
+});
+
 it('has the version of the package', () => {
   expect(parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))).toMatchObject({
     version: VERSION,

@@ -170,3 +170,10 @@ it('still serves /data1 and the certificate in /config, as the user that MINIO_U
   await untilPrinted(container, 'API: https://');
   expect(statSync(join(data, '.minio.sys')).uid).toBe(1234);
 });
+
+it("stores its data in the volume of a Compose file for Bitnami's image", async () => {
+  const data = volume({}, 0);
+  await using container = new Container(image, { volumes: { '/bitnami/minio/data': data } });
+  await untilPrinted(container, 'API: http://');
+  expect(statSync(join(data, '.minio.sys')).isDirectory()).toBe(true);
+});

@@ -51,3 +51,8 @@ MinIO's chart, without a port or the cluster domain.
 {{- end }}
 {{- toYaml $pools }}
 {{- end }}
+
+{{/* A scalar as text. toString would write a large number with an exponent. */}}
+{{- define "mts.text" -}}
+{{- if kindIs "string" . }}{{ . }}{{ else }}{{ toJson . }}{{ end -}}
+{{- end }}

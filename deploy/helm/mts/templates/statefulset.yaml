@@ -56,7 +56,7 @@ spec:
         {{- end }}
       containers:
         - name: mts
-          image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          image: {{ printf "%s:%s" $repository (include "mts.text" (.Values.image.tag | default .Chart.AppVersion)) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - server
@@ -77,7 +77,7 @@ spec:
             {{- range $variable, $value := .Values.environment }}
             - name: {{ quote $variable }}
               # Kubernetes expands $(NAME) and reads $$ as $.
-              value: {{ replace "$" "$$" $value | quote }}
+              value: {{ replace "$" "$$" (include "mts.text" $value) | quote }}
             {{- end }}
           {{- with .Values.environmentSecrets }}
           envFrom:
