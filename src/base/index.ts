@@ -12,6 +12,7 @@ export * from './duration.js';
 export * from './ellipses.js';
 export * from './error-text.js';
 export * from './errors.js';
+export * from './example-credentials.js';
 export * from './free-memory.js';
 export * from './in-flight-map.js';
 export * from './key-order.js';

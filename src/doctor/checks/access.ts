@@ -1,5 +1,5 @@
 /** Checks of who can get in: the certificate, default credentials and public buckets. */
-import { matchesWildcard } from '../../base/index.js';
+import { matchesWildcard, EXAMPLE_CREDENTIALS } from '../../base/index.js';
 import { isS3Error, S3 } from '../../client/index.js';
 import {
   accessRules,
@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const CERTIFICATE_WARNING_DAYS = 21;
 const CERTIFICATE_CRITICAL_DAYS = 7;
 
-const DEFAULT_CREDENTIAL = 'minioadmin';
+const PUBLISHED_CREDENTIALS = [{ accessKey: 'minioadmin', secretKey: 'minioadmin' }, EXAMPLE_CREDENTIALS];
 const WRITE_ACTIONS = [
   's3:PutObject',
   's3:DeleteObject',
@@ -52,8 +52,16 @@ export function certificateFinding(url: string, alias: string): Finding {
 }
 
 /** The root credentials are hidden from every admin call, so this tries the default ones once. */
-export async function checkCredentials({ alias, transport }: S3, signal: AbortSignal): Promise<Finding[]> {
-  const keys = { accessKey: DEFAULT_CREDENTIAL, secretKey: DEFAULT_CREDENTIAL, sessionToken: undefined };
+export async function checkCredentials(s3: S3, signal: AbortSignal): Promise<Finding[]> {
+  return (await Promise.all(PUBLISHED_CREDENTIALS.map((keys) => tryCredentials(s3, keys, signal)))).flat();
+}
+
+async function tryCredentials(
+  { alias, transport }: S3,
+  { accessKey, secretKey }: Pick<S3['alias'], 'accessKey' | 'secretKey'>,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const keys = { accessKey, secretKey, sessionToken: undefined };
   try {
     await new S3({ ...alias, ...keys, credentialProvider: undefined }, {}, transport).listBuckets(signal);
   } catch (error) {
@@ -65,7 +73,7 @@ export async function checkCredentials({ alias, transport }: S3, signal: AbortSi
       check: 'credentials',
       severity: 'critical',
       subject: alias.name,
-      problem: `the server accepts the default credentials ${DEFAULT_CREDENTIAL}:${DEFAULT_CREDENTIAL}`,
+      problem: `the server accepts the default credentials ${accessKey}:${secretKey}`,
       advice:
         'Set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD on every node and restart the service. For mts, also set ' +
         'MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD for that start.',

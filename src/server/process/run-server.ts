@@ -1,19 +1,22 @@
 /** The lifecycle of an `mts server` process: settings, banner, log, signals, exit code. */
 import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-import type { Log } from '../../base/index.js';
+import { EXAMPLE_CREDENTIALS, type Log } from '../../base/index.js';
 import { loadCaCertificates, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
+import { nameProcess } from './process-name.js';
 import { rateLimitedLog } from './rate-limited-log.js';
 import { StoppedError } from '../node/stopping.js';
 import { openServer, type OpenServer } from '../server.js';
 import { VERSION } from '../version.js';
 import {
   driveArguments,
+  isHomeClosed,
   isSwitchedOn,
   validateEnvironment,
   logEnvironmentReport,
@@ -56,6 +59,7 @@ export async function runServer(options: RunOptions): Promise<number> {
   const log = rateLimitedLog(
     isJson ? jsonLog(process.stdout, isQuiet) : humanLog((line) => process.stderr.write(`${line}\n`), isQuiet),
   );
+  nameProcess(options.isMinioCommand ? 'minio' : 'mts');
   const stop = signalled(log);
   let address = options.address;
   for (;;) {
@@ -152,13 +156,22 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     notice: server.notice,
   };
   if (isJson) log.info('server is up', bannerFields(conditionValues));
-  else if (!isQuiet) process.stdout.write(`${bannerLines(conditionValues).join('\n')}\n`);
+  else if (!isQuiet) printBanner(bannerLines(conditionValues), options.isMinioCommand);
   if (isQuiet && server.notice !== undefined) log.warn(server.notice);
   if (keys.areDefaults && (isJson || isQuiet)) log.warn(DEFAULT_KEYS_WARNING);
+  if (keys.secretKey === EXAMPLE_CREDENTIALS.secretKey)
+    log.warn('the root password is a published example; set your own in MINIO_ROOT_PASSWORD');
   logEnvironmentReport(environmentReport, log);
   void server.logUnsupportedRules({ isWhole: isJson });
   for (const flag of options.ignored) log.info(`${flag} is accepted for compatibility with MinIO and has no effect`);
   return { server, certificate: found };
+}
+
+/** Test harnesses wait for MinIO's `API:` line on standard error, or on standard output, where it was until 2024. */
+function printBanner(lines: readonly string[], isMinioCommand: boolean): void {
+  process.stdout.write(`${lines.join('\n')}\n`);
+  if (!isMinioCommand || process.stderr.isTTY) return;
+  for (const line of lines) if (line.startsWith('API:')) process.stderr.write(`${line}\n`);
 }
 
 type CertificateOptions = Pick<RunOptions, 'certsDir' | 'configDir' | 'isMinioCommand'>;
@@ -181,6 +194,13 @@ async function findCertificate(
   const folder = certificatesFolder(options);
   const load = (): Promise<Certificate | undefined> => loadCertificate(folder, password);
   const isNamed = options.certsDir !== undefined;
+  // After `su` or `setpriv`, HOME may still be another user's. An unreadable certificate in the user's own is an error.
+  if (!isNamed && options.configDir === undefined && (await isHomeClosed())) {
+    log.warn(
+      `this user cannot enter ${homedir()} to look for certificates: serving plain HTTP; use --certs-dir for TLS`,
+    );
+    return undefined;
+  }
   // Helm charts pass the flag even when TLS is off.
   const isRequired = isNamed && !options.isMinioCommand && !existsSync(folder);
   const certificate = isRequired ? await requireCertificate(folder, password) : await load();

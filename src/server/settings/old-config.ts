@@ -2,7 +2,7 @@
  * The `config.json` that MinIO kept in its configuration directory until 2019. It supplies the root credentials if the
  * environment has none, and the settings if the drives have none.
  */
-import { readFile } from 'node:fs/promises';
+import { access, constants, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
@@ -19,6 +19,13 @@ const ROOT_VARIABLES = ['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_
 /** MinIO's configuration directory, which now holds only the certificates and the old file. */
 export const settingsFolder = (given: string | undefined): string => given ?? join(homedir(), '.minio');
 
+/** True if the home directory exists, but this user may not enter it. */
+export const isHomeClosed = (): Promise<boolean> =>
+  access(homedir(), constants.X_OK).then(
+    () => false,
+    (error: unknown) => isErrno(error, 'EACCES'),
+  );
+
 /**
  * Returns undefined if there is no file. Throws a UsageError if it is invalid, its directory was specified and no
  * credentials are set: the operator did not intend the default credentials.
@@ -32,7 +39,7 @@ export async function readOldConfig(
   try {
     return { file, ...readConfigJson(decodeText(await readFile(file)), file) };
   } catch (error) {
-    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return undefined;
+    if (isErrno(error, 'ENOENT', 'ENOTDIR') || (folder === undefined && (await isHomeClosed()))) return undefined;
     const reason = errorMessage(error);
     if (folder !== undefined && !hasKeys(environment))
       throw new UsageError(
