@@ -499,7 +499,7 @@ export function md5(bytes: Uint8Array): string {
   return createHash('md5').update(bytes).digest('hex');
 }
 
-function body(bytes: Uint8Array): Body {
+export function body(bytes: Uint8Array): Body {
   // eslint-disable-next-line @typescript-eslint/require-await -- a body is an async iterable
   async function* chunks(): AsyncGenerator<Uint8Array, void> {
     for (let at = 0; at < bytes.length; at += 256 * 1024) yield bytes.subarray(at, at + 256 * 1024);

@@ -165,6 +165,11 @@ export class NodeProcess {
     return clusterHealth(await health.ownView()).canWrite && decideStop(await health.gather(), health.self).canStop;
   }
 
+  /** The verdict of `mts cluster status`. Runs in this process. */
+  async isHealthy(): Promise<boolean> {
+    return clusterHealth(await this.#health!.gather()).health === 'healthy';
+  }
+
   /** As SIGTERM does, with nothing in flight to wait for. */
   stop({ staysDown = false } = {}): void {
     const { world } = this.cluster;

@@ -165,7 +165,7 @@ function isValue<T>(reply: Reply<T>): reply is { readonly value: T } {
   return reply !== 'lost' && 'value' in reply;
 }
 
-async function required<T>(request: Promise<Reply<T>>): Promise<T> {
+export async function required<T>(request: Promise<Reply<T>>): Promise<T> {
   const reply = await request;
   if (isValue(reply)) return reply.value;
   throw reply === 'lost' ? new Error('a request got no response') : reply.error;

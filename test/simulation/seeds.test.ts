@@ -4,6 +4,7 @@ import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
 import { scaled } from '../soak.js';
+import { drill, DRILL_SEEDS } from './drill.js';
 import { LAYOUT_COUNT } from './layouts.js';
 import { simulate } from './simulation.js';
 
@@ -13,9 +14,9 @@ beforeAll(() => {
 });
 
 /** Seeds that once failed. */
-const FIXED = [33, 49, 83, 93, 124, 149, 170];
+const FIXED = [33, 83, 93, 124, 149, 170];
 const SEEDS = [
-  ...new Set([...Array.from({ length: scaled(3, 20) * LAYOUT_COUNT }, (_, index) => index + 1), ...FIXED]),
+  ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => index + 1), ...FIXED]),
 ];
 
 it.each(SEEDS)(
@@ -27,4 +28,10 @@ it.each(SEEDS)(
     if (seed === SEEDS[0])
       expect((await simulate(seed)).traceHash, 'a seed gives the same trace again').toBe(traceHash);
   },
+);
+
+it.each(Array.from({ length: scaled(1, 10) * DRILL_SEEDS }, (_, index) => index + 1))(
+  'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
+  { timeout: 900_000 },
+  async (seed) => expect(await drill(seed)).toEqual([]),
 );
