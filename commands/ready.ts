@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
-import { isS3Error, type S3 } from '../src/client/index.js';
+import type { S3 } from '../src/client/index.js';
+import { UsageError } from '../src/base/index.js';
 import { EXIT_HELP, Failure, MtsCommand, targetArguments, unknownAlias } from '../src/view/index.js';
 
 const WAIT_MS = 5000;
@@ -10,6 +11,8 @@ interface Health {
   readonly maintenanceMode: boolean;
   readonly writeQuorum: number;
   readonly healingDrives: number;
+  /** The kinds of obstacles to stopping the node, which only mts reports. */
+  readonly obstacles?: readonly string[];
 }
 
 export default class Ready extends MtsCommand<typeof Ready> {
@@ -19,7 +22,8 @@ export default class Ready extends MtsCommand<typeof Ready> {
   static override flags = {
     'cluster-read': Flags.boolean({ description: 'wait for read quorum only' }),
     maintenance: Flags.boolean({
-      description: 'wait until the other nodes can serve every request without the responding node',
+      description:
+        'wait until the other nodes can serve every request without the responding node; use the alias of that node, not of a load balancer',
     }),
   };
   static override examples = [
@@ -36,7 +40,10 @@ export default class Ready extends MtsCommand<typeof Ready> {
       throw new Failure(`Unable to check the readiness of \`${target}\`.`, unknownAlias(target).cause);
     for (;;) {
       const health = await this.#ask(location.s3);
-      const sentence = `The cluster '${location.alias}' is ${health.healthy ? 'ready' : 'not ready'}`;
+      const why = health.obstacles
+        ? ` for maintenance (${health.obstacles.join(', ')}); see \`mts cluster status\``
+        : '';
+      const sentence = `The cluster '${location.alias}' is ${health.healthy ? 'ready' : 'not ready'}${why}`;
       this.say({ status: 'success', alias: location.alias, ...health, error: null }, sentence);
       this.flushOutput();
       if (health.healthy) return;
@@ -47,25 +54,21 @@ export default class Ready extends MtsCommand<typeof Ready> {
   /** An unreachable server counts as not ready: users run this command to wait for it. */
   async #ask(s3: S3): Promise<Health> {
     const { 'cluster-read': readOnly, maintenance } = this.flags;
-    const plainPath = `/minio/health/cluster${readOnly ? '/read' : ''}`;
-    try {
-      const answer = await s3.request({
-        method: 'GET',
-        plainPath,
-        query: { maintenance: maintenance ? 'true' : undefined },
-        attempts: 1,
-      });
-      const number = (name: string): number => Number(answer.headers[name] ?? 0);
-      return {
-        healthy: true,
-        maintenanceMode: maintenance,
-        writeQuorum: number('x-minio-write-quorum'),
-        healingDrives: number('x-minio-healing-drives'),
-      };
-    } catch (error) {
-      if (isS3Error(error) && error.status === 404)
-        throw new Failure('The server does not support this health check.', error);
-      return { healthy: false, maintenanceMode: maintenance, writeQuorum: 0, healingDrives: 0 };
-    }
+    const path = `/minio/health/cluster${readOnly ? '/read' : ''}${maintenance ? '?maintenance=true' : ''}`;
+    const response = await s3.transport
+      .send({ method: 'GET', target: { origin: new URL(s3.alias.url), path }, headers: {}, signal: this.signal })
+      .catch(() => undefined);
+    response?.body.destroy();
+    if (response?.status === 404)
+      throw new Failure('The server does not support this health check.', new UsageError(`${path} was not found.`));
+    const number = (name: string): number => Number(response?.headers[name] ?? 0);
+    const obstacles = String(response?.headers['x-mts-maintenance-obstacles'] ?? '').match(/[a-z-]+/g);
+    return {
+      healthy: response?.status === 200,
+      maintenanceMode: maintenance,
+      writeQuorum: number('x-minio-write-quorum'),
+      healingDrives: number('x-minio-healing-drives'),
+      ...(obstacles !== null && { obstacles }),
+    };
   }
 }

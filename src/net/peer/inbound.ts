@@ -220,7 +220,10 @@ export class InboundConnection {
   }
 
   #unknown(operation: string): PeerError {
-    return new PeerError('unsupported', `this node does not support ${operation}: it runs an older release`);
+    return new PeerError(
+      'unsupported',
+      `this node does not support ${operation}: it is still starting, or runs an older release`,
+    );
   }
 
   #memory(kind: MessageKind, bytes: number): Uint8Array {

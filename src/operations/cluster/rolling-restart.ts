@@ -30,7 +30,7 @@ export function restartPlan(info: ServerInfo): StopDecision[] {
   if (!(info.servers ?? []).some(({ mts }) => mts?.started !== undefined))
     throw new UsageError(
       'The server cannot restart single nodes: it is MinIO or an older release of mts.',
-      'Restart each node with its service manager when `mts ready --maintenance` succeeds for it.',
+      `Its maintenance probe ignores missed writes, so a restart node by node can undo changes. ${together}`,
     );
   for (const { node, obstacles } of maintenance)
     if (obstacles[0]?.kind === 'layout')

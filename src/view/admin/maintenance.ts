@@ -26,8 +26,10 @@ export function stopText({ canStop, obstacles, waitMs }: StopDecision): string {
 export function maintenanceSentences(decisions: readonly StopDecision[]): string[] {
   return [...groupBy(decisions, stopText)].map(([text, group]) => {
     const names = group.map(({ node }) => node).join(', ');
-    const subject = group.length === decisions.length && group.length > 1 ? 'Each node' : names;
-    return `${subject} ${text}${group.length > 1 && group[0]?.canStop === true ? ', one at a time' : ''}.`;
+    const isAll = group.length === decisions.length && group.length > 1;
+    if (isAll && text.startsWith('cannot')) return `No node ${text.replace('cannot', 'can')}.`;
+    const clause = group.length > 1 ? text.replace(/^can be stopped [^:]*/, '$&, one at a time') : text;
+    return `${isAll ? 'Each node' : names} ${clause}.`;
   });
 }
 
