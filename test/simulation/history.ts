@@ -139,7 +139,7 @@ const STEPS_MAX = 400_000;
 /** Whether the operations of one key can be put into one order (Wing and Gong's search, remembering what led nowhere). */
 export function isLinearizable(all: readonly Operation[]): 'yes' | 'no' | 'unknown' {
   const operations = [...withoutIdle(all)]
-    .map((operation) => withEarliestStart(operation, all))
+    .map((operation) => spanningCommits(operation, all))
     .sort((a, b) => a.startMs - b.startMs || a.endMs - b.endMs);
   const isPure = operations.map(({ effect }) => effect.kind === 'read' || effect.kind === 'read-version');
   const done = new Array<boolean>(operations.length).fill(false);
@@ -200,13 +200,18 @@ export function isLinearizable(all: readonly Operation[]): 'yes' | 'no' | 'unkno
   return search({ versions: [], open: [], below: [] }) ? 'yes' : steps > STEPS_MAX ? 'unknown' : 'no';
 }
 
-/** A listing counts from the start of the changes that were in progress when it began. */
-function withEarliestStart(operation: Operation, all: readonly Operation[]): Operation {
+/** A listing may show either state while a change is in progress, so it spans the changes that it overlaps. */
+function spanningCommits(operation: Operation, all: readonly Operation[]): Operation {
   if (operation.isListing !== true) return operation;
-  const starts = all.flatMap(({ effect, startMs, endMs }) =>
-    !effect.kind.startsWith('read') && endMs !== Infinity && endMs > operation.startMs ? [startMs] : [],
+  const changes = all.filter(
+    ({ effect, startMs, endMs }) =>
+      !effect.kind.startsWith('read') && endMs !== Infinity && endMs > operation.startMs && startMs < operation.endMs,
   );
-  return { ...operation, startMs: Math.min(operation.startMs, ...starts) };
+  return {
+    ...operation,
+    startMs: Math.min(operation.startMs, ...changes.map(({ startMs }) => startMs)),
+    endMs: Math.max(operation.endMs, ...changes.map(({ endMs }) => endMs)),
+  };
 }
 
 /** Leaves out what nobody knows to have happened and nobody saw anything of. */

@@ -14,7 +14,7 @@ beforeAll(() => {
 });
 
 /** Seeds that once failed. */
-const FIXED = [33, 83, 93, 124, 149, 170];
+const FIXED = [33, 83, 93, 124, 149, 170, 554];
 const SEEDS = [
   ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => index + 1), ...FIXED]),
 ];
