@@ -115,3 +115,17 @@ it('repeats a requested full reload until the drives are back', async () => {
   await vi.advanceTimersByTimeAsync(5000);
   expect(state.cached).toEqual(drives.values);
 });
+
+it('reads a changed document soon after its drives are back', async () => {
+  const { sync } = await startProcess(new Drives());
+  const document = { isReadable: false, isLoaded: false };
+  sync.follow('other/', {
+    reload: () => Promise.resolve(void (document.isLoaded = document.isReadable)),
+    isBehind: () => !document.isLoaded,
+    reloadAll: () => Promise.resolve(),
+  });
+  await vi.advanceTimersByTimeAsync(4100);
+  document.isReadable = true;
+  await vi.advanceTimersByTimeAsync(300);
+  expect(document.isLoaded).toBe(true);
+});

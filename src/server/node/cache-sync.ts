@@ -16,6 +16,8 @@ import { PeriodicTask } from '../../jobs/index.js';
 import { ChangeLog, type ChangeLogOptions, type LoggedChange } from './change-log.js';
 
 const POLL_MS = CACHE_AGE_MAX_MS / 2;
+/** For the first 30 s after a changed document could not be read, because the change may be a revocation. */
+const RETRY = { pauseMs: 200, rounds: 150 };
 /** How long a request waits for an overdue check, so that a hung drive does not hold up requests to other sets. */
 const WAIT_MS = 2000;
 /** The interval of full reloads, for changes that are not logged: temporary credentials, and those by older releases. */
@@ -24,6 +26,8 @@ const RELOAD_MS = 5 * 60_000;
 export interface DocumentCache {
   /** Reloads these documents, named without the prefix, and any that it failed to read before. Never rejects. */
   reload(paths: readonly string[]): Promise<void>;
+  /** True while a changed document is still to be read. */
+  isBehind?(): boolean;
   /** Finds and loads all changes. Throws store errors. */
   reloadAll(): Promise<unknown>;
 }
@@ -51,6 +55,8 @@ export class CacheSync {
   readonly #unlogged = new Set<string>();
   #needsReload = false;
   #hasWarned = false;
+  /** Consecutive checks that left a cache behind. */
+  #incompleteChecks = 0;
 
   private constructor(private readonly options: CacheSyncOptions) {
     this.#readsLog = options.role === 'peer' || options.role === 'worker';
@@ -58,7 +64,9 @@ export class CacheSync {
     this.#checked = new Revalidated(() => this.#check(), options.clock, this.#readsLog ? CACHE_AGE_MAX_MS : Infinity);
     // Drive failures are logged where they are detected.
     const ignore = (): void => undefined;
-    this.#poll = new PeriodicTask(scheduleByTimers, POLL_MS, () => this.#round(), ignore);
+    const pollMs = (): number =>
+      this.#incompleteChecks > 0 && this.#incompleteChecks <= RETRY.rounds ? RETRY.pauseMs : POLL_MS;
+    this.#poll = new PeriodicTask(scheduleByTimers, pollMs, () => this.#round(), ignore);
     const reloadMs = (): number => (this.#needsReload ? POLL_MS : RELOAD_MS);
     this.#reload = new PeriodicTask(scheduleByTimers, reloadMs, () => this.#reloadAll(), ignore);
   }
@@ -137,6 +145,9 @@ export class CacheSync {
       ),
     );
     this.#position = changes.at(-1)?.id;
+    const isBehind = [...this.#caches.values()].some((cache) => cache.isBehind?.() === true);
+    this.#incompleteChecks = isBehind ? this.#incompleteChecks + 1 : 0;
+    if (this.#incompleteChecks === 1) this.#poll.wake();
   }
 
   /** Empty if the log is invalid. */

@@ -61,7 +61,11 @@ export function shareIdentities(options: Options): SharedIdentities {
     }
   };
   peers?.followIdentities(learnHere);
-  caches.follow(IDENTITIES, { reload: (paths) => identities.reload(paths), reloadAll: refresh });
+  caches.follow(IDENTITIES, {
+    reload: (paths) => identities.reload(paths),
+    isBehind: () => identities.unreadable('').length > 0,
+    reloadAll: refresh,
+  });
   return {
     changes: new Changes({
       identities,

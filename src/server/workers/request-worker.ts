@@ -183,7 +183,11 @@ export class RequestWorker implements WorkerCalls {
         void (await node.call('sites.deliver', newBucket).catch(() => undefined)),
     });
     const { identities } = this.#identities;
-    caches.follow(IDENTITIES, { reload: (paths) => identities.reload(paths), reloadAll: () => identities.refresh() });
+    caches.follow(IDENTITIES, {
+      reload: (paths) => identities.reload(paths),
+      isBehind: () => identities.unreadable('').length > 0,
+      reloadAll: () => identities.refresh(),
+    });
     caches.follow(SETTINGS_PATH, { reload: (paths) => served.reload(paths), reloadAll: () => served.refresh() });
     caches.start();
     await served.loadedSoon();
