@@ -1,16 +1,19 @@
+import { errorMessage } from '../src/base/index.js';
+import { isS3Error, isUnsupported } from '../src/client/index.js';
 import { argument, AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/view/index.js';
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
-  static override summary = 'Monitor a cluster in a live terminal dashboard.';
+  static override summary = 'Monitor a cluster and browse its objects in a live terminal dashboard.';
   static override description =
-    'Shows the state of pools, erasure sets, nodes and drives, along with traffic, healing, background jobs, recent ' +
-    'errors, slow requests and buckets by size. Works with mts and MinIO servers.\n' +
-    'Keys: arrow keys to move, Tab for the next panel, / to filter, h to heal the selection (after ' +
+    'Shows the health, capacity, traffic, busiest clients, background jobs and recent errors of an mts or MinIO ' +
+    'cluster. The browser shows buckets, folders and objects by size, and works with any S3 service.\n' +
+    'Keys: arrow keys to move, Tab for the next panel, o for the browser, / to filter, h to heal the selection (after ' +
     'confirmation), t for a live trace, ? for help, q to quit.\n' +
     `The dashboard requires a terminal; without one, use \`mts cluster status ALIAS --watch\`. ${EXIT_HELP}`;
-  static override args = { target: argument('ALIAS') };
+  static override args = { target: argument('ALIAS, or ALIAS/BUCKET[/PREFIX] to start in the browser') };
   static override examples = [
     { description: 'Open the dashboard.', command: '<%= config.bin %> dashboard local' },
+    { description: 'Find what takes the space in a bucket.', command: '<%= config.bin %> dashboard local/photos' },
     {
       description: 'Disable color; states are also shown as letters.',
       command: 'NO_COLOR=1 <%= config.bin %> dashboard local',
@@ -29,13 +32,31 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
       );
     }
     // Report an unreachable server before taking over the screen. Later outages are waited out.
-    await admin.info(this.signal).catch((error: unknown) => {
-      throw new Failure('Unable to get the cluster status.', error);
-    });
+    const { bucket, key } = this.server(text);
+    const prefix = key.replace(/[^/]$/, '$&/');
+    const { signal } = this;
+    const adminFailure = await admin.info(signal).then(
+      () => '',
+      async (error: unknown) => {
+        const failure = new Failure('Unable to get the cluster status.', error);
+        if (isS3Error(error) && error.status >= 500 && !isUnsupported(error)) throw failure;
+        // Other S3 services, and users without admin permissions, get the browser alone.
+        const listing =
+          bucket === ''
+            ? admin.s3.listBuckets(signal)
+            : admin.s3.listObjects(bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
+        await listing.catch((cause: unknown) => {
+          throw bucket === '' ? failure : new Failure(`Unable to list \`${text}\`.`, cause);
+        });
+        return isS3Error(error) ? 'it needs mts or MinIO, and the permission admin:ServerInfo.' : errorMessage(error);
+      },
+    );
     const { runDashboard } = await import('../src/tui/index.js');
     const end = await runDashboard({
       admin,
       alias,
+      path: bucket && `${bucket}/${prefix}`,
+      adminFailure,
       hasColour: this.terminal.hasColour,
       signal: this.signal,
       onInterrupt: (cleanup) => this.onInterrupt(cleanup),

@@ -16,6 +16,8 @@ export interface TraceHttp {
   readonly requestHeaders: Readonly<Record<string, string | readonly string[] | undefined>>;
   /** Address of the client. */
   readonly client: string;
+  /** The authenticated user, or the owner of the access key. */
+  readonly user?: string | undefined;
   readonly status: number;
   readonly responseHeaders: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly receivedBytes: number;

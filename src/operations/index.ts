@@ -31,6 +31,8 @@ export const loadTransfers = () => import('./transfer/index.js');
 export const loadMirror = () => import('./mirror/index.js');
 /** Modules that only one command needs. */
 export const loadDiskUsage = () => import('./objects/disk-usage.js');
+export const loadFolderSizes = () => import('./objects/folder-sizes.js');
+export type { Folder, FolderEntry, Tally } from './objects/folder-sizes.js';
 export type { Usage } from './objects/disk-usage.js';
 export const loadProbe = () => import('./session/probe.js');
 export const loadFind = () => import('./objects/find.js');

@@ -136,6 +136,7 @@ export class Exchange {
         protocol: `HTTP/${message.httpVersion}`,
         requestHeaders: { ...message.headers },
         client: clientOf(message).address,
+        user: this.requester?.user,
         status: this.status,
         responseHeaders: this.responseHeaders,
         receivedBytes,

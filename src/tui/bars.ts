@@ -1,17 +1,22 @@
-/** Sparklines and bars. */
-const LEVELS = '▁▂▃▄▅▆▇█';
+/** Graphs and bars. */
+import type { Tone } from './line.js';
 
-/** The last `width` values as heights, scaled to the largest; a space for a missing value. Values must be >= 0. */
-export function sparkline(values: readonly (number | undefined)[], width: number): string {
-  const shown = values.slice(-Math.max(0, width));
-  const top = Math.max(0, ...shown.map((value) => value ?? 0));
-  return shown
-    .map((value) =>
-      value === undefined ? ' ' : (LEVELS[top === 0 ? 0 : Math.ceil((value / top) * (LEVELS.length - 1))] ?? ' '),
-    )
-    .join('')
-    .padStart(width);
+const EIGHTHS = ' ▁▂▃▄▅▆▇█';
+
+/** The rows of a graph of the last `width` values (>= 0), scaled to the largest. Zero is a line, a missing value a gap. */
+export function graph(values: readonly (number | undefined)[], width: number, height: number): string[] {
+  const shown = values.slice(Math.max(0, values.length - width));
+  const top = Math.max(0, ...shown.map((value) => value ?? 0)) || 1;
+  const levels = shown.map((value) => (value === undefined ? 0 : 1 + Math.ceil((value / top) * (8 * height - 1))));
+  return Array.from({ length: height }, (_, row) =>
+    levels
+      .map((level) => EIGHTHS[Math.max(0, Math.min(8, level - 8 * (height - 1 - row)))])
+      .join('')
+      .padStart(width),
+  );
 }
+
+export const fillTone = (fraction: number): Tone => (fraction >= 0.9 ? 'bad' : fraction >= 0.75 ? 'warn' : 'good');
 
 /** A fraction as a bar: `█████░░░`. */
 export function bar(fraction: number, width: number): string {

@@ -1,5 +1,5 @@
 /** The frame as Ink components, and Ink's keys as names. They decide nothing: see `frame.ts` and `reducer.ts`. */
-import { Box, Text, useInput, type Key } from 'ink';
+import { Box, Transform, useInput, type Key } from 'ink';
 import { GAP } from './layout.js';
 import { paintLine } from './line.js';
 import type { Frame, Pane } from './frame.js';
@@ -29,10 +29,13 @@ export function Dashboard({ frame, hasColour, onKey }: DashboardProps) {
   );
 }
 
+/** Ink caches every text that it measures for good, so it gets a constant placeholder for each line. */
 function Panel({ pane, hasColour }: { readonly pane: Pane; readonly hasColour: boolean }) {
   return (
     <Box width={pane.width} height={pane.height} flexShrink={0}>
-      <Text wrap="truncate-end">{pane.lines.map((line) => paintLine(line, hasColour)).join('\n')}</Text>
+      <Transform transform={(_, row) => paintLine(pane.lines[row] ?? [], hasColour)}>
+        {pane.lines.map(() => '.').join('\n')}
+      </Transform>
     </Box>
   );
 }

@@ -4,21 +4,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import type { Admin } from '../client/index.js';
 import { loadCluster } from '../operations/index.js';
+import { Folders } from './folders.js';
 import { frameOf } from './frame.js';
 import { Heals } from './heals.js';
 import { followTrace } from './live-trace.js';
-import { reduce, type Action, type Effect } from './reducer.js';
+import { reduce, type Action } from './reducer.js';
 import { Screen } from './screen.js';
-import { initialState, type Size, type State } from './state.js';
+import { initialState, POLL_MS, type Effect, type Size, type State } from './state.js';
 
-/** As often as `cluster status --watch`. */
-const POLL_MS = 2000;
 /** The timeout for stopping heals on the server. */
 const STOP_HEALS_LIMIT_MS = 5000;
 
 export interface DashboardOptions {
   readonly admin: Admin;
   readonly alias: string;
+  /** `BUCKET/PREFIX/` to open in the browser; empty for none. */
+  readonly path: string;
+  /** Why the admin API is unavailable; empty if it is available. */
+  readonly adminFailure: string;
   readonly hasColour: boolean;
   /** Closes it. */
   readonly signal: AbortSignal;
@@ -45,9 +48,13 @@ export async function runDashboard(options: DashboardOptions): Promise<Dashboard
   // A terminal that is gone may fail before the signal comes.
   for (const stream of [process.stdin, process.stdout]) stream.on('error', hangup);
   try {
-    feed.listen();
+    const { path, adminFailure } = options;
+    if (path !== '' || adminFailure !== '') run.dispatch({ kind: 'browse', path });
     await run.open();
-    void keepPolling(feed, run);
+    if (adminFailure === '') {
+      feed.listen();
+      void keepPolling(feed, run);
+    }
     return await run.ended;
   } finally {
     run.close();
@@ -65,9 +72,10 @@ const ignore = (): void => undefined;
 
 async function keepPolling(feed: { poll: () => Promise<State['value']> }, run: DashboardRun): Promise<void> {
   while (!run.closed.aborted) {
+    const interval = sleep(POLL_MS, undefined, { signal: run.closed }).catch(ignore);
     const value = await feed.poll();
     run.dispatch({ kind: 'value', value, nowMs: Date.now() });
-    await sleep(POLL_MS, undefined, { signal: run.closed }).catch(() => undefined);
+    await interval;
   }
 }
 
@@ -75,6 +83,7 @@ class DashboardRun {
   readonly heals: Heals;
   readonly ended: Promise<DashboardEnd>;
   readonly #options: DashboardOptions;
+  readonly #folders: Folders;
   readonly #screen = new Screen(process.stdout);
   readonly #closed = new AbortController();
   #trace: AbortController | undefined;
@@ -85,7 +94,8 @@ class DashboardRun {
 
   constructor(options: DashboardOptions, value: State['value']) {
     this.#options = options;
-    this.#state = initialState(options.alias, sizeOf(process.stdout), value);
+    this.#state = { ...initialState(options.alias, sizeOf(process.stdout), value), adminFailure: options.adminFailure };
+    this.#folders = new Folders(options.admin.s3, (folder) => this.dispatch({ kind: 'folder', folder }));
     this.heals = new Heals(options.admin, (job) => this.dispatch({ kind: 'heal', job }));
     this.ended = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
@@ -145,6 +155,7 @@ class DashboardRun {
   close(): void {
     this.#closed.abort(new Error('closed'));
     this.#trace?.abort(new Error('closed'));
+    this.#folders.close();
     this.#screen.close();
     this.#unmount();
   }
@@ -155,6 +166,10 @@ class DashboardRun {
         return this.end(effect.isInterrupted ? 'interrupted' : 'quit');
       case 'heal':
         return void this.heals.run(effect.target);
+      case 'browse':
+        return void this.#folders.open(effect.path, this.#state.value.buckets, effect.isRecount);
+      case 'close-browser':
+        return this.#folders.close();
       case 'trace':
         this.#trace?.abort(new Error('closed'));
         this.#trace = effect.isOn ? new AbortController() : undefined;

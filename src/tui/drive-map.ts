@@ -3,11 +3,8 @@
  * navigation follows the displayed arrangement.
  */
 import { driveGroups, type DriveGroup, type DriveItem } from './lists.js';
-import { panelBoxOf } from './layout.js';
+import { CELL_COLUMNS, panelBoxOf } from './layout.js';
 import type { State } from './state.js';
-
-/** Columns of a drive in the map: ` 12 H100%`. */
-export const CELL_COLUMNS = 9;
 
 export type DriveLine =
   | { readonly kind: 'set'; readonly group: DriveGroup }

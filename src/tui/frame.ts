@@ -11,7 +11,10 @@ import { HEALTH_TONES } from './drive-marks.js';
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';
+import { browserPanel, entryDetail } from './panels/browser.js';
 import { bucketDetail, bucketsPanel } from './panels/buckets.js';
+import { capacityPanel } from './panels/capacity.js';
+import { clientsPanel } from './panels/clients.js';
 import { driveDetail, drivesPanel } from './panels/drives.js';
 import { healingPanel } from './panels/healing.js';
 import { jobsPanel } from './panels/jobs.js';
@@ -40,6 +43,8 @@ const CONTENTS: Readonly<Record<Panel, (state: State, box: PanelBox) => PanelCon
   drives: drivesPanel,
   nodes: nodesPanel,
   buckets: bucketsPanel,
+  capacity: capacityPanel,
+  clients: clientsPanel,
   traffic: trafficPanel,
   healing: healingPanel,
   jobs: jobsPanel,
@@ -72,6 +77,7 @@ function bodyOf(state: State): Pane[][] {
   const whole = { width: state.columns, height: bodyHeight(state) };
   if (state.view === 'help') return [[titled('help', whole, { title: 'Help', lines: helpLines(state.columns) }, true)]];
   if (state.view === 'trace') return [[titled('trace', whole, tracePanel(state, whole), true)]];
+  if (state.folder !== undefined) return [[titled('browser', whole, browserPanel(state, state.folder, whole), true)]];
   return layoutOf(state).map((column) =>
     column.map((box) => titled(box.panel, box, CONTENTS[box.panel](state, box), box.panel === state.panel)),
   );
@@ -93,6 +99,11 @@ function headerLines(state: State): Line[] {
   const { alias, columns, value } = state;
   const { cluster, failure, atMs } = value;
   const name = span(` mts ${alias} `, 'chosen');
+  if (state.adminFailure !== '')
+    return [
+      [name, span(' Buckets and objects')],
+      line(`No cluster status: ${shortFailure(state.adminFailure)}`, 'dim'),
+    ];
   const time = [span(clock(atMs), 'dim')];
   const lost = span(` SERVER LOST ${formatRoughDuration(state.nowMs - atMs)} ago `, 'bad');
   if (cluster === undefined)
@@ -100,6 +111,10 @@ function headerLines(state: State): Line[] {
       spread([name], time, columns),
       failure === '' ? line('Waiting for the server to respond.') : line(`${shortFailure(failure)}. Retrying.`, 'bad'),
     ];
+  const isScanned = value.buckets.every(({ bytes }) => bytes !== undefined);
+  // The capacity panel has the space of the drives.
+  const usage =
+    isScanned || cluster.objects ? usageSentence({ ...cluster, rawTotalBytes: 0 }) : 'Objects not scanned yet.';
   const tone = HEALTH_TONES[cluster.health];
   return [
     spread(
@@ -115,10 +130,7 @@ function headerLines(state: State): Line[] {
       columns,
     ),
     failure === ''
-      ? [
-          span(`${toleranceSentence(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone),
-          span(usageSentence(cluster), 'dim'),
-        ]
+      ? [span(`${toleranceSentence(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone), span(usage, 'dim')]
       : line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
   ];
 }
@@ -148,12 +160,12 @@ function footerLines(state: State): Line[] {
       [span('Filter: ', 'strong'), span(state.filters[typing]), span('_', 'chosen')],
       line('enter apply   esc clear filter', 'dim'),
     ];
-  const words =
-    state.view === 'trace'
-      ? 't back  / filter  arrows select  ? help  q quit'
-      : state.view === 'help'
-        ? 'any key: back  q quit'
-        : 'tab panel  arrows select  enter zoom  / filter  h heal  t trace  ? help  q quit';
+  const words = {
+    panels: 'tab panel  enter zoom  o objects  / filter  h heal  t trace  ? help  q quit',
+    browser: `enter open  left parent  s sort  r recount  / filter  ${state.adminFailure === '' ? 'o back  ' : ''}? help  q quit`,
+    trace: 't back  / filter  arrows select  ? help  q quit',
+    help: 'any key: back  q quit',
+  }[state.view];
   return [notice === '' ? line(detailOf(state)) : line(notice, 'warn'), line(words, 'dim')];
 }
 
@@ -163,6 +175,8 @@ function detailOf(state: State): string {
   switch (list) {
     case 'drives':
       return driveDetail(state);
+    case 'browser':
+      return entryDetail(state);
     case 'nodes':
       return nodeDetail(state);
     case 'buckets':

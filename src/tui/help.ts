@@ -8,8 +8,12 @@ const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['g G, ctrl-d ctrl-u', 'first row, last row, half a page down or up'],
   ['tab, shift-tab', 'next or previous panel'],
   ['enter', 'toggle full screen for this panel'],
-  ['/', 'filter rows by words (all must match); esc clears the filter'],
-  ['h', 'heal the selected set, drive (with its set) or bucket; prompts first'],
+  ['/', 'filter rows by words (all must match); esc clears it'],
+  ['h', 'heal the selected set, drive (with its set) or bucket'],
+  ['o', 'toggle the browser of buckets and objects'],
+  ['  enter, left', 'open a folder, return to its parent'],
+  ['  s, r', 'change the order, count again'],
+  ['  ? ≥ ~', 'size not counted, partly counted, from the last scan'],
   ['t', 'toggle the live trace of S3 requests'],
   ['?', 'toggle this help'],
   ['q, ctrl-c', 'quit'],
@@ -41,7 +45,6 @@ export function helpLines(width: number): Line[] {
   const perLine = Math.max(1, Math.floor(width / LETTER_COLUMNS));
   return [
     ...KEYS.map(([keys, meaning]): Line => [span(keys.padEnd(KEY_COLUMNS), 'accent'), span(meaning)]),
-    line(''),
     line('Drive states; the number is the space used, or the progress of a healing drive', 'strong'),
     ...Array.from({ length: Math.ceil(letters.length / perLine) }, (_, index) =>
       letters.slice(index * perLine, (index + 1) * perLine).flat(),

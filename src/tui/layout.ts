@@ -1,6 +1,6 @@
 /** The panel layout: two columns between a two-line header and a two-line footer. */
 import { driveGroups, type DriveGroup } from './lists.js';
-import { PANELS, type Panel, type State } from './state.js';
+import type { Panel, State } from './state.js';
 
 export const COLUMNS_MIN = 60;
 export const ROWS_MIN = 18;
@@ -9,6 +9,8 @@ const FOOTER_LINES = 2;
 /** Blank columns between the two. */
 export const GAP = 2;
 
+/** Columns of a drive in the map: ` 12 H100%`. */
+export const CELL_COLUMNS = 9;
 /** The columns of a drive's line in front of its path, if it also shows a usage bar, its capacity and its latency. */
 export const DRIVE_FACTS_COLUMNS = 53;
 /** Long paths widen the left panels only while the right ones keep this width. */
@@ -49,34 +51,51 @@ export function isTooSmall({ columns, rows }: Pick<State, 'columns' | 'rows'>): 
 
 /** More are shown when the panel is zoomed. */
 const JOBS_SHOWN = 4;
+/** With this many lines below the drives and nodes, their column takes more panels, and the graphs get the other. */
+const SPARE_LINES = 34;
+/** Drives become a map if their list would leave the other panels neither this many lines nor half of the column. */
+const BELOW_DRIVES_LINES = 18;
 
 export function layoutOf(state: State): Layout {
   const height = bodyHeight(state);
   if (state.isZoomed) return [[{ panel: state.panel, width: state.columns, height }]];
   const { cluster, buckets, jobs } = state.value;
-  const driveLines = allDrives(state).reduce((sum, { drives }) => sum + 1 + drives.length, 0);
   const healingDrives = (cluster?.sets ?? []).reduce((sum, { healing }) => sum + healing, 0);
   const wanted = Math.min(DRIVE_FACTS_COLUMNS + pathColumns(state), state.columns - GAP - RIGHT_COLUMNS_MIN);
   const left = Math.max(Math.floor((state.columns - GAP) / 2), wanted);
   const right = state.columns - GAP - left;
+  const linesWith = (perLine: number): number =>
+    allDrives(state).reduce((sum, { drives }) => sum + 1 + Math.ceil(drives.length / perLine), 0);
+  const drivesMax = Math.max(Math.floor(height / 2), height - BELOW_DRIVES_LINES);
+  const driveLines = linesWith(linesWith(1) < drivesMax ? 1 : Math.max(1, Math.floor(left / CELL_COLUMNS)));
+  const nodes = cluster?.nodes.length ?? 1;
+  const heals = healingDrives + state.heals.length;
+  const fifth = Math.floor(height / 5);
+  const activity: PaneRequest[] = [
+    { panel: 'healing', least: heals > 0 ? 4 : 3, wanted: 3 + heals },
+    ...(jobs === undefined
+      ? []
+      : [{ panel: 'jobs', least: 2, wanted: 1 + Math.min(jobs.length, JOBS_SHOWN) } as const]),
+    { panel: 'requests', least: 2, wanted: fifth },
+  ];
+  const isActivityLeft = height - driveLines - nodes >= SPARE_LINES;
   return [
     share(height, left, [
-      { panel: 'drives', least: 7, wanted: 1 + driveLines },
-      { panel: 'nodes', least: 3, wanted: 1 + (cluster?.nodes.length ?? 1) },
-      { panel: 'buckets', least: 3, wanted: 1 + Math.max(4, buckets.length) },
+      { panel: 'drives', least: Math.min(drivesMax, 1 + Math.max(1, driveLines)), wanted: 1 + driveLines },
+      { panel: 'nodes', least: 2, wanted: 1 + nodes },
+      { panel: 'buckets', least: 2, wanted: 1 + buckets.length },
+      { panel: 'capacity', least: 3, wanted: fifth - 1 },
+      ...(isActivityLeft ? activity : []),
     ]),
     share(height, right, [
       { panel: 'traffic', least: 4, wanted: 7 },
-      { panel: 'healing', least: 4, wanted: 4 + healingDrives + state.heals.length },
-      ...(jobs === undefined
-        ? []
-        : [{ panel: 'jobs', least: 2, wanted: 1 + Math.min(jobs.length, JOBS_SHOWN) } as const]),
-      { panel: 'requests', least: 4, wanted: Infinity },
+      { panel: 'clients', least: 2, wanted: fifth },
+      ...(isActivityLeft ? [] : activity),
     ]),
   ];
 }
 
-/** Distributes spare lines round-robin to the panels that want more, and gives the rest to the last one. */
+/** Distributes spare lines round-robin to the panels that want more, and gives the rest to the graphs. */
 function share(height: number, width: number, requests: readonly PaneRequest[]): PanelBox[] {
   const heights = requests.map(({ least }) => least);
   let left = height - heights.reduce((sum, lines) => sum + lines, 0);
@@ -86,8 +105,8 @@ function share(height: number, width: number, requests: readonly PaneRequest[]):
     for (const index of wanting.slice(0, left)) heights[index] = (heights[index] ?? 0) + 1;
     left -= Math.min(left, wanting.length);
   }
-  const last = heights.length - 1;
-  heights[last] = (heights[last] ?? 0) + left;
+  const graphs = requests.findIndex(({ panel }) => panel === 'capacity' || panel === 'traffic');
+  heights[graphs] = (heights[graphs] ?? 0) + left;
   return requests.map(({ panel }, index) => ({ panel, width, height: heights[index] ?? 0 }));
 }
 
@@ -99,8 +118,11 @@ export function panelBoxOf(panel: Panel, state: State): PanelBox {
   );
 }
 
-export function nextPanel({ panel, value }: State, step: 1 | -1): Panel {
-  const shown = PANELS.filter((name) => name !== 'jobs' || value.jobs !== undefined);
+export function nextPanel(state: State, step: 1 | -1): Panel {
+  const { panel } = state;
+  const shown = layoutOf({ ...state, isZoomed: false })
+    .flat()
+    .map((box) => box.panel);
   return shown[(shown.indexOf(panel) + step + shown.length) % shown.length] ?? panel;
 }
 

@@ -24,9 +24,11 @@ export function line(text: string, tone: Tone = 'plain'): Line {
   return [span(text, tone)];
 }
 
+export const GRAPHEMES = new Intl.Segmenter('en', { granularity: 'grapheme' });
+
 /** Columns that a text takes. */
 export function widthOf(text: string): number {
-  return /^[\x20-\x7e]*$/.test(text) ? text.length : stringWidth(text);
+  return /^[\x20-\x7e\u2500-\u259f]*$/.test(text) ? text.length : stringWidth(text);
 }
 
 export function lineWidth(spans: Line): number {
@@ -66,7 +68,7 @@ export function wrapText(text: string, width: number): string[] {
 /** As much of a text as fits. */
 function cutText(text: string, width: number): string {
   let [cut, left] = ['', width];
-  for (const character of text) {
+  for (const { segment: character } of GRAPHEMES.segment(text)) {
     left -= widthOf(character);
     if (left < 0) break;
     cut += character;

@@ -1,5 +1,5 @@
 /** The dashboard's lists: their filtered items and selection. */
-import type { BucketSize, DriveView, NodeView, SeenRequest, SetView } from '../operations/index.js';
+import type { BucketSize, DriveView, FolderEntry, NodeView, SeenRequest, SetView } from '../operations/index.js';
 import type { ListName, State } from './state.js';
 
 export interface DriveGroup {
@@ -58,6 +58,16 @@ export function bucketItems({ value, filters }: Pick<State, 'value' | 'filters'>
   return value.buckets.filter(({ name }) => matches(name, filters.buckets));
 }
 
+export function folderItems({ folder, filters }: State): readonly FolderEntry[] {
+  if (folder === undefined || filters.browser === '') return folder?.entries ?? [];
+  return folder.entries.filter(({ path }) => matches(path.slice(folder.path.length), filters.browser));
+}
+
+export function chosenEntry(state: State): FolderEntry | undefined {
+  const items = folderItems(state);
+  return items.find(({ path }) => path === state.chosen.browser) ?? items[0];
+}
+
 export interface RequestItem {
   readonly id: string;
   readonly request: SeenRequest;
@@ -97,6 +107,8 @@ export function idsOf(list: ListName, state: State): string[] {
       return bucketItems(state).map(({ name }) => name);
     case 'requests':
       return requestItems(state).map(({ id }) => id);
+    case 'browser':
+      return folderItems(state).map(({ path }) => path);
     case 'trace':
       return traceItems(state).map(({ id }) => id);
   }

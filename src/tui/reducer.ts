@@ -1,31 +1,23 @@
 /** A pure function from the state and a key press or update to the next state and its effects. */
-import type { DashboardValue, SeenRequest } from '../operations/index.js';
+import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
+import { onBrowserKey, openBrowser, openFolder, withFolder } from './browser.js';
 import { driveIdLines } from './drive-map.js';
 import { healTarget } from './heal-target.js';
 import { bodyHeight, nextPanel, panelBoxOf } from './layout.js';
 import { chosenId, idsOf } from './lists.js';
-import { listOf, type HealJob, type HealTarget, type ListName, type State } from './state.js';
+import { listOf, type Effect, type HealJob, type ListName, type State, type Step } from './state.js';
 
 export type Action =
   | { readonly kind: 'key'; readonly key: string }
   | { readonly kind: 'size'; readonly columns: number; readonly rows: number }
   | { readonly kind: 'value'; readonly value: DashboardValue; readonly nowMs: number }
+  | { readonly kind: 'browse'; readonly path: string }
+  | { readonly kind: 'folder'; readonly folder: Folder }
   /** Newest first. */
   | { readonly kind: 'trace'; readonly lines: readonly SeenRequest[] }
   | { readonly kind: 'trace-failed'; readonly failure: string }
   /** A heal that was started here, as it is now. */
   | { readonly kind: 'heal'; readonly job: HealJob };
-
-/** A side effect that the reducer requests. */
-export type Effect =
-  | { readonly kind: 'quit'; readonly isInterrupted: boolean }
-  | { readonly kind: 'heal'; readonly target: HealTarget }
-  | { readonly kind: 'trace'; readonly isOn: boolean };
-
-export interface Step {
-  readonly state: State;
-  readonly effects: readonly Effect[];
-}
 
 const TRACE_MAX = 1000;
 /** Heals that ended are shown until there are this many newer ones. */
@@ -39,6 +31,10 @@ export function reduce(state: State, action: Action): Step {
       return still({ ...state, columns: action.columns, rows: action.rows });
     case 'value':
       return still({ ...state, value: action.value, nowMs: action.nowMs });
+    case 'browse':
+      return openFolder(state, action.path);
+    case 'folder':
+      return still(withFolder(state, action.folder));
     case 'trace':
       return still({ ...state, trace: [...action.lines, ...state.trace].slice(0, TRACE_MAX), traceFailure: '' });
     case 'trace-failed':
@@ -66,8 +62,13 @@ function onKey(state: State, key: string): Step {
   if (key === 'ctrl-c') return { state, effects: [{ kind: 'quit', isInterrupted: true }] };
   if (state.question !== undefined) return onAnswer(state, key);
   if (state.typing !== undefined) return still(onTyping(state, state.typing, key));
-  if (state.view === 'help') return key === 'q' ? askToQuit(state) : still({ ...state, view: 'panels' });
+  if (state.view === 'help')
+    return key === 'q' ? askToQuit(state) : still({ ...state, view: state.folder ? 'browser' : 'panels' });
+  const ofBrowser = state.folder && onBrowserKey(state, state.folder, key);
+  if (ofBrowser !== undefined) return ofBrowser;
   switch (key) {
+    case 'o':
+      return state.view === 'trace' ? still(state) : openBrowser(state);
     case 'q':
       return askToQuit(state);
     case '?':
@@ -181,7 +182,7 @@ function onMove(state: State, key: string): State {
   if (list === undefined || move === undefined) return state;
   const chosen = chosenId(list, state);
   if (chosen === undefined) return state;
-  const height = list === 'trace' ? bodyHeight(state) : panelBoxOf(list, state).height;
+  const height = list === 'trace' || list === 'browser' ? bodyHeight(state) : panelBoxOf(list, state).height;
   const { lines = 0, cells = 0 } = move(Math.max(1, Math.floor(height / 2)));
   const byLine = list === 'drives' ? driveIdLines(state) : idsOf(list, state).map((id) => [id]);
   const next = cells === 0 ? movedByLines(byLine, chosen, lines) : movedByCells(byLine.flat(), chosen, cells);

@@ -2,7 +2,7 @@
  * Draws frames on the terminal's alternate screen, writing only the cells that changed since the last frame. The
  * terminal is restored on every exit path that lets code run.
  */
-import { widthOf } from './line.js';
+import { GRAPHEMES, widthOf } from './line.js';
 
 export interface TerminalStream {
   readonly columns: number;
@@ -96,7 +96,6 @@ function drawn(cells: readonly Cell[]): string {
 }
 
 const PIECES = /\u001b\[([\d;]*)m|([^\u001b]+)/g;
-const characters = new Intl.Segmenter('en', { granularity: 'grapheme' });
 
 function cellsOf(line: string): Cell[] {
   const cells: Cell[] = [];
@@ -105,11 +104,12 @@ function cellsOf(line: string): Cell[] {
     if (codes !== undefined) style.apply(codes);
     const { current } = style;
 
-    for (const character of /^[\u0000-\u2bff]*$/.test(text)
+    for (const character of /^[\u0000-\u02ff\u2500-\u259f]*$/.test(text)
       ? text
-      : Array.from(characters.segment(text), ({ segment }) => segment)) {
-      cells.push({ text: character, style: current });
-      if (widthOf(character) === 2) cells.push({ text: '', style: current });
+      : Array.from(GRAPHEMES.segment(text), ({ segment }) => segment)) {
+      const width = widthOf(character);
+      if (width > 0) cells.push({ text: character, style: current });
+      if (width === 2) cells.push({ text: '', style: current });
     }
   }
   return cells;

@@ -1,11 +1,16 @@
 /** The dashboard's data and UI state, as one value. */
-import type { DashboardValue, SeenRequest } from '../operations/index.js';
+import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
 
-export const PANELS = ['drives', 'nodes', 'buckets', 'traffic', 'healing', 'jobs', 'requests'] as const;
-export type Panel = (typeof PANELS)[number];
+/** As often as `cluster status --watch`. */
+export const POLL_MS = 2000;
 
-/** Panels that are lists, and the list that takes the whole screen. */
-export type ListName = 'drives' | 'nodes' | 'buckets' | 'requests' | 'trace';
+export type Panel =
+  'drives' | 'nodes' | 'buckets' | 'capacity' | 'traffic' | 'clients' | 'healing' | 'jobs' | 'requests';
+
+export type Order = 'size' | 'objects' | 'name';
+
+/** Panels that are lists, and the lists that take the whole screen. */
+export type ListName = 'drives' | 'nodes' | 'buckets' | 'requests' | 'trace' | 'browser';
 
 export interface HealTarget {
   /** For display: `bucket photos`, `pool 1 set 2`. */
@@ -39,7 +44,12 @@ export interface State {
   readonly rows: number;
   readonly value: DashboardValue;
   readonly nowMs: number;
-  readonly view: 'panels' | 'help' | 'trace';
+  readonly view: 'panels' | 'help' | 'trace' | 'browser';
+  /** The folder in the browser, sorted by `order`; undefined while the browser is closed. */
+  readonly folder: Folder | undefined;
+  readonly order: Order;
+  /** Why the admin API is unavailable, which leaves only the browser; empty if it is available. */
+  readonly adminFailure: string;
   readonly panel: Panel;
   /** The panel has the whole screen. */
   readonly isZoomed: boolean;
@@ -59,16 +69,32 @@ export interface State {
   readonly notice: string;
 }
 
+/** A side effect that the reducer requests. */
+export type Effect =
+  | { readonly kind: 'quit'; readonly isInterrupted: boolean }
+  | { readonly kind: 'heal'; readonly target: HealTarget }
+  | { readonly kind: 'browse'; readonly path: string; readonly isRecount: boolean }
+  | { readonly kind: 'close-browser' }
+  | { readonly kind: 'trace'; readonly isOn: boolean };
+
+export interface Step {
+  readonly state: State;
+  readonly effects: readonly Effect[];
+}
+
 export type Size = Pick<State, 'columns' | 'rows'>;
 
 export function initialState(alias: string, size: Size, value: DashboardValue): State {
-  const none = { drives: '', nodes: '', buckets: '', requests: '', trace: '' };
+  const none = { drives: '', nodes: '', buckets: '', requests: '', trace: '', browser: '' };
   return {
     alias,
     ...size,
     value,
     nowMs: value.atMs,
     view: 'panels',
+    folder: undefined,
+    order: 'size',
+    adminFailure: '',
     panel: 'drives',
     isZoomed: false,
     chosen: none,
@@ -84,6 +110,6 @@ export function initialState(alias: string, size: Size, value: DashboardValue): 
 
 /** The list that has the keyboard focus; undefined for panels that are not lists. */
 export function listOf({ view, panel }: State): ListName | undefined {
-  if (view === 'trace') return 'trace';
-  return panel === 'traffic' || panel === 'healing' || panel === 'jobs' ? undefined : panel;
+  if (view === 'trace' || view === 'browser') return view;
+  return panel === 'drives' || panel === 'nodes' || panel === 'buckets' || panel === 'requests' ? panel : undefined;
 }

@@ -10,7 +10,16 @@ import { ACCESS_KEY, MTS, SECRET_KEY } from './server-process.js';
 import { Terminal } from './terminal.js';
 
 const OBJECTS = 200;
-const PANELS = [/Drives \(6\)/, /Nodes \(3\)/, /Buckets \(/, /Traffic/, /Healing/, /Errors and slow requests/];
+const PANELS = [
+  /Drives \(6\)/,
+  /Nodes \(3\)/,
+  /Buckets \(/,
+  /Capacity/,
+  /Busiest clients/,
+  /Traffic/,
+  /Healing/,
+  /Errors and slow requests/,
+];
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -69,7 +78,7 @@ describe('the dashboard', () => {
     const healthy = await both([/6 drives online, 0 drives offline, EC:3, healthy/, ...PANELS]);
     expect(healthy.map((screen) => screen.split('\n')[0]?.length)).toEqual([80, 200]);
     expect(small.painted).toMatch(/\u001b\[[\d;]*32mO/);
-    await both(/requests +[\d.]+\/s.*▁/);
+    await both(/requests +[\d.]+\/s[^]*▁/);
 
     await cluster.node(2).kill();
     await both([

@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { bar, sparkline } from '../../src/tui/bars.js';
+import { bar, graph } from '../../src/tui/bars.js';
 
-describe('a sparkline', () => {
+const sparkline = (values: (number | undefined)[], width: number): string => graph(values, width, 1).join();
+
+describe('a graph', () => {
+  it('spans several rows', () => {
+    expect(graph([0, 7, undefined, 11, 15], 5, 2)).toEqual(['   ▄█', '▁█ ██']);
+  });
+
   it('has the newest value at the right and the largest at the top', () => {
     expect(sparkline([0, 1, 2, 4, 8], 8)).toBe('   ▁▂▃▅█');
     expect(sparkline([9, 9, 1, 2], 2)).toBe('▅█');

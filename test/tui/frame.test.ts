@@ -31,7 +31,16 @@ describe('the screen of a cluster', () => {
     expect(lines).toHaveLength(rows);
     for (const line of lines) expect(lineWidth(line)).toBe(columns);
     const text = lines.map(plainText).join('\n');
-    for (const title of ['Drives (6)', 'Nodes (3)', 'Buckets (2)', 'Traffic', 'Healing', 'Errors and slow requests'])
+    for (const title of [
+      'Drives (6)',
+      'Nodes (3)',
+      'Buckets (2)',
+      'Capacity',
+      'Busiest clients',
+      'Traffic',
+      'Healing',
+      'Errors and slow requests',
+    ])
       expect(text).toContain(title);
   });
 
@@ -91,11 +100,62 @@ describe('the screen of a cluster', () => {
   });
 
   it('shows traffic as curves, with gaps where there were no requests', () => {
-    const text = textOf();
+    const text = textOf({ value: { jobs: [] } });
     expect(text).toMatch(/Traffic \(3 in flight\)/);
-    expect(text).toMatch(/requests +40\/s +▃▅█/);
-    expect(text).toMatch(/bytes in +40KiB\/s +▃▅█/);
+    expect(text).toMatch(/requests +40\/s +▃+▅+█/);
+    expect(text).toMatch(/bytes in +40KiB\/s +▃+▅+█/);
     expect(text).toMatch(/p99 +- /);
+  });
+
+  it('shows growth, clients and the end of a job at 80x24', () => {
+    const sample = { atMs: NOW_MS, usedBytes: 1024 ** 3, freeBytes: 3 * 1024 ** 3 };
+    const none = { objects: 0, bytes: 0 };
+    const text = textOf({
+      drives: { 1: healing },
+      value: {
+        capacity: { ...sample, history: [sample], bytesPerSecond: 1024 ** 3 / 3600 },
+        clients: [
+          { user: 'ada', address: '10.0.0.7', requestsPerSecond: 12, bytesPerSecond: 2048, operation: 's3.GetObject' },
+        ],
+        jobs: [
+          {
+            id: 'a',
+            kind: 'decommission',
+            description: '',
+            state: 'running',
+            percent: 40,
+            etaSeconds: 12_000,
+            done: none,
+            failed: none,
+            total: none,
+            rate: none,
+            canCancel: true,
+            canResume: false,
+          },
+        ],
+      },
+    });
+    for (const part of [
+      '25% of 4.0GiB',
+      '+1.0GiB/h, full in 3 hours',
+      /ada 10.0.0.7 +12\/s +2.0KiB/,
+      '3h 20m left',
+      '3m 0s left',
+    ])
+      expect(text).toMatch(part);
+  });
+
+  it('shows nothing that is unknown as zero', () => {
+    const unknown = {
+      cluster: undefined,
+      traffic: undefined,
+      healing: undefined,
+      scanner: undefined,
+      countedMs: undefined,
+      traceFailure: 'Access Denied.',
+    };
+    for (const buckets of [[], [{ name: 'new', bytes: undefined, objects: undefined }]])
+      expect(textOf({ value: { ...unknown, buckets } })).not.toMatch(/(?<![\d:])0(?![\d:])|None/);
   });
 
   it('lists buckets by size and when they were counted', () => {

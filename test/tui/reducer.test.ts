@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { frameOf } from '../../src/tui/frame.js';
 import { plainText } from '../../src/tui/line.js';
 import { chosenId } from '../../src/tui/lists.js';
-import { reduce, type Effect } from '../../src/tui/reducer.js';
-import type { HealJob, State } from '../../src/tui/state.js';
+import { reduce } from '../../src/tui/reducer.js';
+import type { Effect, HealJob, State } from '../../src/tui/state.js';
 import { dashboard, NOW_MS, request, type Given } from './states.js';
 
 /** A dashboard after some keys, and what they caused. */

@@ -95,6 +95,7 @@ function wireTrace(event: TraceEvent, node: string): object {
     dur: nanoseconds(event.durationMs),
     ...(event.bytes !== undefined && { bytes: event.bytes }),
     ...(event.error !== undefined && { error: sanitize(event.error) }),
+    ...(http?.user !== undefined && { mts: { user: sanitize(http.user) } }),
     ...(http !== undefined && {
       http: {
         request: {

@@ -111,6 +111,16 @@ export class Admin {
     return this.#json('GET', 'datausageinfo', { signal });
   }
 
+  /** The buckets that the user may use. Unlike ListBuckets, this does not count as S3 traffic. */
+  async bucketNames(signal?: AbortSignal): Promise<string[]> {
+    const account: { readonly Buckets?: readonly { readonly name: string }[] | null } = await this.#json(
+      'GET',
+      'accountinfo',
+      { signal },
+    );
+    return (account.Buckets ?? []).map(({ name }) => name);
+  }
+
   backgroundHeal(signal?: AbortSignal): Promise<BackgroundHeal> {
     return this.#json('POST', 'background-heal/status', { signal });
   }

@@ -370,6 +370,8 @@ export interface TraceLine {
   readonly bytes?: number;
   readonly error?: string;
   readonly msg?: string;
+  /** Of an authenticated request. */
+  readonly mts?: { readonly user: string };
   readonly http?: {
     readonly request: {
       readonly time: string;

@@ -3,7 +3,7 @@
  * and bucket sizes. A failed poll keeps the previous data and records the reason.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sum } from '../../base/index.js';
+import { errorMessage, sum } from '../../base/index.js';
 import {
   DOCTOR_USER_AGENT,
   loadAdmin,
@@ -15,6 +15,8 @@ import {
   type WireScanner,
   type WireScannerMetrics,
 } from '../../client/index.js';
+import { CapacityMeter, type Capacity } from './capacity.js';
+import { SAMPLE_MS, sampleClients, type ClientLoad } from './client-load.js';
 import { clusterState } from './cluster-state.js';
 import type { ClusterState } from './cluster-views.js';
 import { detailSignal } from './detail-signal.js';
@@ -34,8 +36,9 @@ export interface SeenRequest {
 
 export interface BucketSize {
   readonly name: string;
-  readonly bytes: number;
-  readonly objects: number;
+  /** Both are undefined until the scanner has counted the bucket. */
+  readonly bytes: number | undefined;
+  readonly objects: number | undefined;
 }
 
 export interface DashboardValue {
@@ -45,16 +48,23 @@ export interface DashboardValue {
   readonly failure: string;
   /** Undefined before the first response. */
   readonly cluster: ClusterState | undefined;
-  /** Undefined before the second response. */
+  readonly capacity?: Capacity | undefined;
+  /** Busiest first; undefined without a current sample. */
+  readonly clients?: readonly ClientLoad[] | undefined;
+  /** Why requests cannot be traced. */
+  readonly traceFailure?: string | undefined;
+  /** Undefined before the second response, and while the metrics are unavailable. */
   readonly traffic: TrafficRates | undefined;
   /** Newest last; one for each poll. */
-  readonly trafficHistory: readonly TrafficRates[];
-  readonly healing: {
-    readonly itemsHealed: number;
-    readonly bytesHealed: number;
-    readonly itemsFailed: number;
-    readonly queued: number;
-  };
+  readonly trafficHistory: readonly (TrafficRates | undefined)[];
+  readonly healing:
+    | {
+        readonly itemsHealed: number;
+        readonly bytesHealed: number;
+        readonly itemsFailed: number;
+        readonly queued: number;
+      }
+    | undefined;
   readonly scanner: WireScanner | undefined;
   /** Running ones first; undefined until the server has reported them. */
   readonly jobs?: readonly JobSummary[] | undefined;
@@ -73,7 +83,7 @@ export interface FeedOptions {
   readonly now?: () => number;
 }
 
-const HISTORY_MAX = 240;
+const HISTORY_MAX = 600;
 const SEEN_MAX = 50;
 /** The scanner updates usage at most once a minute. */
 const USAGE_EVERY_MS = 15_000;
@@ -88,6 +98,7 @@ export class DashboardFeed {
   readonly #closed = new AbortController();
   #value: DashboardValue;
   readonly #meter = new TrafficMeter();
+  readonly #capacity = new CapacityMeter();
   #jobs: JobsClient | undefined;
   #usageAtMs = -Infinity;
   #polling: Promise<DashboardValue> | undefined;
@@ -102,7 +113,7 @@ export class DashboardFeed {
       cluster: undefined,
       traffic: undefined,
       trafficHistory: [],
-      healing: { itemsHealed: 0, bytesHealed: 0, itemsFailed: 0, queued: 0 },
+      healing: undefined,
       scanner: undefined,
       errors: [],
       slow: [],
@@ -115,8 +126,9 @@ export class DashboardFeed {
     return this.#value;
   }
 
-  /** Starts tracing errors and slow requests, reconnecting whenever the stream ends. */
+  /** Starts tracing clients, errors and slow requests, reconnecting whenever the stream ends. */
   listen(): void {
+    void this.#followClients();
     void this.#follow('errors', { onlyErrors: true });
     void this.#follow('slow', { thresholdMs: this.#slowMs });
   }
@@ -139,19 +151,24 @@ export class DashboardFeed {
     try {
       const requested = this.#admin.info(signal);
       const details = detailSignal(requested, signal);
-      const [info, storage, background, metrics, usage, jobs] = await Promise.all([
+      const isUsageDue = startedMs - this.#usageAtMs >= USAGE_EVERY_MS;
+      const [info, storage, background, metrics, usage, names, jobs] = await Promise.all([
         requested,
         this.#admin.storageInfo(details).catch(() => undefined),
         // Servers with a single drive have nothing to heal from.
         this.#admin.backgroundHeal(details).catch(() => undefined),
         this.#admin.metrics('cluster', details).catch(() => undefined),
-        startedMs - this.#usageAtMs >= USAGE_EVERY_MS
-          ? this.#admin.dataUsage(details).catch(() => undefined)
-          : undefined,
+        isUsageDue ? this.#admin.dataUsage(details).catch(() => undefined) : undefined,
+        isUsageDue ? this.#admin.bucketNames(details).catch(() => undefined) : undefined,
         this.#listJobs(startedMs, details).catch(() => undefined),
       ]);
-      if (usage !== undefined) this.#usageAtMs = startedMs;
+      const hasBuckets = usage !== undefined || names !== undefined;
+      if (hasBuckets) this.#usageAtMs = startedMs;
       const atMs = this.#now();
+      const cluster = clusterState({ info, storage, background, nowMs: atMs });
+      // A scan cycle has ended or the buckets have changed, so the next poll reads them.
+      const { objects, buckets } = this.#value.cluster ?? cluster;
+      if (objects !== cluster.objects || buckets !== cluster.buckets) this.#usageAtMs = -Infinity;
       const servers = info.servers ?? [];
       const mrf = Object.values(background?.mrf ?? {});
       const backgrounds = servers.flatMap(({ mts }) => mts?.background ?? []);
@@ -161,16 +178,20 @@ export class DashboardFeed {
       this.#value = {
         ...this.#value,
         ...this.#traffic(metrics, atMs, isOfMts ? 0 : MINIO_COUNTS_EVERY_MS),
-        ...(usage !== undefined && bucketsOf(usage)),
+        ...(hasBuckets && bucketsOf(usage, names)),
         atMs,
         failure: '',
-        cluster: clusterState({ info, storage, background, nowMs: atMs }),
-        healing: {
-          itemsHealed: sum(mrf.map(({ items_healed = 0 }) => items_healed)),
-          bytesHealed: sum(mrf.map(({ bytes_healed = 0 }) => bytes_healed)),
-          itemsFailed: sum(backgrounds.map(({ itemsFailed }) => itemsFailed)),
-          queued: sum(backgrounds.map(({ queued }) => queued)),
-        },
+        cluster,
+        capacity: this.#capacity.add(cluster, servers, atMs),
+        healing:
+          background === undefined || (mrf.length === 0 && !isOfMts)
+            ? undefined
+            : {
+                itemsHealed: sum(mrf.map(({ items_healed = 0 }) => items_healed)),
+                bytesHealed: sum(mrf.map(({ bytes_healed = 0 }) => bytes_healed)),
+                itemsFailed: sum(backgrounds.map(({ itemsFailed }) => itemsFailed)),
+                queued: sum(backgrounds.map(({ queued }) => queued)),
+              },
         ...(isOfMts && { scanner: clusterScanner(servers.flatMap(({ mts }) => mts?.scanner ?? [])) }),
         ...(jobs !== undefined && { jobs }),
         ...(foreignScanner !== undefined && { scanner: scannerOf(foreignScanner) }),
@@ -178,6 +199,7 @@ export class DashboardFeed {
     } catch (error) {
       this.#value = {
         ...this.#value,
+        ...this.#traffic(undefined, startedMs, 0),
         failure:
           signal.aborted && !this.#closed.signal.aborted
             ? 'the server is not responding'
@@ -198,9 +220,20 @@ export class DashboardFeed {
 
   #traffic(metrics: string | undefined, atMs: number, countsEveryMs: number): Partial<DashboardValue> {
     const traffic = metrics === undefined ? undefined : this.#meter.add(metrics, atMs, countsEveryMs);
-    return traffic === undefined
-      ? {}
-      : { traffic, trafficHistory: [...this.#value.trafficHistory, traffic].slice(-HISTORY_MAX) };
+    return { traffic, trafficHistory: [...this.#value.trafficHistory, traffic].slice(-HISTORY_MAX) };
+  }
+
+  async #followClients(): Promise<void> {
+    const { signal } = this.#closed;
+    while (!signal.aborted) {
+      const interval = sleep(SAMPLE_MS, undefined, { signal, ref: false }).catch(() => undefined);
+      const sample = await sampleClients(this.#admin, signal, this.#now).then(
+        (clients) => ({ clients, traceFailure: undefined }),
+        (error: unknown) => ({ clients: undefined, traceFailure: errorMessage(error) }),
+      );
+      this.#value = { ...this.#value, ...sample };
+      await interval;
+    }
   }
 
   async #follow(
@@ -244,14 +277,24 @@ export function seenRequest({ time, funcname, path, dur, nodename, http, error }
   };
 }
 
-function bucketsOf(usage: DataUsageInfo): Pick<DashboardValue, 'buckets' | 'countedMs'> {
-  const buckets = Object.entries(usage.bucketsUsageInfo ?? {}).map(([name, { size = 0, objectsCount = 0 }]) => ({
+function bucketsOf(
+  usage: DataUsageInfo | undefined,
+  names: readonly string[] = [],
+): Pick<DashboardValue, 'buckets' | 'countedMs'> {
+  const scanned = usage?.bucketsUsageInfo ?? {};
+  const others = names
+    .filter((name) => !Object.hasOwn(scanned, name))
+    .map((name) => ({ name, bytes: undefined, objects: undefined }));
+  const buckets = Object.entries(scanned).map(([name, { size = 0, objectsCount = 0 }]) => ({
     name,
     bytes: size,
     objects: objectsCount,
   }));
-  const countedMs = Date.parse(usage.lastUpdate ?? '');
-  return { buckets: buckets.sort((a, b) => b.bytes - a.bytes), countedMs: countedMs > 0 ? countedMs : undefined };
+  const countedMs = Date.parse(usage?.lastUpdate ?? '');
+  return {
+    buckets: [...buckets.sort((a, b) => b.bytes - a.bytes), ...others],
+    countedMs: countedMs > 0 ? countedMs : undefined,
+  };
 }
 
 /** The leader's cycle, with the work of all nodes that take part in it. */

@@ -1,4 +1,5 @@
 /** What the admin commands and the dashboard compute from admin API responses. */
+export type { Capacity } from './capacity.js';
 export { clusterState, setView, summarize } from './cluster-state.js';
 export type { ClusterState, DriveState, DriveView, NodeView, SetHealth, SetView } from './cluster-views.js';
 export {

@@ -5,7 +5,7 @@ import type { PanelBox } from '../layout.js';
 import { fit, line, span } from '../line.js';
 import { bucketItems, chosenId } from '../lists.js';
 import type { State } from '../state.js';
-import { emptyList, listTitle, type PanelContent } from './panel.js';
+import { countText, emptyList, listTitle, type PanelContent } from './panel.js';
 import { MARK_COLUMNS, rowsAround } from './rows.js';
 
 const SIZE_COLUMNS = 8;
@@ -19,15 +19,13 @@ export function bucketsPanel(state: State, { width, height }: PanelBox): PanelCo
   const largest = items[0]?.bytes ?? 0;
   const hasBars = width >= BARS_FROM_COLUMNS;
   const nameColumns = width - MARK_COLUMNS - SIZE_COLUMNS - COUNT_COLUMNS - (hasBars ? BAR_COLUMNS + 2 : 0);
-  const counted = state.value.countedMs;
+  const { buckets, countedMs } = state.value;
+  const counted = buckets.length > 0 && buckets.every(({ bytes }) => bytes === undefined) ? undefined : countedMs;
   return {
-    title: `${listTitle('Buckets', items.length, state.filters.buckets)}${counted === undefined ? '' : `, scanned ${formatRoughDuration(state.value.atMs - counted)} ago`}`,
+    title: `${listTitle('Buckets', items.length, state.filters.buckets)}${counted === undefined ? ', not scanned yet' : `, scanned ${formatRoughDuration(state.value.atMs - counted)} ago`}`,
     lines:
       items.length === 0
-        ? emptyList(
-            state.filters.buckets,
-            counted === undefined ? 'The server has not scanned its objects yet.' : 'No bucket usage data.',
-          )
+        ? emptyList(state.filters.buckets, counted === undefined ? 'No buckets reported yet.' : 'No buckets.')
         : rowsAround({
             items,
             width,
@@ -36,28 +34,20 @@ export function bucketsPanel(state: State, { width, height }: PanelBox): PanelCo
             chosen: items.findIndex(({ name }) => name === chosenId('buckets', state)),
             row: ({ name, bytes, objects }) => [
               ...fit(line(name), nameColumns),
-              span(formatTightSize(bytes).padStart(SIZE_COLUMNS)),
+              span((bytes === undefined ? '?' : formatTightSize(bytes)).padStart(SIZE_COLUMNS)),
               span(countText(objects).padStart(COUNT_COLUMNS), 'dim'),
-              ...(hasBars ? [span(`  ${bar(largest === 0 ? 0 : bytes / largest, BAR_COLUMNS)}`, 'accent')] : []),
+              ...(hasBars && bytes !== undefined
+                ? [span(`  ${bar(largest === 0 ? 0 : bytes / largest, BAR_COLUMNS)}`, 'accent')]
+                : []),
             ],
           }),
   };
 }
 
-/** `999 obj`, `12k obj`. */
-function countText(objects: number): string {
-  const short =
-    objects < 10_000
-      ? String(objects)
-      : objects < 10_000_000
-        ? `${Math.round(objects / 1000)}k`
-        : `${Math.round(objects / 1_000_000)}M`;
-  return `${short} obj`;
-}
-
 export function bucketDetail(state: State): string {
   const bucket = bucketItems(state).find(({ name }) => name === chosenId('buckets', state));
-  return bucket === undefined
-    ? ''
+  if (bucket === undefined) return '';
+  return bucket.bytes === undefined || bucket.objects === undefined
+    ? `${bucket.name}: not scanned yet; press o to count its objects`
     : `${bucket.name}: ${formatTightSize(bucket.bytes)} in ${plural(bucket.objects, 'object')}`;
 }

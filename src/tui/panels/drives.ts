@@ -2,10 +2,10 @@
 import { plural } from '../../base/index.js';
 import { distinctNames, endOf, formatCallTime, formatPercent, formatSize, HEALTH_LABELS } from '../../view/index.js';
 import type { DriveView } from '../../operations/index.js';
-import { bar } from '../bars.js';
-import { arrangeDrives, CELL_COLUMNS, idsOfLine, type DriveLine } from '../drive-map.js';
+import { bar, fillTone } from '../bars.js';
+import { arrangeDrives, idsOfLine, type DriveLine } from '../drive-map.js';
 import { DRIVE_MARKS, HEALTH_TONES } from '../drive-marks.js';
-import { DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type PanelBox } from '../layout.js';
+import { CELL_COLUMNS, DRIVE_FACTS_COLUMNS, firstShown, pathColumns, type PanelBox } from '../layout.js';
 import { fit, span, type Line, type Span } from '../line.js';
 import { chosenId, driveGroups, type DriveGroup } from '../lists.js';
 import type { State } from '../state.js';
@@ -78,7 +78,7 @@ function setRow({ set }: DriveGroup, width: number): Line {
       ? []
       : [
           span(
-            `, ${formatPercent(used, total)} of ${formatSize(total)}; tolerates ` +
+            `${total === 0 ? '' : `, ${formatPercent(used, total)} of ${formatSize(total)}`}; tolerates ` +
               `${Math.max(0, readFailuresLeft)} for reads, ${Math.max(0, writeFailuresLeft)} for writes`,
             'dim',
           ),
@@ -108,9 +108,7 @@ function usedBar({ usedBytes, totalBytes }: DriveView): Span[] {
   const fraction =
     usedBytes === undefined || totalBytes === undefined || totalBytes === 0 ? undefined : usedBytes / totalBytes;
   return [
-    fraction === undefined
-      ? span(' '.repeat(BAR_COLUMNS))
-      : span(bar(fraction, BAR_COLUMNS), fraction >= 0.9 ? 'bad' : fraction >= 0.75 ? 'warn' : 'good'),
+    fraction === undefined ? span(' '.repeat(BAR_COLUMNS)) : span(bar(fraction, BAR_COLUMNS), fillTone(fraction)),
   ];
 }
 

@@ -15,15 +15,17 @@ export function healingPanel(state: State, { width, height }: PanelBox): PanelCo
   const all = (state.value.cluster?.sets ?? []).flatMap((set) => set.drives);
   const drives = all.filter((drive) => drive.state === 'healing');
   const missed = all.reduce((sum, { missedChanges }) => sum + missedChanges, 0);
-  const { itemsHealed, bytesHealed, itemsFailed, queued } = state.value.healing;
+  const { healing } = state.value;
+  const { itemsFailed = 0, queued = 0 } = healing ?? {};
   const passing = [
-    `Background: ${plural(itemsHealed, 'version')}, ${formatTightSize(bytesHealed)}`,
+    healing === undefined
+      ? 'Background: not reported'
+      : `Background: ${plural(healing.itemsHealed, 'version')}, ${formatTightSize(healing.bytesHealed)}`,
     ...(itemsFailed > 0 ? [`${itemsFailed} failed`] : []),
     ...(queued > 0 ? [`${queued} queued`] : []),
     ...(missed > 0 ? [`${missed} missed`] : []),
   ].join(', ');
   const lines = [
-    ...(drives.length === 0 ? [line('No drive is being healed.', 'dim')] : []),
     ...drives.map((drive) => driveRow(drive, state, width)),
     ...[...state.heals].reverse().map((job) => jobRow(job, state.nowMs)),
     line(passing, itemsFailed > 0 ? 'warn' : 'plain'),

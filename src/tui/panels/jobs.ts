@@ -21,6 +21,7 @@ function jobRow({ kind, state, percent, done, failed, rate, etaSeconds, descript
   const info = [
     ...(percent === undefined || isRebuild || state === 'completed' ? [] : [`${percent}%`]),
     ...(etaSeconds === undefined || isRebuild ? [] : [`${formatRemaining(etaSeconds * 1000)} left`]),
+    ...(etaSeconds === undefined && state === 'running' && !isRebuild ? ['end unknown'] : []),
     ...(failed.objects > 0 ? [`${failed.objects} failed`] : []),
     plural(done.objects, 'version'),
     ...(rate.objects > 0 ? [`${Math.ceil(rate.objects)}/s`] : []),

@@ -16,7 +16,10 @@ export function requestsPanel(state: State, { width, height }: PanelBox): PanelC
     title: listTitle('Errors and slow requests', items.length, state.filters.requests),
     lines:
       items.length === 0
-        ? emptyList(state.filters.requests, 'None since the dashboard was opened.')
+        ? emptyList(
+            state.filters.requests,
+            state.value.traceFailure ? `Unknown: ${state.value.traceFailure}` : 'None since the dashboard was opened.',
+          )
         : rows(items, { width, height: height - 1 }, chosenId('requests', state), state.panel === 'requests'),
   };
 }

@@ -1,10 +1,10 @@
-import { formatCallTime, formatTightSize } from '../../view/index.js';
+import { formatCallTime, formatRemaining } from '../../view/index.js';
 import type { TrafficRates } from '../../operations/index.js';
-import { sparkline } from '../bars.js';
+import { graph } from '../bars.js';
 import type { PanelBox } from '../layout.js';
-import { fit, line, span, type Line, type Tone } from '../line.js';
-import type { State } from '../state.js';
-import type { PanelContent } from './panel.js';
+import { line, span, type Line, type Tone } from '../line.js';
+import { POLL_MS, type State } from '../state.js';
+import { byteRateText, rateText, type PanelContent } from './panel.js';
 
 interface Curve {
   readonly name: string;
@@ -13,35 +13,48 @@ interface Curve {
   readonly tone: Tone;
 }
 
-const rate = (value: number): string => `${value < 10 && value > 0 ? value.toFixed(1) : Math.round(value)}/s`;
-const bytes = (value: number): string => `${formatTightSize(Math.round(value))}/s`;
-
+/** A low panel shows the first ones. */
 const CURVES: readonly Curve[] = [
-  { name: 'requests', of: ({ requestsPerSecond }) => requestsPerSecond, show: rate, tone: 'accent' },
-  { name: 'errors', of: ({ errorsPerSecond }) => errorsPerSecond, show: rate, tone: 'bad' },
-  { name: 'bytes in', of: ({ receivedBytesPerSecond }) => receivedBytesPerSecond, show: bytes, tone: 'accent' },
-  { name: 'bytes out', of: ({ sentBytesPerSecond }) => sentBytesPerSecond, show: bytes, tone: 'accent' },
-  { name: 'p50', of: ({ p50Ms }) => p50Ms, show: formatCallTime, tone: 'accent' },
-  { name: 'p99', of: ({ p99Ms }) => p99Ms, show: formatCallTime, tone: 'warn' },
+  { name: 'requests', of: (rates) => rates.requestsPerSecond, show: rateText, tone: 'accent' },
+  { name: 'bytes in', of: (rates) => rates.receivedBytesPerSecond, show: byteRateText, tone: 'good' },
+  { name: 'bytes out', of: (rates) => rates.sentBytesPerSecond, show: byteRateText, tone: 'accent' },
+  { name: 'errors', of: (rates) => rates.errorsPerSecond, show: rateText, tone: 'bad' },
+  { name: 'p99', of: (rates) => rates.p99Ms, show: formatCallTime, tone: 'warn' },
+  { name: 'p50', of: (rates) => rates.p50Ms, show: formatCallTime, tone: 'accent' },
 ];
-const NAME_COLUMNS = 10;
-const VALUE_COLUMNS = 11;
+const NAME_COLUMNS = 9;
+const VALUE_COLUMNS = 10;
+/** Graphs with this many lines give up one to separate them. */
+const SPACED_LINES = 4;
+/** A short history is stretched to the width, as if it had at least this many samples. */
+const SAMPLES_MIN = 15;
 
 export function trafficPanel({ value }: State, { width, height }: PanelBox): PanelContent {
   const { traffic, trafficHistory } = value;
-  const title = traffic === undefined ? 'Traffic' : `Traffic (${traffic.inflight} in flight)`;
-  if (traffic === undefined) return { title, lines: [line('Waiting for a second metrics sample.', 'dim')] };
-  const sparkColumns = width - NAME_COLUMNS - VALUE_COLUMNS - 1;
-  const lines = CURVES.slice(0, height - 1).map(({ name, of, show, tone }): Line => {
-    const now = of(traffic);
-    return fit(
-      [
-        span(name.padEnd(NAME_COLUMNS)),
-        span((now === undefined ? '-' : show(now)).padStart(VALUE_COLUMNS), 'strong'),
-        span(` ${sparkline(trafficHistory.map(of), sparkColumns)}`, tone),
-      ],
-      width,
-    );
+  if (trafficHistory.every((rates) => rates === undefined))
+    return { title: 'Traffic', lines: [line('Waiting for two metrics samples.', 'dim')] };
+  const columns = width - NAME_COLUMNS - VALUE_COLUMNS - 1;
+  const samples = Math.min(columns, Math.max(SAMPLES_MIN, trafficHistory.length));
+  const shown = Array.from({ length: columns }, (_, column) =>
+    trafficHistory.at(Math.floor((column * samples) / columns) - samples),
+  );
+  const lines = CURVES.flatMap(({ name, of, show, tone }, index): Line[] => {
+    const own = Math.ceil((height - 1 - index) / CURVES.length);
+    const gap = own >= SPACED_LINES ? [[]] : [];
+    const values = shown.map((rates) => rates && of(rates));
+    const known = values.flatMap((one) => one ?? []);
+    const label = (text: string, amount: number | undefined): string =>
+      text.padEnd(NAME_COLUMNS) + (amount === undefined ? '-' : show(amount)).padStart(VALUE_COLUMNS);
+    const labels = [
+      span(label(name, traffic && of(traffic)), 'strong'),
+      span(label('  peak', known.length === 0 ? undefined : Math.max(...known)), 'dim'),
+    ];
+    const rows = graph(values, columns, own - gap.length).map((row, at) => [
+      labels[at] ?? span(' '.repeat(NAME_COLUMNS + VALUE_COLUMNS)),
+      span(` ${row}`, tone),
+    ]);
+    return [...rows, ...gap];
   });
-  return { title, lines };
+  const inflight = traffic === undefined ? '' : ` (${traffic.inflight} in flight)`;
+  return { title: `Traffic${inflight}, last ${formatRemaining(samples * POLL_MS)}`, lines };
 }

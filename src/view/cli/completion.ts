@@ -13,7 +13,7 @@ export type Expected =
 
 /** Commands that take only local drives or files; all others also accept remote paths. */
 const LOCAL = /^(server|inspect|rescue:.*|format:rebuild)$/;
-const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|idp:.*|dashboard|ping|ready)$/;
+const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|idp:.*|ping|ready)$/;
 
 /** @param words all words up to the cursor, the program's name first; the last is the one that is being typed, maybe empty */
 export function expected(words: readonly string[], { commands }: CommandTable): Expected {
