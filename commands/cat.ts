@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
-import { EXIT_HELP, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
+import { EXIT_HELP, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
 
 export default class Cat extends TransferCommand<typeof Cat> {
   static override summary = 'Write the contents of objects and files to standard output.';
@@ -14,6 +14,7 @@ export default class Cat extends TransferCommand<typeof Cat> {
     tail: Flags.integer({ description: 'output only this many bytes from the end', min: 0 }),
     'part-number': Flags.integer({ description: 'output only this part of a multipart object', min: 1, max: 10_000 }),
     ...readKeyFlags,
+    ...networkFlags,
   };
   static override examples = [
     { description: 'Show an object.', command: '<%= config.bin %> cat local/notes/today.txt' },

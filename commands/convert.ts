@@ -2,7 +2,14 @@ import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../src/base/index.js';
 import type { RemoteLocation } from '../src/operations/index.js';
 import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
-import { argument, convertSummary, ProgressCommand, RescueCommand, statsFlags } from '../src/view/index.js';
+import {
+  argument,
+  convertSummary,
+  networkFlags,
+  ProgressCommand,
+  RescueCommand,
+  statsFlags,
+} from '../src/view/index.js';
 
 export default class Convert extends ProgressCommand<typeof Convert> {
   static override summary = 'Migrate objects from old MinIO drives to new drives or to a server.';
@@ -44,6 +51,7 @@ export default class Convert extends ProgressCommand<typeof Convert> {
     ...RescueCommand.keyFlags,
     ...statsFlags,
     'dry-run': Flags.boolean({ description: 'report what would be migrated without changing anything' }),
+    ...networkFlags,
   };
   static override examples = [
     {

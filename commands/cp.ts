@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { loadObjectLock, loadTransfers } from '../src/operations/index.js';
-import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/view/index.js';
+import { argument, copyFlags, EXIT_HELP, linkFlags, TransferCommand } from '../src/view/index.js';
 
 export default class Cp extends TransferCommand<typeof Cp> {
   static override summary = 'Copy files and objects.';
@@ -30,6 +30,7 @@ export default class Cp extends TransferCommand<typeof Cp> {
     'retention-mode': Flags.string({ description: 'retention mode for the new objects: governance or compliance' }),
     'retention-duration': Flags.string({ description: 'retention period, e.g. 30d or 1y' }),
     'legal-hold': Flags.string({ description: 'legal hold status for the new objects: on or off' }),
+    ...linkFlags,
   };
 
   async run(): Promise<void> {
@@ -44,7 +45,8 @@ export default class Cp extends TransferCommand<typeof Cp> {
       versionId: flags['version-id'],
       rewindMs: this.rewindMs(flags.rewind),
       ...this.ages(flags),
-      filter: await this.nameFilter(flags),
+      filter: await this.nameFilter(),
+      followsLinks: flags['copy-links'],
       signal: this.signal,
     });
     const lock = await this.#lockHeaders();

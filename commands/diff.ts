@@ -1,31 +1,60 @@
+import { Flags } from '@oclif/core';
+import { RETRY_DEFAULT } from '../src/client/index.js';
 import { resolve } from '../src/platform/index.js';
 import { UsageError } from '../src/base/index.js';
 import { kindOf, loadMirror, loadTransfers, type Location } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, printable, argument } from '../src/view/index.js';
+import { argument, EXIT_HELP, Failure, linkFlags, ObjectCommand, printable, walkFlags } from '../src/view/index.js';
 
-export default class Diff extends MtsCommand<typeof Diff> {
+/** As in diff(1). */
+const DIFF_EXIT = { different: 1, failed: 2 };
+
+export default class Diff extends ObjectCommand<typeof Diff> {
   static override summary = 'List differences in name, size and content between two directories or buckets.';
   static override description =
     '`<` marks entries only in the first location, `>` entries only in the second, and `!` entries that differ ' +
     'in size or content. Content is compared by ETag, or by MD5 for files; objects whose ETag is not an MD5, as with ' +
     'SSE-KMS, are read. Results are cached in the ' +
-    'configuration directory until the file or object changes. Differences do not cause a failure exit status. ' +
-    `${EXIT_HELP}`;
+    'configuration directory until the file or object changes. ' +
+    `${EXIT_HELP} With --exit-code or --download: 0 equal, 1 different, 2 failure.`;
   static override args = {
     first: argument('ALIAS/BUCKET/PREFIX, or a local directory'),
     second: argument('ALIAS/BUCKET/PREFIX, or a local directory'),
+  };
+  static override flags = {
+    'exit-code': Flags.boolean({ description: 'exit with 1 if there are differences, and with 2 on a failure' }),
+    download: Flags.boolean({
+      description: 'read all content on both sides instead of using ETags and the cache; implies --exit-code',
+    }),
+    ...linkFlags,
+    ...walkFlags,
   };
   static override examples = [
     { description: 'Compare a directory with a bucket.', command: '<%= config.bin %> diff ./photos local/photos' },
   ];
 
+  protected override get failureCode(): number {
+    return this.#hasExitCode ? DIFF_EXIT.failed : super.failureCode;
+  }
+
+  /** Also known if the flags are invalid. */
+  get #hasExitCode(): boolean {
+    if (this.flags === undefined) return this.argv.some((text) => text === '--exit-code' || text === '--download');
+    return this.flags['exit-code'] || this.flags.download;
+  }
+
   async run(): Promise<void> {
     const [first = '', second = ''] = await this.given();
     const locations = [await this.#folder(first), await this.#folder(second)] as const;
-    const { compareFolders, DIFFERENCE } = await loadMirror();
+    const { compareFolders, DIFFERENCE, ListingError } = await loadMirror();
     const { childLocation, parseRateLimit, transferContext } = await loadTransfers();
     const { dir } = this.session.aliases;
     const downloadLimit = parseRateLimit(this.flags['limit-download'], '--limit-download');
+    const {
+      download: isDownloading,
+      'copy-links': followsLinks,
+      retries: attempts = RETRY_DEFAULT.attempts,
+    } = this.flags;
+    const options = { filter: await this.nameFilter(), followsLinks, isDownloading, isStrict: this.#hasExitCode };
     const urlOf = (folder: Location, name: string | undefined): string => {
       if (name === undefined) return '';
       const location = childLocation(folder, name);
@@ -35,9 +64,11 @@ export default class Diff extends MtsCommand<typeof Diff> {
       for await (const { first: a, second: b, code } of compareFolders(
         ...locations,
         dir,
-        transferContext(dir, this.signal, { downloadLimit }),
+        transferContext(dir, this.signal, { downloadLimit, retry: { ...RETRY_DEFAULT, attempts } }),
         (error) => this.itemFailed('Unable to compare.', error),
+        options,
       )) {
+        if (this.#hasExitCode) process.exitCode ||= DIFF_EXIT.different;
         const [firstUrl, secondUrl] = [urlOf(locations[0], a?.name), urlOf(locations[1], b?.name)];
         const sign =
           code === DIFFERENCE.onlyFirst
@@ -52,6 +83,11 @@ export default class Diff extends MtsCommand<typeof Diff> {
         await this.outputReady();
       }
     } catch (error) {
+      if (error instanceof ListingError)
+        throw new Failure(
+          `Unable to compare. Unable to list \`${error.side === 'source' ? first : second}\`.`,
+          error.cause,
+        );
       throw new Failure('Unable to compare.', error);
     }
   }

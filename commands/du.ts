@@ -5,15 +5,25 @@ import {
   list,
   loadDiskUsage,
   parseRewind,
+  selectionBelow,
   type Listed,
   type ListingOptions,
   type Location,
   type RemoteLocation,
   type Usage,
 } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, formatTightSize, MtsCommand, printable, targetArguments } from '../src/view/index.js';
+import {
+  EXIT_HELP,
+  Failure,
+  formatTightSize,
+  linkFlags,
+  ObjectCommand,
+  printable,
+  targetArguments,
+  walkFlags,
+} from '../src/view/index.js';
 
-export default class Du extends MtsCommand<typeof Du> {
+export default class Du extends ObjectCommand<typeof Du> {
   static override summary = 'Show the disk usage of a bucket, prefix or directory.';
   static override description = EXIT_HELP;
   static override args = targetArguments();
@@ -25,6 +35,8 @@ export default class Du extends MtsCommand<typeof Du> {
     recursive: Flags.boolean({ char: 'r', description: 'show prefixes at all depths, unless --depth is given' }),
     versions: Flags.boolean({ description: 'include all object versions' }),
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
+    ...linkFlags,
+    ...walkFlags,
   };
   static override examples = [
     { description: 'Show the total size of a bucket.', command: '<%= config.bin %> du local/photos' },
@@ -39,7 +51,8 @@ export default class Du extends MtsCommand<typeof Du> {
       isRecursive: true,
       withVersions: versions,
       rewindTo,
-      followsLinks: false,
+      followsLinks: this.flags['copy-links'],
+      filter: await this.nameFilter(),
       signal: this.signal,
     };
     for (const target of await this.given()) {
@@ -66,7 +79,9 @@ export default class Du extends MtsCommand<typeof Du> {
   async #sumServer(location: RemoteLocation, options: ListingOptions, depthMax: number): Promise<void> {
     let [sizeBytes, count] = [0, 0];
     for (const { name } of await location.s3.listBuckets(this.signal)) {
-      const total = await this.#sum({ ...location, bucket: name }, options, depthMax - 1);
+      if (options.filter?.skipsDirectory(`${name}/`) === true) continue;
+      const filter = selectionBelow(options.filter, `${name}/`);
+      const total = await this.#sum({ ...location, bucket: name }, { ...options, filter }, depthMax - 1);
       sizeBytes += total.sizeBytes;
       count += total.count;
     }

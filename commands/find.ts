@@ -19,10 +19,12 @@ import {
   formatJsonTime,
   formatSize,
   formatTime,
-  MtsCommand,
+  linkFlags,
+  ObjectCommand,
   printable,
   refuseEmptyFlags,
   targetArguments,
+  walkFlags,
 } from '../src/view/index.js';
 
 /** Presigned URLs from {url} have the longest expiry that S3 allows. */
@@ -30,7 +32,7 @@ const URL_EXPIRY_SECONDS = 604_800;
 /** Filters whose match of one object says nothing about the other objects under the same prefix. */
 const OBJECT_FILTERS = ['ignore', 'larger', 'smaller', 'older-than', 'newer-than', 'metadata', 'tags'] as const;
 
-export default class Find extends MtsCommand<typeof Find> {
+export default class Find extends ObjectCommand<typeof Find> {
   static override summary = 'Find objects and files by name, size, age, metadata and tags.';
   static override description =
     'Patterns support * (any characters, including slashes) and ?. They apply to the path below the target, or to the ' +
@@ -66,6 +68,8 @@ export default class Find extends MtsCommand<typeof Find> {
     }),
     exec: Flags.string({ description: 'run this command for each match (without a shell)' }),
     print: Flags.string({ description: 'print this template for each match' }),
+    ...linkFlags,
+    ...walkFlags,
   };
   static override examples = [
     { description: 'Find large videos.', command: "<%= config.bin %> find local/media --name '*.mp4' --larger 1GiB" },
@@ -135,7 +139,8 @@ export default class Find extends MtsCommand<typeof Find> {
     fits: (key: string, entry: Listed) => boolean,
   ): AsyncGenerator<Found> {
     const { maxdepth, versions, exec } = this.flags;
-    const hasObjectFilter = OBJECT_FILTERS.some((name) => this.flags[name] !== undefined);
+    const filter = await this.nameFilter();
+    const hasObjectFilter = filter !== undefined || OBJECT_FILTERS.some((name) => this.flags[name] !== undefined);
     const inside =
       location.kind === 'remote' && location.key !== '' && !isFile && !location.key.endsWith('/')
         ? { ...location, key: `${location.key}/` }
@@ -145,7 +150,8 @@ export default class Find extends MtsCommand<typeof Find> {
       isRecursive: true,
       withVersions: versions,
       withFolders: true,
-      followsLinks: false,
+      followsLinks: this.flags['copy-links'],
+      filter,
       signal: this.signal,
     })) {
       // An object whose key ends with a slash keeps it; without it, the path would name another object.

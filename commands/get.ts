@@ -6,6 +6,7 @@ import {
   dryRunFlags,
   EXIT_HELP,
   Failure,
+  networkFlags,
   readKeyFlags,
   statsFlags,
   TransferCommand,
@@ -22,6 +23,7 @@ export default class Get extends TransferCommand<typeof Get> {
     ...readKeyFlags,
     ...dryRunFlags,
     ...statsFlags,
+    ...networkFlags,
   };
 
   async run(): Promise<void> {

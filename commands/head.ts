@@ -1,7 +1,7 @@
 import { createGunzip } from 'node:zlib';
 import { Flags } from '@oclif/core';
 import { FirstLines, loadTransfers } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
+import { EXIT_HELP, Failure, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
 
 /** Ends a transfer, so that the rest of its source is not read. */
 const ENOUGH = new Error('All lines were shown.');
@@ -15,6 +15,7 @@ export default class Head extends TransferCommand<typeof Head> {
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
     'version-id': Flags.string({ aliases: ['vid'], description: 'read this object version' }),
     ...readKeyFlags,
+    ...networkFlags,
   };
   static override examples = [
     { description: 'Show the first ten lines.', command: '<%= config.bin %> head local/logs/app.log' },

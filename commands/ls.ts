@@ -6,12 +6,13 @@ import {
   formatSize,
   listingLine,
   listingObject,
-  MtsCommand,
   locationUrl,
+  ObjectCommand,
   targetArguments,
+  walkFlags,
 } from '../src/view/index.js';
 
-export default class Ls extends MtsCommand<typeof Ls> {
+export default class Ls extends ObjectCommand<typeof Ls> {
   static override summary = 'List buckets, objects and local files.';
   static override description = `A target without a trailing slash lists every name that starts with it. ${EXIT_HELP}`;
   static override hiddenAliases = ['list'];
@@ -25,6 +26,7 @@ export default class Ls extends MtsCommand<typeof Ls> {
     incomplete: Flags.boolean({ char: 'I', description: 'list incomplete multipart uploads' }),
     summarize: Flags.boolean({ description: 'print the total number and size of objects' }),
     'storage-class': Flags.string({ aliases: ['sc'], description: 'list only objects of this storage class' }),
+    ...walkFlags,
   };
   static override examples = [
     { description: 'List the buckets of a server.', command: '<%= config.bin %> ls local' },
@@ -47,6 +49,7 @@ export default class Ls extends MtsCommand<typeof Ls> {
       withVersions: versions,
       rewindTo,
       incomplete,
+      filter: await this.nameFilter(),
       signal: this.signal,
     };
     for (const target of targets.length === 0 ? ['.'] : targets) {

@@ -1,4 +1,5 @@
 import { stat } from 'node:fs/promises';
+import type { Encryption } from '../src/client/index.js';
 import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
@@ -15,10 +16,11 @@ import {
   EXIT_HELP,
   Failure,
   formatSize,
+  linkFlags,
   printable,
   refuseEmptyFlags,
-  transferLine,
   TransferCommand,
+  transferLine,
 } from '../src/view/index.js';
 
 export default class Mirror extends TransferCommand<typeof Mirror> {
@@ -41,6 +43,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
   static override examples = [
     '<%= config.bin %> mirror ./photos local/album',
     '<%= config.bin %> mirror --overwrite --remove local/album other/album',
+    '<%= config.bin %> mirror --overwrite --remove --backup-dir local/old/monday ./photos local/album',
     '<%= config.bin %> mirror -w --exclude "*.tmp" ./photos local/album',
   ];
   static override flags = {
@@ -58,15 +61,9 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     }),
     dangerous: Flags.boolean({ description: 'with --remove, allow an entire server as the target' }),
     watch: Flags.boolean({ char: 'w', description: 'keep mirroring changes until you press Ctrl-C' }),
-    exclude: Flags.string({
-      multiple: true,
-      multipleNonGreedy: true,
-      description: 'exclude names that match this pattern, e.g. "*.tmp" or "DIRECTORY/*"',
-    }),
-    include: Flags.string({
-      multiple: true,
-      multipleNonGreedy: true,
-      description: 'include only names that match this pattern and no --exclude pattern, e.g. "*.jpg"',
+    'backup-dir': Flags.string({
+      description:
+        "keep the entries that are overwritten or removed in this directory, or prefix of the target's alias",
     }),
     'exclude-bucket': Flags.string({
       multiple: true,
@@ -79,10 +76,15 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       description: 'exclude objects of this storage class',
     }),
     'skip-errors': Flags.boolean({ description: 'continue even if the disk is full or the server is unreachable' }),
-    retry: Flags.boolean({ description: 'increase the number of retries for failed requests' }),
+    retry: Flags.boolean({ exclusive: ['retries'], description: 'increase the number of retries for failed requests' }),
     summary: Flags.boolean({ description: 'print the totals only' }),
     region: Flags.string({ default: 'us-east-1', description: 'region for new buckets' }),
+    ...linkFlags,
   };
+
+  protected override encryption(paths: readonly string[]): Encryption | undefined {
+    return super.encryption(paths.concat(this.flags['backup-dir'] ?? []));
+  }
 
   async run(): Promise<void> {
     const [from = '', to = ''] = await this.given();
@@ -95,7 +97,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const context = await this.context(this.flags);
     const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
     const totals = this.startProgress({ action: 'copy', noun: 'file', kind: this.flags.watch ? 'log' : 'bulk' });
-    const { ListingError, runMirror, watchMirror } = await loadMirror();
+    const { checkBackupDir, ListingError, runMirror, watchMirror } = await loadMirror();
     const withSide = (what: string, error: unknown): [what: string, cause: unknown] =>
       error instanceof ListingError
         ? [`${what} Unable to list the ${error.side} \`${error.side === 'source' ? from : to}\`.`, error.cause]
@@ -103,6 +105,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const listener = await this.#listener();
     const startMs = performance.now();
     try {
+      await checkBackupDir(source, target, options);
       await this.#makeBuckets(source, target, options);
       if (this.flags.watch) {
         const watching = {
@@ -123,6 +126,9 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
 
   async #options(): Promise<MirrorRunOptions> {
     const { flags } = this;
+    const { 'backup-dir': backupDir } = flags;
+    if (backupDir !== undefined && !flags.overwrite && !flags.remove)
+      throw new UsageError('--backup-dir has nothing to keep without --overwrite or --remove.');
     return {
       transfer: await this.runOptions(flags, false),
       isOverwriting: flags.overwrite,
@@ -130,6 +136,9 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       isRemoving: flags.remove,
       deleteMax: flags['max-delete'],
       include: flags.include,
+      rules: await this.nameRules(),
+      followsLinks: flags['copy-links'],
+      backupDir: backupDir === undefined ? undefined : asFolder(this.location(backupDir, 'target')),
       isSkippingErrors: flags['skip-errors'] || flags.watch,
       exclude: flags.exclude ?? [],
       excludeBuckets: flags['exclude-bucket'] ?? [],

@@ -39,7 +39,7 @@ export default class Mv extends TransferCommand<typeof Mv> {
       isRecursive: flags.recursive,
       isMove: true,
       ...this.ages(flags),
-      filter: await this.nameFilter(flags),
+      filter: await this.nameFilter(),
       signal: this.signal,
     });
     const options = { ...(await this.runOptions(flags, true)), keepsExisting: flags['no-overwrite'] };

@@ -1,7 +1,16 @@
 import { Flags } from '@oclif/core';
 import { contentTypeOf, UsageError } from '../src/base/index.js';
 import { loadTransfers, type Location } from '../src/operations/index.js';
-import { argument, copyFlags, encryptionFlags, EXIT_HELP, Failure, TransferCommand } from '../src/view/index.js';
+import {
+  argument,
+  copyFlags,
+  dryRunFlags,
+  encryptionFlags,
+  EXIT_HELP,
+  Failure,
+  networkFlags,
+  TransferCommand,
+} from '../src/view/index.js';
 
 export default class Pipe extends TransferCommand<typeof Pipe> {
   static override summary = 'Upload standard input as an object.';
@@ -24,6 +33,8 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
       description: 'number of parts to buffer in memory and upload concurrently',
     }),
     'part-size': Flags.string({ description: 'size of each part [default: 16MiB, increasing after 78 GiB of input]' }),
+    ...dryRunFlags,
+    ...networkFlags,
   };
 
   async run(): Promise<void> {
@@ -32,11 +43,13 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     const size = await this.untilDone(this.#store(target)).catch((error: unknown) => {
       throw new Failure('Unable to write to one or more targets.', error);
     });
+    if (this.isDryRun) return this.sayWouldChange('Writing', text, { sizeBytes: size });
     this.say({ status: 'success', target: text, size }, `${size} bytes -> \`${text}\``);
   }
 
   async #store(target: Location): Promise<number> {
-    const { changedHeaders, copyFromInput, PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } = await loadTransfers();
+    const { changedHeaders, copyFromInput, copyToStream, PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } =
+      await loadTransfers();
     const { 'part-size': partSize, concurrent } = this.flags;
     if (target.kind === 'remote' && (target.bucket === '' || target.key === ''))
       throw new UsageError('Object name cannot be empty.');
@@ -45,11 +58,17 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     const partSizeBytes = partSize === undefined ? PART_SIZE_DEFAULT : parseSize(partSize, '--part-size');
     if (partSizeBytes < PART_SIZE_MIN)
       throw new UsageError('A part cannot be smaller than 5 MiB.', 'Use a larger --part-size.');
+    const run = await this.runOptions(this.flags, false);
     const headers = {
       'content-type': contentTypeOf(target.text),
-      ...changedHeaders(await this.runOptions(this.flags, false)),
+      ...changedHeaders(run),
     };
     const options = { headers, bufferCount: concurrent, hasFixedParts: partSize !== undefined };
-    return copyFromInput(target, options, await this.context(this.flags, { partSizeBytes }));
+    const context = await this.context(this.flags, { partSizeBytes });
+    if (run.dryRun === undefined) return copyFromInput(target, options, context);
+    await run.dryRun.checkTarget(target);
+    let size = 0;
+    await copyToStream(undefined, {}, ({ length }) => Promise.resolve(void (size += length)), context);
+    return size;
   }
 }

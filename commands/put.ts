@@ -7,6 +7,7 @@ import {
   encryptionFlags,
   EXIT_HELP,
   Failure,
+  networkFlags,
   statsFlags,
   TransferCommand,
   writeFlags,
@@ -36,6 +37,7 @@ export default class Put extends TransferCommand<typeof Put> {
       description: 'number of parts to upload concurrently',
     }),
     'part-size': Flags.string({ char: 's', default: '16MiB', description: 'size of each part, at least 5MiB' }),
+    ...networkFlags,
   };
 
   async run(): Promise<void> {

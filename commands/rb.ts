@@ -1,17 +1,19 @@
-import { readdir, rm, rmdir } from 'node:fs/promises';
+import { lstat, readdir, rm, rmdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/client/index.js';
 import {
+  contentsOf,
   emptyBucket,
   isBucketEmpty,
   kindOf,
+  list,
   removeEmptiedBucket,
   type Location,
   type RemoteLocation,
 } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
+import { dryRunFlags, EXIT_HELP, Failure, networkFlags, ObjectCommand, targetArguments } from '../src/view/index.js';
 
-export default class Rb extends MtsCommand<typeof Rb> {
+export default class Rb extends ObjectCommand<typeof Rb> {
   static override summary = 'Remove buckets or local directories.';
   static override description =
     'Without --force, only empty buckets are removed. With --force, all objects and versions in the bucket are ' +
@@ -20,6 +22,8 @@ export default class Rb extends MtsCommand<typeof Rb> {
   static override flags = {
     force: Flags.boolean({ description: 'also delete all objects and versions' }),
     dangerous: Flags.boolean({ description: 'with --force, allow removing all buckets of a server' }),
+    ...dryRunFlags,
+    ...networkFlags,
   };
   static override examples = [
     { description: 'Remove an empty bucket.', command: '<%= config.bin %> rb local/photos' },
@@ -44,6 +48,7 @@ export default class Rb extends MtsCommand<typeof Rb> {
     const name = location.text.replace(/\/$/, '');
     try {
       if (!(await this.#check(location))) return;
+      if (this.isDryRun) return await this.#sayContents(location, name);
       if (location.kind === 'remote') await this.#removeBucket(location);
       else if (this.flags.force) await rm(location.text, { recursive: true });
       else await rmdir(location.text);
@@ -52,6 +57,22 @@ export default class Rb extends MtsCommand<typeof Rb> {
       if (error instanceof Failure) this.itemFailed(error.message, error.cause);
       else this.itemFailed(`Failed to remove \`${name}\`.`, error);
     }
+  }
+
+  async #sayContents(location: Location, name: string): Promise<void> {
+    const { signal } = this;
+    if (location.kind === 'remote') {
+      for await (const page of contentsOf(location.s3, location.bucket, signal)) {
+        for (const version of page) this.sayWouldChange('Removing', `${name}/${version.key}`, version);
+        await this.outputReady();
+      }
+    } else if (!(await lstat(location.text)).isSymbolicLink()) {
+      for await (const file of list(location, { isRecursive: true, followsLinks: false, signal })) {
+        this.sayWouldChange('Removing', `${name}/${file.name}`, file);
+        await this.outputReady();
+      }
+    }
+    this.sayWouldChange('Removing', name);
   }
 
   /** False if there is nothing to remove, which --force treats as success. */

@@ -12,12 +12,12 @@ import {
   dryRunFlags,
   EXIT_HELP,
   Failure,
-  filterFlags,
   formatTime,
   printable,
   statsFlags,
   targetArguments,
   TransferCommand,
+  walkFlags,
 } from '../src/view/index.js';
 
 const IRREVERSIBLE =
@@ -41,7 +41,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
   static override args = targetArguments();
   static override flags = {
     ...ageFlags,
-    ...filterFlags,
+    ...walkFlags,
     recursive: Flags.boolean({ char: 'r', description: 'remove everything under a prefix or directory' }),
     force: Flags.boolean({ description: 'confirm the removal of multiple objects' }),
     dangerous: Flags.boolean({ description: 'confirm the removal of everything on a server' }),
@@ -73,7 +73,7 @@ export default class Rm extends TransferCommand<typeof Rm> {
       versionId: flags['version-id'],
       rewindMs: this.rewindMs(flags.rewind),
       ...this.ages(flags),
-      filter: await this.nameFilter(flags),
+      filter: await this.nameFilter(),
       signal: this.signal,
     };
     const locations = texts.map((text) => this.#checked(text));
@@ -82,7 +82,11 @@ export default class Rm extends TransferCommand<typeof Rm> {
       action: 'remove',
       noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
       kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
-      remainder: (line) => ({ ...line, args: [...remaining].map(({ text }) => text) }),
+      // With --rewind, a second run would remove the versions before those that the first one removed.
+      remainder: (line) =>
+        flags.rewind !== undefined && !flags.versions
+          ? undefined
+          : { ...line, args: [...remaining].map(({ text }) => text) },
     });
     for (const [index, location] of locations.entries()) {
       const { failedCount } = totals;

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { list, loadSelect, loadTransfers, type RemoteLocation } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments } from '../src/view/index.js';
+import { list, loadSelect, loadTransfers, relativeName, type RemoteLocation } from '../src/operations/index.js';
+import { EXIT_HELP, Failure, filterFlags, ObjectCommand, targetArguments } from '../src/view/index.js';
 
-export default class Sql extends MtsCommand<typeof Sql> {
+export default class Sql extends ObjectCommand<typeof Sql> {
   static override summary = 'Run SQL queries on CSV, JSON and Parquet objects with S3 Select.';
   static override description = `The server scans each object and returns only the result. The format and compression follow from the name: \`.csv\`, \`.tsv\`, \`.json\`, \`.jsonl\` or \`.parquet\`, optionally followed by \`.gz\` or \`.bz2\`. Other objects are read as CSV. Without --csv-input, the first line of a CSV file is its header, and semicolons, tabs and vertical bars are detected as delimiters.
 
@@ -23,6 +23,7 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     }),
     'json-output': Flags.string({ description: 'print JSON with these options (rd)' }),
     compression: Flags.string({ description: 'compression of the objects: NONE, GZIP or BZIP2' }),
+    ...filterFlags,
   };
   static override examples = [
     {
@@ -79,6 +80,7 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     const location = this.location(target);
     if (location.kind === 'local')
       throw new UsageError(`\`${target}\` is a local path.`, 'Queries run on a server: give ALIAS/BUCKET/KEY.');
+    const filter = await this.recursiveFilter();
     if (!this.flags.recursive) {
       if (location.key === '')
         throw new UsageError(`\`${target}\` is not an object.`, 'Give ALIAS/BUCKET/KEY, or add --recursive.');
@@ -88,7 +90,7 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
     const { mayHoldRecords } = await loadSelect();
     const skipped = { count: 0, example: '' };
     for await (const { type, bucket, key } of list(location, { isRecursive: true, signal: this.signal })) {
-      if (type !== 'file') continue;
+      if (type !== 'file' || filter?.selects(relativeName(location, bucket, key)) === false) continue;
       if (mayHoldRecords(key)) yield { ...location, bucket, key };
       else if (skipped.count++ === 0) skipped.example = key;
     }

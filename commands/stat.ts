@@ -11,24 +11,26 @@ import {
   type LocalLocation,
   type ObjectStat,
   type RemoteLocation,
+  type Selection,
 } from '../src/operations/index.js';
 import {
   bucketBlock,
   bucketObject,
+  encryptionFrom,
   EXIT_HELP,
   Failure,
-  MtsCommand,
+  ObjectCommand,
+  readKeyFlags,
   statBlock,
   statObjectJson,
   targetArguments,
-  encryptionFrom,
-  readKeyFlags,
+  walkFlags,
 } from '../src/view/index.js';
 
 /** Concurrent stat requests. */
 const STATS_PARALLEL = 16;
 
-export default class Stat extends MtsCommand<typeof Stat> {
+export default class Stat extends ObjectCommand<typeof Stat> {
   static override summary = 'Show the metadata of objects, buckets and files.';
   static override description =
     'For a bucket, shows its configuration and usage. With a trailing slash, shows the contents of the prefix or ' +
@@ -41,6 +43,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
     'no-list': Flags.boolean({ description: 'look up only the object, not a prefix with the same name' }),
     ...readKeyFlags,
+    ...walkFlags,
   };
   static override examples = [
     { description: 'Show an object.', command: '<%= config.bin %> stat local/photos/cat.jpg' },
@@ -51,7 +54,10 @@ export default class Stat extends MtsCommand<typeof Stat> {
     return encryptionFrom(this.flags, paths);
   }
 
+  #filter: Selection | undefined;
+
   async run(): Promise<void> {
+    this.#filter = await this.recursiveFilter();
     for (const target of await this.given()) {
       const location = this.location(target);
       try {
@@ -71,10 +77,14 @@ export default class Stat extends MtsCommand<typeof Stat> {
     const { statLocal } = await loadStat();
     const kind = await kindOf(location);
     if (kind === 'nothing') throw new Error('Object does not exist');
-    if (kind === 'file' || (!location.text.endsWith('/') && !this.flags.recursive))
+    if (this.#filter === undefined && (kind === 'file' || (!location.text.endsWith('/') && !this.flags.recursive)))
       this.#show(await statLocal(location.text));
     else {
-      for await (const entry of list(location, { isRecursive: this.flags.recursive, signal: this.signal })) {
+      for await (const entry of list(location, {
+        isRecursive: this.flags.recursive,
+        filter: this.#filter,
+        signal: this.signal,
+      })) {
         this.#show(await statLocal(entry.key, entry.name.replace(/\/$/, '')));
         await this.outputReady();
       }
@@ -169,6 +179,7 @@ export default class Stat extends MtsCommand<typeof Stat> {
       signal: this.signal,
     })) {
       isFound = true;
+      if (this.#filter?.selects(entry.name) === false) continue;
       batch.push(entry);
       if (batch.length === STATS_PARALLEL) await flush();
     }

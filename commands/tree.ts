@@ -2,18 +2,27 @@ import { realpath } from 'node:fs/promises';
 import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
-import { kindOf, list, parseRewind, type Listed, type Location } from '../src/operations/index.js';
+import {
+  kindOf,
+  list,
+  parseRewind,
+  selectionBelow,
+  type Listed,
+  type Location,
+  type Selection,
+} from '../src/operations/index.js';
 import {
   EXIT_HELP,
   Failure,
   listingObject,
-  MtsCommand,
   locationUrl,
+  ObjectCommand,
   printable,
   targetArguments,
+  walkFlags,
 } from '../src/view/index.js';
 
-export default class Tree extends MtsCommand<typeof Tree> {
+export default class Tree extends ObjectCommand<typeof Tree> {
   static override summary = 'Show buckets, prefixes and directories as a tree.';
   static override description = EXIT_HELP;
   static override args = targetArguments();
@@ -25,6 +34,7 @@ export default class Tree extends MtsCommand<typeof Tree> {
       min: -1,
     }),
     rewind: Flags.string({ description: 'use the state at this point in time, e.g. 7d10h or 2026.01.31' }),
+    ...walkFlags,
   };
   static override examples = [
     { description: 'Show the prefixes of a bucket.', command: '<%= config.bin %> tree local/photos' },
@@ -34,13 +44,14 @@ export default class Tree extends MtsCommand<typeof Tree> {
   async run(): Promise<void> {
     const { depth = -1 } = this.flags;
     if (depth === 0) throw new UsageError('--depth cannot be 0.', 'Use 1 or more, or -1 for all levels.');
+    const filter = await this.nameFilter();
     for (const target of await this.given()) {
       try {
         const location = await this.#asFolder(this.location(target));
-        if (this.flags.json) await this.#sayAll(location);
+        if (this.flags.json) await this.#sayAll(location, filter);
         else {
           this.print(target);
-          await this.#draw(location, '', depth < 0 ? Infinity : depth, []);
+          await this.#draw(location, filter, '', depth < 0 ? Infinity : depth, []);
         }
       } catch (error) {
         throw error instanceof Failure ? error : new Failure(`Unable to tree \`${target}\`.`, error);
@@ -60,19 +71,30 @@ export default class Tree extends MtsCommand<typeof Tree> {
       : location;
   }
 
-  async #sayAll(location: Location): Promise<void> {
-    for await (const entry of list(location, { isRecursive: true, rewindTo: this.#rewindTo, signal: this.signal })) {
+  async #sayAll(location: Location, filter: Selection | undefined): Promise<void> {
+    for await (const entry of list(location, {
+      isRecursive: true,
+      filter,
+      rewindTo: this.#rewindTo,
+      signal: this.signal,
+    })) {
       this.say(listingObject(entry, locationUrl(location, resolve)), undefined);
       await this.outputReady();
     }
   }
 
   /** @param above the real paths of the enclosing directories, to which a symbolic link may lead back */
-  async #draw(location: Location, indent: string, depth: number, above: readonly string[]): Promise<void> {
+  async #draw(
+    location: Location,
+    filter: Selection | undefined,
+    indent: string,
+    depth: number,
+    above: readonly string[],
+  ): Promise<void> {
     const path = location.kind === 'local' ? [await realpath(location.text)] : [];
     if (path.some((real) => above.includes(real))) return;
     const entries: Listed[] = [];
-    for await (const entry of list(location, { rewindTo: this.#rewindTo, signal: this.signal })) {
+    for await (const entry of list(location, { filter, rewindTo: this.#rewindTo, signal: this.signal })) {
       // A folder object is listed under its own prefix, with an empty name.
       if (entry.name !== '' && (entry.type === 'folder' || this.flags.files)) entries.push(entry);
     }
@@ -82,7 +104,13 @@ export default class Tree extends MtsCommand<typeof Tree> {
       this.print(`${indent}${isLast ? '└─ ' : '├─ '}${entry.type === 'folder' ? this.paint.folder(name) : name}`);
       await this.outputReady();
       if (entry.type === 'folder' && depth > 0)
-        await this.#draw(below(location, entry), indent + (isLast ? '   ' : '│  '), depth - 1, [...above, ...path]);
+        await this.#draw(
+          below(location, entry),
+          selectionBelow(filter, entry.name),
+          indent + (isLast ? '   ' : '│  '),
+          depth - 1,
+          [...above, ...path],
+        );
     }
   }
 }

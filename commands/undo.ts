@@ -1,9 +1,18 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadUndo } from '../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, Failure, failWith, MtsCommand, printable } from '../src/view/index.js';
+import {
+  argument,
+  asBucket,
+  EXIT_HELP,
+  Failure,
+  failWith,
+  ObjectCommand,
+  printable,
+  walkFlags,
+} from '../src/view/index.js';
 
-export default class Undo extends MtsCommand<typeof Undo> {
+export default class Undo extends ObjectCommand<typeof Undo> {
   static override summary = 'Undo the last upload or deletion of objects in a versioned bucket.';
   static override description = `The bucket must have versioning enabled. The undone versions are permanently deleted. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS/BUCKET/KEY, or a prefix with -r') };
@@ -16,6 +25,7 @@ export default class Undo extends MtsCommand<typeof Undo> {
     force: Flags.boolean({ description: 'confirm a recursive undo' }),
     'dry-run': Flags.boolean({ description: 'report what would be undone without changing anything' }),
     action: Flags.string({ description: 'undo only if the last change was this action: PUT or DELETE' }),
+    ...walkFlags,
   };
   static override examples = [
     { description: 'Restore a deleted object.', command: '<%= config.bin %> undo local/site/a.txt' },
@@ -44,7 +54,14 @@ export default class Undo extends MtsCommand<typeof Undo> {
     const { undo } = await loadUndo();
     const folderLength = location.key.lastIndexOf('/') + 1;
     let isEmpty = true;
-    const options = { count, isRecursive: recursive, action, isDryRun, signal: this.signal };
+    const options = {
+      count,
+      isRecursive: recursive,
+      action,
+      isDryRun,
+      filter: await this.recursiveFilter(),
+      signal: this.signal,
+    };
     for await (const { version, error } of undo(location, options)) {
       isEmpty = false;
       const { key: whole, versionId = '', isDeleteMarker = false } = version;
@@ -53,6 +70,7 @@ export default class Undo extends MtsCommand<typeof Undo> {
         this.itemFailed(`Unable to undo \`${key}\`.`, new Error(error.message));
         continue;
       }
+      this.countChange(version.sizeBytes);
       const url = location.s3.plainUrl(location.bucket, whole);
       this.say(
         { status: 'success', url, key, versionId, ...(isDeleteMarker && { isDeleteMarker }) },

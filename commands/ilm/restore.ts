@@ -4,16 +4,21 @@ import { loadLifecycle, loadTags } from '../../src/operations/index.js';
 import {
   argument,
   asBucket,
+  dryRunFlags,
   encryptionFrom,
   EXIT_HELP,
   failWith,
-  MtsCommand,
+  ObjectCommand,
   readKeyFlags,
   tagFlags,
+  walkFlags,
 } from '../../src/view/index.js';
 import type { Encryption } from '../../src/client/index.js';
 
-export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
+/** The storage class of a transitioned object is the name of its tier. */
+const LOCAL_CLASSES = ['', 'STANDARD', 'REDUCED_REDUNDANCY'];
+
+export default class IlmRestore extends ObjectCommand<typeof IlmRestore> {
   static override summary = 'Restore a temporary copy of objects from a remote tier.';
   static override description =
     'Waits until the copies are on the drives. Transitioned objects can also be read without a restore. With ' +
@@ -25,6 +30,8 @@ export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
     versions: tagFlags.versions,
     'version-id': tagFlags['version-id'],
     ...readKeyFlags,
+    ...dryRunFlags,
+    ...walkFlags,
   };
   static override examples = [
     {
@@ -47,7 +54,25 @@ export default class IlmRestore extends MtsCommand<typeof IlmRestore> {
       throw new UsageError('No object was specified.', 'Add a key or --recursive.');
     const [{ restoreObjects }, { taggables }] = await Promise.all([loadLifecycle(), loadTags()]);
     const { signal } = this;
-    const choice = { isRecursive, withVersions, versionId, excludesFolders: false, rewindTo: undefined, signal };
+    const choice = {
+      isRecursive,
+      withVersions,
+      versionId,
+      excludesFolders: false,
+      rewindTo: undefined,
+      filter: await this.recursiveFilter(),
+      signal,
+    };
+    if (this.isDryRun) {
+      for await (const version of taggables(location, choice)) {
+        const { s3, alias, bucket, key } = version;
+        const { storageClass } = await s3.head(bucket, key, { versionId: version.versionId, signal });
+        if (!LOCAL_CLASSES.includes(storageClass))
+          this.sayWouldChange('Restoring', `${alias}/${bucket}/${key}`, version);
+        else if (!isRecursive && !withVersions) this.itemFailed(`Unable to restore ${target}. It is not on a tier.`);
+      }
+      return;
+    }
     const { sent, restored } = await restoreObjects(taggables(location, choice), {
       days,
       skipsLocal: isRecursive || withVersions,

@@ -1,10 +1,10 @@
-import { EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/view/index.js';
+import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/view/index.js';
 
 export default class LegalholdClear extends HoldCommand<typeof LegalholdClear> {
   static override summary = 'Clear the legal hold on objects.';
   static override description = `Retention periods are not affected. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
-  static override flags = versionFlags;
+  static override flags = { ...versionFlags, ...dryRunFlags };
   static override examples = [
     {
       description: 'Clear the legal hold on an object.',

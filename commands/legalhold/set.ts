@@ -1,10 +1,10 @@
-import { EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/view/index.js';
+import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/view/index.js';
 
 export default class LegalholdSet extends HoldCommand<typeof LegalholdSet> {
   static override summary = 'Set a legal hold on objects, which prevents deletion until it is cleared.';
   static override description = `Retention periods are not affected. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
-  static override flags = versionFlags;
+  static override flags = { ...versionFlags, ...dryRunFlags };
   static override examples = [
     { description: 'Set a legal hold on an object.', command: '<%= config.bin %> legalhold set local/books/2026.pdf' },
     {

@@ -3,12 +3,14 @@ import { plural, UsageError } from '../../src/base/index.js';
 import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/index.js';
 import {
   argument,
+  dryRunFlags,
   EXIT,
   Failure,
   formatJsonTime,
   formatSize,
   RescueCommand,
   statsFlags,
+  walkFlags,
 } from '../../src/view/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
@@ -43,6 +45,8 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         'save the readable ranges of lost objects as KEY.partial; holes are zero-filled and listed in ' +
         'KEY.partial.holes',
     }),
+    ...dryRunFlags,
+    ...walkFlags,
   };
   static override examples = [
     {
@@ -58,7 +62,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
   async run(): Promise<void> {
     const words = await this.given(3);
     const [drives, source, target] = [words.slice(0, -2), this.source(words.at(-2) ?? ''), words.at(-1) ?? ''];
-    const { bucketsOf, contentKeysFrom, copyBucket, openRescue, plannedVersions } = await loadRescue();
+    const { bucketsOf, contentKeysFrom, copyBucket, dryRunSink, openRescue, plannedVersions } = await loadRescue();
     const keysFor = await contentKeysFrom(process.env, this.flags['enc-c']);
     const sink = await this.#sink(target, source.bucket === undefined, drives);
     if (this.flags.partial && sink.writePartial === undefined)
@@ -66,10 +70,19 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         'partial objects cannot be uploaded to a server',
         'use a directory as the destination with --partial',
       );
-    const noun = this.flags.versions ? 'version' : 'object';
-    const progress = this.startProgress({ action: 'copy', noun, kind: 'summarized' });
-    const rescue = await openRescue(drives);
+    const selects = await this.keyFilter(source);
     const [counts, bytes] = [new Map<CopyResult['outcome'], number>(), { saved: 0 }];
+    // A second run cannot recover lost objects, and would add each version to a server again.
+    const mayRetry = (): boolean =>
+      (this.signal.aborted || counts.has('failed')) && !(this.flags.versions && sink.writeMarker !== undefined);
+    const noun = this.flags.versions ? 'version' : 'object';
+    const progress = this.startProgress({
+      action: 'copy',
+      noun,
+      kind: 'summarized',
+      remainder: (line) => (mayRetry() ? line : undefined),
+    });
+    const rescue = await openRescue(drives);
     const startedMs = performance.now();
     try {
       const buckets = source.bucket === undefined ? await bucketsOf(rescue) : [source.bucket];
@@ -83,7 +96,8 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         prefix: source.prefix,
         allVersions: this.flags.versions,
         isPartial: this.flags.partial,
-        sink,
+        sink: this.isDryRun ? dryRunSink(sink) : sink,
+        selects,
         keysFor,
         signal: this.signal,
         onFailure,
@@ -139,12 +153,16 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
           target,
           holes,
           why,
+          ...(this.isDryRun && { dryRun: true }),
         },
         undefined,
       );
       return;
     }
     if (why !== '') this.rememberError(`\`${name}\`: ${why}`);
+    if (this.isDryRun && outcome === 'marker') return this.print(`DRYRUN: Creating the delete marker \`${name}\``);
+    if (this.isDryRun && target !== '' && outcome !== 'present')
+      return this.print(`DRYRUN: \`${name}\` -> \`${target}\`${why && `: ${why}`}`);
     switch (outcome) {
       case 'copied':
         return this.print(`\`${name}\` -> \`${target}\``);
@@ -199,8 +217,11 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         deleteMarkers: count('marker'),
         savedBytes,
         seconds,
+        ...(this.isDryRun && { dryRun: true }),
       },
-      `${parts.join(', ')}; ${formatSize(savedBytes)}${rate}.`,
+      this.isDryRun
+        ? `Dry run: ${parts.join(', ')}; ${formatSize(savedBytes)}. Nothing was changed.`
+        : `${parts.join(', ')}; ${formatSize(savedBytes)}${rate}.`,
     );
     if (copied + present + older + partial + lost + failed === 0)
       throw new Failure('Nothing was saved.', new Error('no object with that name was found on any drive'));

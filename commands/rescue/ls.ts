@@ -4,6 +4,7 @@ import {
   argument,
   EXIT_HELP,
   Failure,
+  filterFlags,
   formatJsonTime,
   formatListingSize,
   formatTime,
@@ -21,6 +22,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
   };
   static override flags = {
     versions: Flags.boolean({ description: 'list all versions, delete markers and leftovers of incomplete writes' }),
+    ...filterFlags,
   };
   static override examples = [
     { description: 'List the buckets.', command: '<%= config.bin %> rescue ls /mnt/found{1...4}' },
@@ -34,10 +36,11 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
     const { bucketsOf, clientSize, latestOf, openRescue, rescuedKeys, tierAloneOf } = await loadRescue();
     const words = await this.given();
     const { drives, source } = await this.drivesAndSource(words);
+    const selects = await this.keyFilter(source);
     const rescue = await openRescue(drives);
     try {
       const buckets = await bucketsOf(rescue);
-      if (source.bucket === undefined && drives.length === words.length) {
+      if (source.bucket === undefined && drives.length === words.length && selects === undefined) {
         for (const bucket of buckets)
           this.say({ status: 'success', type: 'bucket', key: `${bucket}/` }, this.paint.folder(`${bucket}/`));
         return;
@@ -48,6 +51,7 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
           this.itemFailed(`Unable to finish listing a directory on \`${path}\`.`, error);
         for await (const key of rescuedKeys(rescue, bucket, {
           prefix: source.prefix,
+          selects,
           scan: 'normal',
           signal: this.signal,
           onFailure,

@@ -4,9 +4,11 @@ import { loadObjectLock } from '../../src/operations/index.js';
 import {
   asWholeBucket,
   bucketRetentionObject,
+  dryRunFlags,
   EXIT_HELP,
   failWith,
   LockCommand,
+  nameOf,
   objectArgument,
   refuseVersionFlags,
   retentionChange,
@@ -25,6 +27,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
     default: Flags.boolean({
       description: "clear the bucket's default retention; existing objects keep their retention",
     }),
+    ...dryRunFlags,
   };
   static override examples = [
     {
@@ -46,6 +49,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
       this.flags,
       'Unable to clear retention on',
       async (location, version) => {
+        if (this.isDryRun) return this.sayWouldChange('Clearing the retention of', nameOf(location, version), version);
         await putRetention({ ...location, ...version }, undefined, true);
         this.say(retentionChange('clear', location, version, ''), retentionChangeText('clear', location, version));
       },
@@ -60,6 +64,7 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
     // Amazon S3 would enable object lock on the bucket, which is irreversible.
     if ((await getObjectLock(s3, bucket).catch(fail)) === undefined)
       throw new UsageError(`Object lock is not enabled on bucket \`${text}\`.`);
+    if (this.isDryRun) return this.sayWouldChange('Clearing the default retention of', target);
     await putObjectLock(s3, bucket, undefined).catch(fail);
     this.say(bucketRetentionObject('clear', undefined), 'Object lock configuration cleared successfully.');
   }

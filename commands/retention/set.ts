@@ -6,9 +6,11 @@ import {
   bucketRetentionObject,
   bucketRetentionText,
   bypassFlag,
+  dryRunFlags,
   EXIT_HELP,
   failWith,
   LockCommand,
+  nameOf,
   refuseVersionFlags,
   retentionChange,
   retentionChangeText,
@@ -31,6 +33,7 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
     ...versionFlags,
     bypass: bypassFlag,
     default: Flags.boolean({ description: "set the bucket's default retention for new objects" }),
+    ...dryRunFlags,
   };
   static override examples = [
     {
@@ -54,6 +57,7 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
       this.flags,
       'Unable to set retention on',
       async (location, version) => {
+        if (this.isDryRun) return this.sayWouldChange('Setting the retention of', nameOf(location, version), version);
         await putRetention({ ...location, ...version }, retention, this.flags.bypass);
         this.say(retentionChange('set', location, version, wanted.mode), retentionChangeText('set', location, version));
       },
@@ -64,6 +68,7 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
     refuseVersionFlags(this.flags);
     const { s3, bucket } = asWholeBucket(this.location(target, 'target'));
     const { putObjectLock } = await loadObjectLock();
+    if (this.isDryRun) return this.sayWouldChange('Setting the default retention of', target);
     await putObjectLock(s3, bucket, wanted).catch(failWith('Unable to apply bucket lock configuration.'));
     this.say(bucketRetentionObject('set', wanted), bucketRetentionText(wanted));
   }

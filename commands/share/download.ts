@@ -4,14 +4,23 @@ import {
   kindOf,
   list,
   loadShare,
+  relativeName,
   ShareLinks,
   type Listed,
   type RemoteLocation,
   type ShareLink,
 } from '../../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
+import {
+  EXIT_HELP,
+  Failure,
+  filterFlags,
+  ObjectCommand,
+  shareBlock,
+  shareObject,
+  targetArguments,
+} from '../../src/view/index.js';
 
-export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
+export default class ShareDownload extends ObjectCommand<typeof ShareDownload> {
   static override summary = 'Generate presigned URLs for downloading objects.';
   static override description = `A presigned URL is valid for at most 7 days and appears in \`share list\` until it expires. ${EXIT_HELP}`;
   static override args = targetArguments();
@@ -19,6 +28,7 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     recursive: Flags.boolean({ char: 'r', description: 'share all objects under a prefix' }),
     expire: Flags.string({ char: 'E', description: 'validity period, at most 7d', default: '168h' }),
     'version-id': Flags.string({ aliases: ['vid'], description: 'share this object version' }),
+    ...filterFlags,
   };
   static override examples = [
     {
@@ -58,6 +68,7 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
 
   async *#objects(location: RemoteLocation): AsyncGenerator<Pick<Listed, 'bucket' | 'key'>> {
     const { recursive, 'version-id': versionId } = this.flags;
+    const filter = await this.recursiveFilter();
     if (versionId !== undefined) {
       if (recursive || location.key === '')
         throw new UsageError('--version-id applies to a single object.', 'Specify an object, without --recursive.');
@@ -70,14 +81,14 @@ export default class ShareDownload extends MtsCommand<typeof ShareDownload> {
     if (kind === 'nothing')
       throw new Failure(`Unable to stat \`${location.text}\`.`, new Error('Object does not exist'));
     if (kind === 'file') {
-      yield location;
+      if (filter?.selects(relativeName(location, location.bucket, location.key)) !== false) yield location;
       return;
     }
     if (!recursive && !location.text.endsWith('/'))
       throw new Failure(`\`${location.text}\` is a folder. Use --recursive to share its contents.`);
     const inside =
       location.key === '' || location.key.endsWith('/') ? location : { ...location, key: `${location.key}/` };
-    for await (const entry of list(inside, { isRecursive: recursive, signal: this.signal })) {
+    for await (const entry of list(inside, { isRecursive: recursive, filter, signal: this.signal })) {
       if (entry.type === 'file') yield entry;
     }
   }

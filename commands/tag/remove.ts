@@ -1,5 +1,5 @@
 import { loadTags } from '../../src/operations/index.js';
-import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
+import { dryRunFlags, EXIT_HELP, TagCommand, tagFlags, taggableArgument } from '../../src/view/index.js';
 
 export default class TagRemove extends TagCommand<typeof TagRemove> {
   static override summary = 'Remove all tags from a bucket or objects.';
@@ -7,7 +7,7 @@ export default class TagRemove extends TagCommand<typeof TagRemove> {
   static override args = {
     target: taggableArgument,
   };
-  static override flags = tagFlags;
+  static override flags = { ...tagFlags, ...dryRunFlags };
   static override examples = [
     { description: 'Remove the tags of an object.', command: '<%= config.bin %> tag remove local/photos/cat.jpg' },
   ];
@@ -16,6 +16,7 @@ export default class TagRemove extends TagCommand<typeof TagRemove> {
     const [target = ''] = await this.given();
     const { setTags } = await loadTags();
     await this.each(target, { isChange: true, failure: 'Unable to remove tags for' }, async (item, name) => {
+      if (this.isDryRun) return this.sayWouldChange('Removing the tags of', name, item);
       await setTags(item, []);
       const { versionId = '' } = item;
       this.say(

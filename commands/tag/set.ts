@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { loadTags } from '../../src/operations/index.js';
-import { argument, EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
+import { argument, dryRunFlags, EXIT_HELP, TagCommand, tagFlags, taggableArgument } from '../../src/view/index.js';
 
 export default class TagSet extends TagCommand<typeof TagSet> {
   static override summary = 'Set tags on a bucket or objects.';
@@ -12,6 +12,7 @@ export default class TagSet extends TagCommand<typeof TagSet> {
   static override flags = {
     ...tagFlags,
     'exclude-folders': Flags.boolean({ description: 'with --recursive, skip objects in subfolders' }),
+    ...dryRunFlags,
   };
   static override examples = [
     {
@@ -29,6 +30,7 @@ export default class TagSet extends TagCommand<typeof TagSet> {
     const { readTags, setTags } = await loadTags();
     const tags = readTags(text);
     await this.each(target, { isChange: true, failure: 'Failed to set tags for' }, async (item, name) => {
+      if (this.isDryRun) return this.sayWouldChange('Setting the tags of', name, item);
       await setTags(item, tags);
       const { versionId = '' } = item;
       this.say(

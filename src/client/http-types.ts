@@ -17,7 +17,11 @@ export interface ConnectionOptions {
   /** Opens the connection for each request, in place of the network. */
   readonly createConnection?: () => Duplex;
   /** Replaces the time after which a silent server fails a request. */
-  readonly idleTimeoutMs?: number;
+  readonly idleTimeoutMs?: number | undefined;
+  /** The same while the server copies or assembles data. */
+  readonly slowTimeoutMs?: number | undefined;
+  /** Includes the TLS handshake. Each of the three is off if 0. */
+  readonly connectTimeoutMs?: number | undefined;
   /** Receives the lines of the `--debug` trace. */
   readonly trace?: (text: string) => void;
 }

@@ -44,7 +44,7 @@ import { parseResponse, type XmlElement } from './xml.js';
 
 /** For a body that does not match its signature. */
 const RESENDS_MAX = 2;
-/** Except during an outage, a request fails at once if the server cannot be reached. */
+/** Except during an outage or with a stated number of attempts, a request fails at once if the server cannot be reached. */
 const REQUEST_RETRY: RetryPolicy = {
   ...RETRY_DEFAULT,
   maxMs: 5_000,
@@ -76,6 +76,8 @@ export interface S3Options extends ConnectionOptions {
   readonly encryption?: Encryption | undefined;
   /** Makes S3 requests wait for a server that has become unavailable. The server's own work has queues for that. */
   readonly outage?: OutageOptions | undefined;
+  /** Replaces the default number of attempts of a request. */
+  readonly attempts?: number | undefined;
   readonly onRetry?: RetryPolicy['onRetry'];
 }
 
@@ -232,9 +234,11 @@ export class S3Connection {
   }
 
   async #repeat<T>(request: S3Request, once: (sent: S3Request, mayBeDone: boolean) => Promise<T>): Promise<T> {
-    const { method, bucket = '', body, attempts = REQUEST_RETRY.attempts } = request;
+    const { attempts: stated, onRetry } = this.#options;
+    const base = stated === undefined ? REQUEST_RETRY : RETRY_DEFAULT;
+    const { method, bucket = '', body, attempts = stated ?? REQUEST_RETRY.attempts } = request;
     const outage = request.attempts === undefined && request.plainPath === undefined ? this.#outage : undefined;
-    const policy = { ...REQUEST_RETRY, attempts, judge: outage?.watch(method), onRetry: this.#options.onRetry };
+    const policy = { ...base, attempts, judge: outage?.watch(method), onRetry };
     let [reroutes, turns, resends, servedCount] = [0, 0, 0, this.#servedCount];
     let sent = request;
     const attempt = async (isRepeated: boolean): Promise<T> => {

@@ -20,10 +20,11 @@ const trafficOf = (socket: Socket): number => socket.bytesRead + socket.bytesWri
 const isClientBusy = ({ isAwaitingSource, response }: Activity): boolean =>
   isAwaitingSource || (response !== undefined && (response.complete || response.readableLength > 0));
 
-export function limitConnecting(outgoing: ClientRequest, socket: Socket): void {
-  const timer = setTimeout(() => outgoing.destroy(timedOut('connect')), CONNECT_TIMEOUT_MS);
+export function limitConnecting(outgoing: ClientRequest, socket: Socket, limitMs = CONNECT_TIMEOUT_MS): void {
+  if (limitMs === 0) return;
+  const timer = setTimeout(() => outgoing.destroy(timedOut('connect')), limitMs);
   const cancel = (): void => clearTimeout(timer);
-  socket.once('connect', cancel).once('close', cancel);
+  socket.once('encrypted' in socket ? 'secureConnect' : 'connect', cancel).once('close', cancel);
 }
 
 export function limitSilence(outgoing: ClientRequest, limitMs: number, activity: Activity): void {

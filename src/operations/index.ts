@@ -4,7 +4,7 @@
  * on demand, so that small commands start quickly.
  */
 export { AliasConfig, defaultConfigDir } from './session/alias-config.js';
-export { emptyBucket, isBucketEmpty, removeEmptiedBucket } from './buckets/empty-bucket.js';
+export { contentsOf, emptyBucket, isBucketEmpty, removeEmptiedBucket } from './buckets/empty-bucket.js';
 export { FirstLines } from './objects/first-lines.js';
 export { kindOf, list, type Listed, type ListingOptions } from './objects/list.js';
 export { chooseVersion } from './objects/choose-version.js';
@@ -29,6 +29,10 @@ export { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp, type PerfResult, typ
 /** Uploads, downloads and copies. */
 export const loadTransfers = () => import('./transfer/index.js');
 export const loadMirror = () => import('./mirror/index.js');
+export const loadFilters = () => import('./filter/index.js');
+export { selectionBelow, type Selection } from './filter/name-filter.js';
+export type { NameList } from './filter/name-list.js';
+export { relativeName } from './transfer/location.js';
 /** Modules that only one command needs. */
 export const loadDiskUsage = () => import('./objects/disk-usage.js');
 export const loadFolderSizes = () => import('./objects/folder-sizes.js');

@@ -36,7 +36,8 @@ export { MtsCommand } from './cli/command.js';
 export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './cli/exit-codes.js';
 export { convertSummary } from './drives/convert.js';
 export { ProgressCommand, statsFlags } from './progress/progress-command.js';
-export { dryRunFlags } from './cli/dry-run.js';
+export { ObjectCommand } from './objects/object-command.js';
+export { dryRunFlags, filterFlags, linkFlags, networkFlags, walkFlags } from './objects/object-flags.js';
 export { Failure, failureSentence, failWith, parserMessage } from './cli/failure.js';
 export { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from './output/size.js';
 export { listingLine, listingObject, locationUrl } from './objects/listing.js';
@@ -52,14 +53,7 @@ export * from './buckets/versioning.js';
 export { dueObject, dueText, ruleFlags, ruleTables, ruleOptions } from './buckets/lifecycle.js';
 export { perfCells, PERF_COLUMNS, perfRowJson } from './objects/perf.js';
 export { transferLine } from './objects/transfer.js';
-export {
-  ageFlags,
-  bulkFlags,
-  copyFlags,
-  filterFlags,
-  TransferCommand,
-  writeFlags,
-} from './objects/transfer-command.js';
+export { ageFlags, bulkFlags, copyFlags, TransferCommand, writeFlags } from './objects/transfer-command.js';
 export { taggableArgument, TagCommand, tagFlags } from './objects/tag-command.js';
 export { unknownAlias } from './cli/unknown-alias.js';
 export { shareBlock, shareObject } from './objects/share.js';

@@ -47,3 +47,16 @@ it('rescue cp does not write to a drive that a bucket name leads to from the des
   expect([code, stdout]).toEqual([1, expect.stringContaining('is on drive')]);
   expect(driveSnapshot(drive)).toEqual(before);
 });
+
+it('rescue cp --dry-run reports the filtered objects that the real run saves', async () => {
+  const words = ['rescue', 'cp', '--json', '--filter', '+ edge-*', '--filter', '- *', drive, '/', join(root, 'some')];
+  const saved = async (...more: string[]): Promise<unknown[]> =>
+    (await runMts([...words, ...more], {})).objects.flatMap(({ outcome, target }) =>
+      outcome === 'copied' ? [target] : [],
+    );
+  const planned = await saved('--dry-run');
+  expect(readdirSync(root)).not.toContain('some');
+  expect(new Set(planned.map((target) => String(target).includes('/edge-')))).toEqual(new Set([true]));
+  expect(await saved()).toEqual(planned);
+  expect(await saved('--dry-run')).toEqual([]);
+});

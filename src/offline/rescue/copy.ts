@@ -34,11 +34,24 @@ export interface CopySink {
    * checksum-mismatch if the drives cannot supply it.
    */
   write(job: CopyJob): Promise<{ readonly target: string; readonly isPresent: boolean }>;
+  /** The result that `write` would have, without reading or writing any content. */
+  predict(job: CopyJob): ReturnType<CopySink['write']>;
   /** Stores the readable ranges; absent if the sink accepts only whole objects. */
   writePartial?(job: CopyJob): Promise<{ readonly target: string; readonly holes: readonly Hole[] }>;
   /** Writes a delete marker, in order among the versions. */
   writeMarker?(bucket: string, key: string): Promise<string>;
 }
+
+/** Changes nothing. The holes of a partial object are not determined. */
+export const dryRunSink = (sink: CopySink): CopySink => ({
+  passCount: sink.passCount,
+  write: (job) => sink.predict(job),
+  predict: (job) => sink.predict(job),
+  ...(sink.writePartial && {
+    writePartial: async (job) => ({ target: `${(await sink.predict(job)).target}.partial`, holes: [] }),
+  }),
+  ...(sink.writeMarker && { writeMarker: () => Promise.resolve('') }),
+});
 
 export interface CopyResult {
   readonly bucket: string;

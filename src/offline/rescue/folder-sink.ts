@@ -79,6 +79,10 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
       await storeAs(path, job, (fresh) => writeAtomically(fresh, job));
       return { target: path, isPresent: false };
     },
+    async predict(job) {
+      const target = pathOf(job);
+      return { target, isPresent: !job.key.endsWith('/') && (await isThere(target, job)) };
+    },
     async writePartial(job) {
       const path = `${pathOf(job)}.partial`;
       await makeParent(path);

@@ -5,7 +5,7 @@ export { tierAloneOf } from '../../format/index.js';
 export { whereOnTier } from '../../store/index.js';
 export type { ObjectVersion } from '../../format/index.js';
 export { contentKeysFrom } from '../content/keys.js';
-export { copyBucket, plannedVersions, type CopyResult, type CopySink } from './copy.js';
+export { copyBucket, dryRunSink, plannedVersions, type CopyResult, type CopySink } from './copy.js';
 export { folderSink, refuseDriveAsTarget } from './folder-sink.js';
 export { applyFormats, prepareFormats } from './format.js';
 export type { FormatPlan } from './format-plan.js';

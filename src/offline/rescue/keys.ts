@@ -6,6 +6,7 @@ import type { Rescue, RescueSet } from './open.js';
 
 export interface KeysOptions {
   readonly prefix: string;
+  readonly selects?: ((bucket: string, key: string) => boolean) | undefined;
   /** `deep` checks every bitrot hash of part files too. */
   readonly scan: 'normal' | 'deep';
   readonly signal?: AbortSignal | undefined;
@@ -77,6 +78,7 @@ export async function* rescuedKeys(
         copies.push(stream.next);
         stream.isFresh = false;
       }
+      if (options.selects?.(bucket, first) === false) continue;
       yield* byDeployment(copies).map((own, i) => ({
         bucket,
         key: first,

@@ -19,6 +19,8 @@ export function serverSink(target: RemoteLocation, { keepsVersions = false } = {
   /** Maps buckets to whether this run created them. */
   const buckets = new Map<string, Promise<boolean>>();
   const versioned = new Map<string, Promise<void>>();
+  const prefix = target.key === '' || target.key.endsWith('/') ? target.key : `${target.key}/`;
+  const nameOf = (bucket: string, key: string): string => `${target.alias}/${target.bucket || bucket}/${prefix}${key}`;
   const locationOf = async (
     bucket: string,
     key: string,
@@ -27,8 +29,7 @@ export function serverSink(target: RemoteLocation, { keepsVersions = false } = {
     const into = target.bucket === '' ? bucket : target.bucket;
     const isNew = await getOrInsert(buckets, into, () => ensureBucket(target.s3, into));
     if (needsVersioning) await getOrInsert(versioned, into, () => requireVersioning(target, into, isNew));
-    const prefix = target.key === '' || target.key.endsWith('/') ? target.key : `${target.key}/`;
-    return { bucket: into, key: prefix + key, name: `${target.alias}/${into}/${prefix}${key}` };
+    return { bucket: into, key: prefix + key, name: nameOf(bucket, key) };
   };
   return {
     passCount: 2,
@@ -38,6 +39,7 @@ export function serverSink(target: RemoteLocation, { keepsVersions = false } = {
       await send(target.s3, location, job);
       return { target: location.name, isPresent: false };
     },
+    predict: ({ bucket, key }) => Promise.resolve({ target: nameOf(bucket, key), isPresent: false }),
     async writeMarker(bucket, key) {
       const location = await locationOf(bucket, key, true);
       await target.s3.delete(location.bucket, location.key);

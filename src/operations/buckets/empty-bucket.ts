@@ -8,14 +8,18 @@ const RETRY_MS = 500;
 const IDLE_ATTEMPTS_MAX = 60;
 
 /** Pages of all versions and delete markers, or of the objects on a service that has no versions. */
-async function* contentsOf(s3: S3, bucket: string, signal?: AbortSignal): AsyncGenerator<readonly DeleteItem[]> {
+export async function* contentsOf(
+  s3: S3,
+  bucket: string,
+  signal?: AbortSignal,
+): AsyncGenerator<readonly (DeleteItem & { readonly sizeBytes: number })[]> {
   try {
     for await (const { entries } of pages((marker) => s3.listVersions(bucket, { marker, signal })))
-      yield entries.map(({ key, versionId }) => ({ key, versionId }));
+      yield entries.map(({ key, versionId, sizeBytes }) => ({ key, versionId, sizeBytes }));
   } catch (error) {
     if (!isUnsupported(error)) throw error;
     for await (const { entries } of pages((marker) => s3.listObjects(bucket, { marker, signal })))
-      yield entries.map(({ key }) => ({ key }));
+      yield entries.map(({ key, sizeBytes }) => ({ key, sizeBytes }));
   }
 }
 

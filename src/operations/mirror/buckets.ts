@@ -1,9 +1,10 @@
 /** Creates the target buckets before copying, when a whole server is mirrored or restored from a directory. */
-import { opendir } from 'node:fs/promises';
+import { opendir, stat } from 'node:fs/promises';
 import { isS3Error, type S3 } from '../../client/index.js';
+import { join } from '../../platform/index.js';
 import { getBucketPolicy, putBucketPolicy } from '../buckets/policy.js';
 import type { Location, RemoteLocation } from '../transfer/location.js';
-import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
+import { compilePattern, matchesAny, NameFilter } from '../filter/name-filter.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
 import type { MirrorRunOptions } from './run.js';
 import { ListingError } from './side-by-side.js';
@@ -25,7 +26,7 @@ export async function* mirrorBuckets(
   if (source.kind === 'remote' && source.bucket !== '') return;
   const [buckets, names] = [options.excludeBuckets.map(compilePattern), new NameFilter(options)];
   const list = (side: ListingError['side'], location: Location): Promise<string[]> =>
-    namesIn(location, options.signal).catch((error: unknown) => {
+    namesIn(location, options).catch((error: unknown) => {
       throw new ListingError(side, error);
     });
   const present = new Set(await list('target', target));
@@ -67,10 +68,12 @@ async function createLike(source: S3, target: S3, bucket: string, region: string
 }
 
 /** Each subdirectory of a local source is a bucket. */
-async function namesIn(source: Location, signal: AbortSignal): Promise<string[]> {
+async function namesIn(source: Location, { signal, followsLinks }: MirrorRunOptions): Promise<string[]> {
   if (source.kind === 'remote') return (await source.s3.listBuckets(signal)).map(({ name }) => name);
   const names: string[] = [];
-  for await (const entry of await opendir(source.text))
-    if (entry.isDirectory() && `${entry.name}/` !== LOST_AND_FOUND) names.push(entry.name);
+  for await (const entry of await opendir(source.text)) {
+    const found = followsLinks === true ? await stat(join(source.text, entry.name)).catch(() => entry) : entry;
+    if (found.isDirectory() && `${entry.name}/` !== LOST_AND_FOUND) names.push(entry.name);
+  }
   return names.sort();
 }

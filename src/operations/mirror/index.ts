@@ -1,4 +1,5 @@
 /** The parts of `mirror` and `diff` that are loaded on demand. */
+export { checkBackupDir } from './backup.js';
 export { mirrorBuckets } from './buckets.js';
 export { compareFolders, DIFFERENCE } from './differences.js';
 export { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';

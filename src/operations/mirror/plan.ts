@@ -7,23 +7,24 @@ import { join, resolve, withSlashes } from '../../platform/index.js';
 import { compareKeys, mapInOrder, UsageError } from '../../base/index.js';
 import { agesOf, passesAge, refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, locationName, type Location } from '../transfer/location.js';
-import { InvalidName, LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
+import { BrokenLink, InvalidName, LinkTrail, LOST_AND_FOUND, NoFile, type DirectoryFilter } from '../transfer/walk.js';
 import { isFolder, listFolder, listNames, type MirrorEntry } from './listing.js';
-import { compilePattern, matchesAny, NameFilter } from '../transfer/name-filter.js';
+import { compilePattern, matchesAny, NameFilter, type NamePatterns } from '../filter/name-filter.js';
 import type { ContentComparison } from './same-content.js';
 import { sideBySide, type Pair } from './side-by-side.js';
 
 /** Files that are compared at the same time. */
 const COMPARE_PARALLEL = 8;
 
-export interface MirrorOptions {
+export interface MirrorOptions extends NamePatterns {
   readonly isOverwriting: boolean;
   /** Existing entries are skipped without a comparison. */
   readonly isKeepingExisting?: boolean | undefined;
   readonly isRemoving: boolean;
-  /** Wildcards over names relative to the mirrored folder. */
-  readonly exclude: readonly string[];
-  readonly include?: readonly string[] | undefined;
+  /** Follow the source's links to directories. */
+  readonly followsLinks?: boolean | undefined;
+  /** Receives the target's entries before they are overwritten or removed. */
+  readonly backupDir?: Location | undefined;
   readonly excludeBuckets: readonly string[];
   readonly excludeStorageClasses: readonly string[];
   readonly beforeMs?: number | undefined;
@@ -172,32 +173,38 @@ export async function* planMirror(
   const filter = new MirrorFilter(options);
   const isAdmitted = (entry: MirrorEntry | undefined, location: Location): boolean =>
     entry === undefined || filter.admits(entry, bucketOf(location, location === source ? target : source, entry.name));
+  const links =
+    options.followsLinks === true && source.kind === 'local'
+      ? await LinkTrail.open(source.text, [target, options.backupDir])
+      : undefined;
+  const brokenLinks = new Map<string, Error>();
   const decide = async (pair: Pair): Promise<Decision> => {
+    if (links !== undefined && pair.source?.obstacle instanceof BrokenLink)
+      brokenLinks.set(pair.source.name, pair.source.obstacle);
     if (!isAdmitted(pair.source, source)) return undefined;
     if (pair.source === undefined && !isAdmitted(pair.target && { ...pair.target, storageClass: '' }, target))
       return undefined;
     return actionFor(pair, source, target, options, comparison, scope);
   };
   const directories = directoryFilter(source, target, options);
-  const list = (side: Location, onTemporary?: (path: string) => void): AsyncGenerator<MirrorEntry> =>
+  const list = (side: Location, own: Partial<DirectoryFilter>): AsyncGenerator<MirrorEntry> =>
     scope?.names === undefined
-      ? listFolder(side, signal, { ...directories, onTemporary })
-      : listNames(side, scope.names, signal, directories);
+      ? listFolder(side, signal, { ...directories, ...own })
+      : listNames(side, scope.names, signal, { ...directories, links: own.links });
   const [extras, paths]: [string[], string[]] = [[], []];
   let gap: Error | undefined;
-  const pairs = sideBySide(
-    list(source),
-    list(target, (path) => paths.push(path)),
-  );
+  const pairs = sideBySide(list(source, { links }), list(target, { onTemporary: (path) => paths.push(path) }));
   for await (const action of mapInOrder(pairs, COMPARE_PARALLEL, decide)) {
-    if (action?.kind === 'obstacle' && hidesEntries(action.reason))
-      gap ??= new Error(`The listing is incomplete, so nothing is removed: ${action.reason.message}`);
+    if (action?.kind === 'obstacle' && hidesEntries(action.reason)) gap ??= action.reason;
+    if (action?.kind === 'extra' && brokenLinks.size > 0)
+      for (const { index } of action.name.matchAll(/\//g)) gap ??= brokenLinks.get(action.name.slice(0, index));
     if (action?.kind === 'extra') extras.push(action.name);
     else if (action?.kind === 'skip') onSkip?.();
     else if (action !== undefined) yield action;
   }
   if (paths.length > 0) yield { kind: 'temporaries', paths };
-  if (extras.length > 0) yield { kind: 'remove', listing: gap ?? new CompleteListing(extras) };
+  const refusal = gap && new Error(`The listing is incomplete, so nothing is removed: ${gap.message}`);
+  if (extras.length > 0) yield { kind: 'remove', listing: refusal ?? new CompleteListing(extras) };
 }
 
 /** Estimates the copies after the name `last` without reading any content. */

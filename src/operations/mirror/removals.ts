@@ -5,11 +5,12 @@
 import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
 import { ExactNames, join, resolve } from '../../platform/index.js';
 import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../base/index.js';
-import { isS3Error } from '../../client/index.js';
+import { ConnectionError, isS3Error } from '../../client/index.js';
 import { refusalOf } from '../transfer/copy-plan.js';
 import type { DryRun } from '../transfer/dry-run.js';
 import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
+import type { Backup } from './backup.js';
 import { listFolder } from './listing.js';
 import type { CompleteListing } from './plan.js';
 
@@ -17,6 +18,7 @@ const ASK_PARALLEL = 16;
 
 interface RemovalOptions {
   readonly dryRun: DryRun | undefined;
+  readonly backup: Backup | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -47,7 +49,7 @@ export async function removeExtras(
   listener: RemovalListener,
   scope?: RemovalScope,
 ): Promise<void> {
-  const { signal } = options;
+  const { signal, backup } = options;
   if (scope?.mayBeEmpty() !== true) await refuseEmpty(source, signal);
   // In reverse order, so that directories come after their contents.
   for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {
@@ -64,7 +66,20 @@ export async function removeExtras(
       );
     });
     await scope?.confirmSource();
-    const locations = batch.filter((name) => !present.has(name)).map((name) => childLocation(target, name));
+    const missing = new Set(batch.filter((name) => !present.has(name)));
+    if (backup !== undefined)
+      await forEachParallel([...missing], ASK_PARALLEL, async (name) => {
+        try {
+          if (await backup.keep(name, 'move')) listener.onRemove(childLocation(target, name));
+          // Only directories are removed without a backup.
+          else if (name.endsWith('/')) return;
+        } catch (error) {
+          if (signal.aborted || error instanceof ConnectionError) throw error;
+          listener.onRemoveFailed(childLocation(target, name), error);
+        }
+        missing.delete(name);
+      });
+    const locations = [...missing].map((name) => childLocation(target, name));
     await removeLocations(locations, options, listener);
   }
 }

@@ -13,6 +13,7 @@ import { TransferTotals } from '../transfer/totals.js';
 import type { Evidence } from '../transfer/transfer.js';
 import { ServerUnreachable, untilUnreachable } from '../transfer/unreachable.js';
 import { NoFile } from '../transfer/walk.js';
+import { Backup } from './backup.js';
 import { KnownPairs } from './known-pairs.js';
 import { estimateCopies, planMirror, type CompleteListing, type MirrorOptions, type PlanScope } from './plan.js';
 import { removeExtras, type RemovalScope } from './removals.js';
@@ -59,7 +60,7 @@ export async function runMirror(
   totals = new TransferTotals(),
   watch?: WatchState,
 ): Promise<void> {
-  const { signal, memoryDir, deleteMax = Infinity } = options;
+  const { signal, memoryDir, backupDir, deleteMax = Infinity } = options;
   const { dryRun } = options.transfer;
   const failedBefore = totals.failedCount;
   const known = watch?.known ?? (await KnownPairs.open(memoryDir, source, target));
@@ -112,8 +113,10 @@ export async function runMirror(
       listener.onFailed(item, error);
     },
   };
+  const backup = backupDir && new Backup(target, backupDir, context, dryRun, () => (totals.backedUpCount += 1));
   const transfer: RunOptions = {
     ...options.transfer,
+    prepare: backup && ((item) => backup.keep(names.get(item) ?? '', 'copy')),
     planAfter: (last, stop) => estimateCopies(source, target, { ...options, signal: stop }, names.get(last) ?? ''),
   };
   let isWhole = false;
@@ -156,7 +159,14 @@ export async function runMirror(
         }
         listener.onRemove(location, totals);
       };
-      await removeExtras(complete, source, target, { dryRun, signal }, { onRemove, onRemoveFailed: failed }, watch);
+      await removeExtras(
+        complete,
+        source,
+        target,
+        { dryRun, backup, signal },
+        { onRemove, onRemoveFailed: failed },
+        watch,
+      );
     } catch (error) {
       signal.throwIfAborted();
       failed(target, error);

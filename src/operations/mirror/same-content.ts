@@ -28,6 +28,8 @@ export class ContentComparison {
     private readonly target: Location,
     private readonly known: KnownPairs,
     private readonly context: ReadContext,
+    /** Reject, instead of reporting a difference, if an entry cannot be read. */
+    private readonly isStrict = false,
   ) {}
 
   /** Compares two entries with the same name. Returns false if equality cannot be proven, because copying is safe. */
@@ -42,6 +44,12 @@ export class ContentComparison {
     if (isEqual === true || (isEqual === false && isSettled(target.state)))
       this.remember(name, source.state, isEqual ? target.state : differing(target));
     return isEqual === true;
+  }
+
+  /** Like `areEqual`, but trusts neither ETags nor the cache. */
+  async haveSameBytes(source: MirrorEntry, target: MirrorEntry): Promise<boolean> {
+    if (source.sizeBytes !== target.sizeBytes) return false;
+    return source.sizeBytes === 0 || (await this.#compare(source, target, readBoth)) === true;
   }
 
   /** True if the target is the beginning of the source, so that replacing it loses nothing. */
@@ -76,7 +84,7 @@ export class ContentComparison {
     } catch (error) {
       this.context.signal.throwIfAborted();
       const isOfEntry = error instanceof Repeatable || error instanceof UsageError || isFileError(error);
-      if (isOfEntry || (isS3Error(error) && !isTransient(error))) return undefined;
+      if (!this.isStrict && (isOfEntry || (isS3Error(error) && !isTransient(error)))) return undefined;
       throw error;
     } finally {
       await Promise.all([a?.close(), b?.close()]);
@@ -104,6 +112,11 @@ async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
     )
       return false;
   }
+  return readBoth(a, b);
+}
+
+async function readBoth(a: Opened, b: Opened): Promise<boolean> {
+  const sizeBytes = a.sizeBytes ?? 0;
   const hasRanges = a.hasRanges && b.hasRanges;
   return (await commonSegments(a, b, planParts(sizeBytes, hasRanges ? PART_SIZE_DEFAULT : sizeBytes))) !== undefined;
 }

@@ -143,7 +143,9 @@ class Watch {
     await this.#reported.save(true);
     const endMs = performance.now();
     if (doneCount === 0) this.#durationMs = endMs - startMs;
-    const { minMs, factor } = this.#events.needsPolling ? POLLING_INTERVAL : INTERVAL;
+    // Directories behind links are not watched.
+    const isPolling = this.#events.needsPolling || (this.options.followsLinks === true && this.source.kind === 'local');
+    const { minMs, factor } = isPolling ? POLLING_INTERVAL : INTERVAL;
     const maxMs = Math.max(minMs, this.#durationMs * factor);
     const { firstMs } = OUTAGE_BACKOFF;
     this.#failureCount = hasFailed ? this.#failureCount + 1 : 0;

@@ -1,12 +1,15 @@
 /** Selects the object versions that a target and its flags refer to. */
+import type { Selection } from '../filter/name-filter.js';
 import { list } from '../objects/list.js';
-import { namedKeys, type RemoteLocation } from '../transfer/location.js';
+import { namedKeys, relativeName, type RemoteLocation } from '../transfer/location.js';
 
 export interface VersionSelection {
   readonly isRecursive: boolean;
   readonly withVersions: boolean;
   readonly versionId: string | undefined;
   readonly rewindTo: Date | undefined;
+  /** Requires `isRecursive`. */
+  readonly filter?: Selection | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -32,6 +35,7 @@ export async function* selectedVersions(
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
     // A key sorts before all keys that have it as a prefix.
     if (!isRecursive && !isNamed(entry.key)) return;
+    if (wanted.filter?.selects(relativeName(location, location.bucket, entry.key)) === false) continue;
     if (entry.isDeleteMarker !== true && isNamed(entry.key)) yield { key: entry.key, versionId: entry.versionId };
   }
 }

@@ -7,6 +7,7 @@ import type { Stats } from 'node:fs';
 import { basename, dirname, join, resolve } from '../../platform/index.js';
 import { isErrno } from '../../base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
+import type { Selection } from '../filter/name-filter.js';
 import type { Location, RemoteLocation } from '../transfer/location.js';
 import { pagesAhead } from './pages-ahead.js';
 
@@ -43,6 +44,8 @@ export interface ListingOptions {
   readonly followsLinks?: boolean;
   /** Unfinished multipart uploads instead of objects. */
   readonly incomplete?: boolean;
+  /** Selects files and objects by `name`. A recursive listing then has no folders. */
+  readonly filter?: Selection | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -50,14 +53,29 @@ export interface ListingOptions {
  * Lists everything at or below a location. A missing path yields nothing, except that a missing bucket (S3Error
  * NoSuchBucket) or local directory (ENOENT) throws.
  */
-export async function* list(location: Location, options: ListingOptions = {}): AsyncGenerator<Listed> {
-  if (location.kind === 'local') yield* listLocal(location.text, options);
-  else if (location.bucket === '') yield* listBuckets(location, options);
-  else yield* listBucket(location.s3, location.bucket, location.key, options, '');
+export function list(location: Location, options: ListingOptions = {}): AsyncGenerator<Listed> {
+  const entries =
+    location.kind === 'local'
+      ? listLocal(location.text, options)
+      : location.bucket === ''
+        ? listBuckets(location, options)
+        : listBucket(location.s3, location.bucket, location.key, options, '');
+  return options.filter === undefined ? entries : selected(entries, options.filter, options.isRecursive !== true);
+}
+
+async function* selected(
+  entries: AsyncIterable<Listed>,
+  filter: Selection,
+  withFolders: boolean,
+): AsyncGenerator<Listed> {
+  for await (const entry of entries)
+    if (entry.type === 'file' ? filter.selects(entry.name) : withFolders && !filter.skipsDirectory(entry.name))
+      yield entry;
 }
 
 async function* listBuckets(location: RemoteLocation, options: ListingOptions): AsyncGenerator<Listed> {
   for (const { name, createdAt } of await location.s3.listBuckets(options.signal)) {
+    if (options.filter?.skipsDirectory(`${name}/`) === true) continue;
     const isRecursive = options.isRecursive === true;
     if (!isRecursive || options.withFolders === true) yield { ...folder(name, '', `${name}/`), modifiedAt: createdAt };
     if (isRecursive) yield* listBucket(location.s3, name, '', options, `${name}/`);
@@ -178,6 +196,7 @@ async function* listFolder(
   for (const name of names) {
     options.signal?.throwIfAborted();
     if (!name.startsWith(startsWith)) continue;
+    if (name.endsWith('/') && options.filter?.skipsDirectory(above + name) === true) continue;
     const full = join(path, name.replace(/\/$/, ''));
     const stats = await stat(full).catch(() => undefined);
     if (stats === undefined) continue;

@@ -4,7 +4,7 @@ import type { VersionSelection } from '../object-lock/named.js';
 import { list } from './list.js';
 import { chooseVersion } from './choose-version.js';
 import { escapeXml, md5Header } from '../../client/index.js';
-import { namedKeys, type RemoteLocation } from '../transfer/location.js';
+import { namedKeys, relativeName, type RemoteLocation } from '../transfer/location.js';
 
 export interface TagChoice extends VersionSelection {
   /** Skips keys that contain a slash. */
@@ -30,6 +30,7 @@ export async function* taggables(location: RemoteLocation, choice: TagChoice): A
     if (!isRecursive && !isMeant(entry.key)) break;
     if (entry.isDeleteMarker === true || !isMeant(entry.key)) continue;
     isThere = true;
+    if (choice.filter?.selects(relativeName(location, location.bucket, entry.key)) === false) continue;
     if (excludesFolders && entry.key.includes('/')) continue;
     yield { ...location, key: entry.key, versionId: entry.versionId };
   }

@@ -1,6 +1,7 @@
 /** Reverts the latest uploads and deletions by removing the versions that they created. */
+import type { Selection } from '../filter/name-filter.js';
 import { list, type Listed } from './list.js';
-import { namedKeys, type RemoteLocation } from '../transfer/location.js';
+import { namedKeys, relativeName, type RemoteLocation } from '../transfer/location.js';
 
 export interface UndoOptions {
   /** Number of changes to revert per object, newest first. */
@@ -9,6 +10,7 @@ export interface UndoOptions {
   /** Only objects whose last change was this. */
   readonly action: 'PUT' | 'DELETE' | undefined;
   readonly isDryRun: boolean;
+  readonly filter?: Selection | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -28,6 +30,7 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
       if (isRecursive) continue;
       return;
     }
+    if (options.filter?.selects(relativeName(location, location.bucket, latest.key)) === false) continue;
     if (!isOrderCertain(versions, count)) {
       const message = 'The listing does not show which versions are the newest. Remove one with `mts rm --version-id`';
       yield { version: latest, error: { code: 'AmbiguousOrder', message } };

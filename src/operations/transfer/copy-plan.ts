@@ -5,7 +5,7 @@ import { stat } from 'node:fs/promises';
 import { dirname, fileNameProblem, join, resolve } from '../../platform/index.js';
 import { isErrno, UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
-import type { NameFilter } from './name-filter.js';
+import type { Selection } from '../filter/name-filter.js';
 import {
   baseName,
   hasPrefix,
@@ -23,7 +23,7 @@ import {
   type RemoteLocation,
 } from './location.js';
 import { currentState, stateOfEntry, type ObjectState } from './source/object-state.js';
-import { walkObjects, walkObjectsAt, walkTree } from './walk.js';
+import { LinkTrail, walkObjects, walkObjectsAt, walkTree } from './walk.js';
 
 /** Only what was modified before / after, milliseconds since 1970. */
 interface AgeLimits {
@@ -49,7 +49,8 @@ export interface CopyPlanOptions extends AgeLimits {
   readonly isRecursive: boolean;
   /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
-  readonly filter?: NameFilter | undefined;
+  readonly followsLinks?: boolean;
+  readonly filter?: Selection | undefined;
   readonly versionId?: string | undefined;
   /** Objects as they were at this time, milliseconds since 1970. */
   readonly rewindMs?: number | undefined;
@@ -168,7 +169,10 @@ async function* planLocal(
   // `data/` means the directory's contents, `data` the directory itself.
   const root = source.text.endsWith('/') || source.text === '.' || source.text.endsWith('/.') ? path : dirname(path);
   const leading = path.slice(root.length).replace(/^\//, '');
-  for await (const entry of walkTree(path, options.signal, options.filter)) {
+  const links =
+    options.followsLinks === true ? await LinkTrail.open(path, [childLocation(folder, leading)]) : undefined;
+  const skipsDirectory = (name: string): boolean => options.filter?.skipsDirectory(name) === true;
+  for await (const entry of walkTree(path, options.signal, { skipsDirectory, links })) {
     if (entry.kind === 'folder') continue;
     // An unreadable directory may contain selected files, so it is reported.
     if (!entry.name.endsWith('/') && options.filter?.selects(entry.name) === false) continue;
@@ -224,6 +228,7 @@ async function* planPrefix(
   }
   if (source.bucket === '') {
     for (const bucket of await source.s3.listBuckets(options.signal)) {
+      if (options.filter?.skipsDirectory(`${bucket.name}/`) === true) continue;
       yield* planKeys(remoteAt(source, bucket.name, ''), '', `${bucket.name}/`, folder, options);
     }
     return;

@@ -52,8 +52,8 @@ export function remoteAt(location: RemoteLocation, bucket: string, key: string):
   return { ...location, bucket, key, text: `${location.alias}/${bucket}/${key}` };
 }
 
-/** The name that --include and --exclude match: relative to the prefix that `argument` names, or else to its parent. */
-export function relativeName(argument: RemoteLocation, bucket: string, key: string): string {
+/** The name that filters match: relative to the prefix that `argument` names, or else to its parent. */
+export function relativeName(argument: Pick<RemoteLocation, 'bucket' | 'key'>, bucket: string, key: string): string {
   if (argument.bucket === '') return `${bucket}/${key}`;
   const isInside = argument.key !== '' && !argument.key.endsWith('/') && key.startsWith(`${argument.key}/`);
   return key.slice(isInside ? argument.key.length + 1 : argument.key.lastIndexOf('/') + 1);

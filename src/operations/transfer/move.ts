@@ -103,7 +103,7 @@ async function listedState({ s3, bucket, key }: RemoteLocation, signal: AbortSig
 }
 
 /** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
-async function syncParentDirectory(path: string): Promise<void> {
+export async function syncParentDirectory(path: string): Promise<void> {
   const copy = await stat(path);
   if (!copy.isFile() && !copy.isDirectory())
     throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);

@@ -8,7 +8,7 @@ import { LIST_KEYS_MAX, UsageError } from '../../base/index.js';
 import { isS3Error, knownTime, type VersionEntry } from '../../client/index.js';
 import { pages } from '../objects/list.js';
 import { passesAge } from './copy-plan.js';
-import type { NameFilter } from './name-filter.js';
+import type { Selection } from '../filter/name-filter.js';
 import {
   baseName,
   hasPrefix,
@@ -34,7 +34,7 @@ export interface RemovalOptions {
   readonly isIncomplete: boolean;
   readonly isDryRun: boolean;
   readonly isBypassing: boolean;
-  readonly filter?: NameFilter | undefined;
+  readonly filter?: Selection | undefined;
   readonly versionId?: string | undefined;
   readonly rewindMs?: number | undefined;
   readonly beforeMs?: number | undefined;

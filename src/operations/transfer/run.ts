@@ -34,6 +34,8 @@ export interface RunOptions extends CopyOptions {
   readonly itemParallel?: number | undefined;
   /** If set, items are only checked. */
   readonly dryRun?: DryRun | undefined;
+  /** Runs before each copy, which fails if this does. */
+  readonly prepare?: ((item: CopyItem) => Promise<unknown>) | undefined;
   /** Plans the items after `last` a second time, to count them. */
   readonly planAfter?: (last: CopyItem, signal: AbortSignal) => AsyncIterable<CopyItem>;
 }
@@ -49,7 +51,7 @@ export async function runTransfers(
   listener: TransferListener,
   totals = new TransferTotals(),
 ): Promise<TransferTotals> {
-  const { dryRun, planAfter } = options;
+  const { dryRun, planAfter, prepare } = options;
   const onPlanned = (item: CopyItem, isFull: boolean): void => {
     totals.plan(item.sizeBytes);
     if (isFull && planAfter !== undefined && dryRun === undefined)
@@ -73,6 +75,7 @@ export async function runTransfers(
       if (options.keepsExisting === true && (await exists(item.target, context.signal))) return skip(item);
       if (item.refusal !== undefined) throw item.refusal;
       if (dryRun !== undefined) await dryRun.checkCopy(item, options.isMove);
+      if (prepare !== undefined) await prepare(item);
       listener.onStart(item, totals);
       if (dryRun !== undefined) {
         onBytes(sizeBytes);
@@ -92,7 +95,8 @@ export async function runTransfers(
     }
   };
   // A dry run reports in order, unless it needs a request for each item.
-  const itemParallel = dryRun !== undefined && options.keepsExisting !== true ? 1 : (options.itemParallel ?? 0);
+  const itemParallel =
+    dryRun !== undefined && options.keepsExisting !== true && prepare === undefined ? 1 : (options.itemParallel ?? 0);
   // Each holds a response or a file open.
   const large = new Slots(itemParallel === 0 ? LARGE_PARALLEL_DEFAULT : SLOT_COUNT);
   const concurrency = new Concurrency();

@@ -9,8 +9,10 @@ import { compareKeys, UsageError } from '../../base/index.js';
 import { pages } from '../objects/list.js';
 import { pagesAhead } from '../objects/pages-ahead.js';
 import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../client/index.js';
-import type { NameFilter } from './name-filter.js';
+import type { Selection } from '../filter/name-filter.js';
+import type { Location } from './location.js';
 import { lstatOf } from './quick-files.js';
+import { realDirectory } from './real-path.js';
 import { isTemporary } from './sink/temporary-files.js';
 import { stateOf } from './source/file-source.js';
 
@@ -47,6 +49,9 @@ export class NoFile extends Error {
   override readonly name = 'NoFile';
 }
 
+/** The link's destination is missing. It may be a directory that is not mounted. */
+export class BrokenLink extends NoFile {}
+
 /** A file or directory whose name is not UTF-8. No object key can correspond to it. */
 export class InvalidName extends Error {
   override readonly name = 'InvalidName';
@@ -55,9 +60,42 @@ export class InvalidName extends Error {
 /** Only root can read this directory, which fsck keeps at the top of a volume. */
 export const LOST_AND_FOUND = 'lost+found/';
 
-export interface DirectoryFilter extends Pick<NameFilter, 'skipsDirectory'> {
+export interface DirectoryFilter {
+  readonly skipsDirectory: Selection['skipsDirectory'];
   /** Receives the temporary files of downloads, which are never entries. */
   readonly onTemporary?: ((path: string) => void) | undefined;
+  /** If set, links to directories are followed. */
+  readonly links?: LinkTrail | undefined;
+}
+
+/** The real paths of the directories that a walk is in, for one that follows links. */
+export class LinkTrail {
+  private constructor(
+    private readonly enclosing: readonly string[],
+    private readonly written: readonly string[],
+  ) {}
+
+  /** @param targets where the command writes. A walk that got there would copy its own copies. */
+  static async open(root: string, targets: readonly (Location | undefined)[] = []): Promise<LinkTrail> {
+    const start = await realDirectory(root);
+    const written = await Promise.all(
+      targets.flatMap((each) => (each?.kind === 'local' ? [realDirectory(each.text)] : [])),
+    );
+    return new LinkTrail(
+      [start],
+      written.filter((path) => !start.startsWith(path)),
+    );
+  }
+
+  /** Throws NoFile for a cycle. */
+  async enter(path: string): Promise<LinkTrail> {
+    const real = await realDirectory(path);
+    if (this.enclosing.includes(real))
+      throw new NoFile(`\`${path}\` leads back to \`${real}\` in a cycle of symbolic links.`);
+    const target = this.written.find((each) => real.startsWith(each));
+    if (target !== undefined) throw new Error(`\`${path}\` leads into the destination \`${target}\`. Exclude it.`);
+    return new LinkTrail([...this.enclosing, real], this.written);
+  }
 }
 
 /**
@@ -82,7 +120,9 @@ export async function* walkTree(
     const path = parent + name;
     try {
       if (isInvalid) throw new InvalidName(`The name of \`${path}\` is not valid UTF-8. Rename it.`);
-      if (isFolder) yield* walkTree(path, signal, filter, prefix + name);
+      if (filter?.links !== undefined && name.endsWith('/'))
+        yield* walkTree(path, signal, { ...filter, links: await filter.links.enter(path) }, prefix + name);
+      else if (isFolder) yield* walkTree(path, signal, filter, prefix + name);
       else yield await lookAt(path, prefix + name);
     } catch (error) {
       signal.throwIfAborted();
@@ -123,8 +163,8 @@ const escapeBytes = (name: Buffer): string =>
   name.toString('latin1').replace(/[\x80-\xff]/g, (byte) => `\uFFFD${byte.charCodeAt(0).toString(16)}`);
 
 /**
- * The part of `walkTree` for one file, or for one directory if `name` ends with a slash. If a link to a directory is on
- * the path, yields only that.
+ * The part of `walkTree` for one file, or for one directory if `name` ends with a slash. If a link that is not followed
+ * is on the path, yields only that.
  */
 export async function* walkPath(
   folder: string,
@@ -133,6 +173,7 @@ export async function* walkPath(
   filter: DirectoryFilter,
 ): AsyncGenerator<WalkEntry> {
   let reached = '';
+  let { links } = filter;
   try {
     for (const component of name.split(/(?<=\/)/)) {
       reached += component;
@@ -140,11 +181,12 @@ export async function* walkPath(
       const link = await lstat(path);
       const isFolder = (link.isSymbolicLink() ? await stat(path).catch(absent) : link)?.isDirectory() === true;
       if (isFolder !== component.endsWith('/')) return;
-      if (link.isDirectory()) continue;
+      if (isFolder) links = await links?.enter(path);
+      if (links === undefined ? link.isDirectory() : isFolder) continue;
       yield await lookAt(path, reached);
       return;
     }
-    yield* walkTree(join(folder, name), signal, filter, name);
+    yield* walkTree(join(folder, name), signal, { ...filter, links }, name);
   } catch (error) {
     signal.throwIfAborted();
     yield* obstacleAt(join(folder, reached), reached, error);
@@ -172,12 +214,9 @@ async function lookAt(path: string, name: string): Promise<WalkEntry> {
     const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6];
     return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
   }
-  const what =
-    stats === undefined
-      ? 'a broken symbolic link'
-      : stats.isDirectory()
-        ? 'a symbolic link to a directory'
-        : kindOf(stats);
+  if (stats === undefined)
+    return { kind: 'obstacle', name, reason: new BrokenLink(`\`${path}\` is a broken symbolic link.`) };
+  const what = stats.isDirectory() ? 'a symbolic link to a directory' : kindOf(stats);
   return { kind: 'obstacle', name, reason: new NoFile(`\`${path}\` is ${what}.`) };
 }
 

@@ -1,7 +1,7 @@
 /** Legal holds as `legalhold` changes and shows them. */
 import type { Command } from '@oclif/core';
 import { loadObjectLock, type LegalHold, type NamedVersion, type RemoteLocation } from '../../operations/index.js';
-import { centered, LockCommand, versionNote, type VersionFlags } from './object-lock.js';
+import { centered, LockCommand, nameOf, versionNote, type VersionFlags } from './object-lock.js';
 
 export function holdObject(location: RemoteLocation, version: NamedVersion, legalhold: string): object {
   const { s3, bucket } = location;
@@ -34,6 +34,12 @@ export abstract class HoldCommand<T extends typeof Command> extends LockCommand<
     const [verb, done] = status === 'ON' ? ['set', 'set'] : ['clear', 'cleared'];
     const named = this.location(target, 'target');
     await this.forEachVersion(named, flags, `Failed to ${verb} legal hold on`, async (location, version) => {
+      if (this.isDryRun)
+        return this.sayWouldChange(
+          `${status === 'ON' ? 'Setting' : 'Clearing'} the legal hold of`,
+          nameOf(location, version),
+          version,
+        );
       await putLegalHold({ ...location, ...version }, status);
       const what = `\`${shortKey(location, version.key)}\`${versionNote(version)}`;
       this.say(holdObject(location, version, status), `Object legal hold successfully ${done} for ${what}.`);

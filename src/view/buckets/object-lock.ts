@@ -8,11 +8,14 @@ import {
   type Location,
   type RemoteLocation,
 } from '../../operations/index.js';
+import { ObjectCommand } from '../objects/object-command.js';
+import { filterFlags, walkFlags } from '../objects/object-flags.js';
 import { asBucket } from './anonymous.js';
 import { argument } from '../cli/positionals.js';
-import { MtsCommand, type FlagValues } from '../cli/command.js';
+import type { FlagValues } from '../cli/command.js';
 
 export const versionFlags = {
+  ...walkFlags,
   recursive: Flags.boolean({ char: 'r', description: 'apply to all objects under a prefix' }),
   'version-id': Flags.string({ aliases: ['vid'], description: 'apply to this object version' }),
   rewind: Flags.string({
@@ -27,7 +30,7 @@ export const objectArgument = argument('ALIAS/BUCKET/OBJECT');
 
 export type VersionFlags = FlagValues<typeof versionFlags>;
 
-export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class LockCommand<T extends typeof Command> extends ObjectCommand<T> {
   /** Runs `work` for each selected version. Reports failures and continues. */
   protected async forEachVersion(
     named: Location,
@@ -52,28 +55,34 @@ export abstract class LockCommand<T extends typeof Command> extends MtsCommand<T
         'Create a bucket with object lock: `mts mb --with-lock`.',
       );
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
+    const filter = await this.recursiveFilter();
     let count = 0;
     for await (const version of selectedVersions(location, {
       isRecursive,
       withVersions,
       versionId,
       rewindTo,
+      filter,
       signal: this.signal,
     })) {
       count++;
       try {
+        if (this.isDryRun && !isRecursive) await location.s3.head(location.bucket, version.key, version);
         await work(location, version);
       } catch (error) {
         this.signal.throwIfAborted();
         this.itemFailed(`${failure} \`${nameOf(location, version)}\`.`, error);
       }
     }
-    if (count === 0) this.itemFailed(`Object \`${location.text}\` does not exist.`);
+    if (count === 0 && filter === undefined) this.itemFailed(`Object \`${location.text}\` does not exist.`);
   }
 }
 
 /** Throws a UsageError if version flags are combined with `--default`, which applies to a bucket. */
-export function refuseVersionFlags({ recursive, versions, rewind, 'version-id': versionId }: VersionFlags): void {
+export function refuseVersionFlags(flags: VersionFlags): void {
+  const { recursive, versions, rewind, 'version-id': versionId } = flags;
+  if (Object.keys(filterFlags).some((name) => name in flags))
+    throw new UsageError('--default applies to a bucket and cannot be combined with filters.');
   if (recursive || versions || rewind !== undefined || versionId !== undefined)
     throw new UsageError(
       '--default applies to a bucket and cannot be combined with --version-id, --rewind, --versions or --recursive.',

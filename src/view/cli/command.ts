@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events';
 import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
 import { lastValues, lenient, spellBooleans, UsageError, withLimit } from '../../base/index.js';
-import type { Encryption } from '../../client/index.js';
+import type { Encryption, S3Options } from '../../client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
 import type { CommandLine } from './command-line.js';
 import { countsOf } from './positionals.js';
@@ -129,6 +129,10 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     refuseAmbiguousFilters(given, this.#arguments);
   }
 
+  protected get failureCode(): number {
+    return EXIT.failed;
+  }
+
   /** The command as typed: `alias set`. */
   protected get words(): string {
     return (this.id ?? '').replaceAll(':', ' ');
@@ -141,7 +145,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     const config = await Config.load(this.config.root);
     const Help = await loadHelpClass(config);
     await new Help(config, config.pjson.oclif.helpOptions).showHelp([...this.words.split(' '), '--help']);
-    return this.exit(EXIT.failed);
+    return this.exit(this.failureCode);
   }
 
   /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
@@ -163,10 +167,6 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       return { name, value: typeof value === 'boolean' ? value : input };
     });
     return { flags, args: this.#arguments };
-  }
-
-  protected get isDryRun(): boolean {
-    return (this.flags as { 'dry-run'?: boolean })['dry-run'] === true;
   }
 
   /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */
@@ -248,9 +248,6 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return () => this.#cleanups.delete(cleanup);
   }
 
-  /** Called before a request or a transfer is attempted again. */
-  protected retried(_error: Error): void {}
-
   /** Prints what comes last, also after a fatal error or Ctrl-C. */
   protected conclude(_exitCode: number): void {}
 
@@ -280,7 +277,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   #report(error: unknown, type: 'fatal' | 'error'): void {
-    process.exitCode = EXIT.failed;
+    process.exitCode = this.failureCode;
     const isJson = this.flags?.json ?? (process.argv.includes('--json') || isOn(fromEnvironment('JSON')));
     if (isJson) {
       this.#output.line(
@@ -301,6 +298,11 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return undefined;
   }
 
+  /** Retries and timeouts, for commands that have flags for them. */
+  protected connectionOptions(): S3Options {
+    return {};
+  }
+
   /** Identifies the command's requests in traces and logs. */
   protected readonly userAgent: string | undefined = undefined;
 
@@ -317,7 +319,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
       configDir: configDir ?? defaultConfigDir(),
       insecure,
       outage: this.waitsInOutage ? outageOptions((text) => this.#notice(text)) : undefined,
-      onRetry: (error: Error) => this.retried(error),
+      ...this.connectionOptions(),
       encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
       customHeaders: {
@@ -346,7 +348,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
         process.stderr.write(
           `mts: <ERROR> ${failureSentence(new Failure('Unable to write to standard output.', error))}\n`,
         );
-      void this.#interrupted(isReaderGone ? EXIT.brokenPipe : EXIT.failed);
+      void this.#interrupted(isReaderGone ? EXIT.brokenPipe : this.failureCode);
     });
   }
 

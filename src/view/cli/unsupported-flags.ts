@@ -7,7 +7,7 @@ const ZIP: Refusals = [['--zip', 'mts does not read inside archives. Download th
 const REPLAY = ['--in', 'mts does not replay saved output. Process the output of --json with another tool.'] as const;
 const DEADLINES = [
   '--conn-read-deadline --conn-write-deadline',
-  'A request fails after two minutes without traffic.',
+  'A request fails after two minutes without traffic. Commands on objects change that with --timeout.',
 ] as const;
 
 const TIER_CREDENTIALS: Refusals = [

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { setFlagsFromString } from 'node:v8';
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
+import { relativeName } from '../../operations/index.js';
 import { ProgressCommand } from '../progress/progress-command.js';
 
 /** `bucket/prefix`; no bucket stands for all. */
@@ -42,6 +43,13 @@ export abstract class RescueCommand<T extends typeof Command> extends ProgressCo
         'specify BUCKET/PREFIX as on the server, or / for all buckets',
       );
     return { bucket, prefix: rest.join('/') };
+  }
+
+  /** The filter flags, applied to the keys below `source`. */
+  protected async keyFilter(source: RescueSource): Promise<((bucket: string, key: string) => boolean) | undefined> {
+    const filter = await this.nameFilter();
+    const root = { bucket: source.bucket ?? '', key: source.prefix };
+    return filter && ((bucket, key) => filter.selects(relativeName(root, bucket, key)));
   }
 
   /** The drives, and the last argument as the source if it is not a directory. */

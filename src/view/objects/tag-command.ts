@@ -5,12 +5,14 @@ import { UsageError } from '../../base/index.js';
 import { loadTags, parseRewind, type Taggable } from '../../operations/index.js';
 import { asBucket } from '../buckets/anonymous.js';
 import { argument } from '../cli/positionals.js';
-import { MtsCommand } from '../cli/command.js';
 import { failWith } from '../cli/failure.js';
+import { ObjectCommand } from './object-command.js';
+import { walkFlags } from './object-flags.js';
 
 export const taggableArgument = argument('ALIAS/BUCKET or ALIAS/BUCKET/KEY');
 
 export const tagFlags = {
+  ...walkFlags,
   recursive: Flags.boolean({ char: 'r', description: 'apply to all objects in a bucket or under a prefix' }),
   versions: Flags.boolean({ description: 'apply to all versions' }),
   'version-id': Flags.string({ aliases: ['vid'], description: 'apply to this object version' }),
@@ -19,7 +21,7 @@ export const tagFlags = {
   }),
 };
 
-export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class TagCommand<T extends typeof Command> extends ObjectCommand<T> {
   /** Runs the work sequentially for everything that `target` and the flags select. */
   protected async each(
     target: string,
@@ -50,10 +52,20 @@ export abstract class TagCommand<T extends typeof Command> extends MtsCommand<T>
         'Specify an object, or use --recursive for all objects in the bucket.',
       );
     const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
-    const { taggables } = await loadTags();
-    const choice = { isRecursive, withVersions, excludesFolders, versionId, rewindTo, signal: this.signal };
+    const { taggables, tagsOf } = await loadTags();
+    const choice = {
+      isRecursive,
+      withVersions,
+      excludesFolders,
+      versionId,
+      rewindTo,
+      filter: await this.recursiveFilter(),
+      signal: this.signal,
+    };
     try {
       for await (const item of taggables(location, choice)) {
+        // Reading the tags fails for a missing object, as changing them would.
+        if (this.isDryRun && !isRecursive) await (item.key === '' ? item.s3.headBucket(item.bucket) : tagsOf(item));
         await work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, ''));
         await this.outputReady();
       }

@@ -11,16 +11,15 @@ import {
   parseRewind,
   type CopyRun,
   type ReadChoice,
-  type RemovalOptions,
   type RunOptions,
   type TransferContext,
   type TransferListener,
   type TransferTotals,
 } from '../../operations/index.js';
-import { dryRunFlags } from '../cli/dry-run.js';
 import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../cli/failure.js';
+import { dryRunFlags, filterFlags, walkFlags } from './object-flags.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
 import { deferOptimization } from '../cli/defer-optimization.js';
 
@@ -51,6 +50,7 @@ export const ageFlags = {
 export const bulkFlags = {
   ...writeFlags,
   ...ageFlags,
+  ...walkFlags,
   ...dryRunFlags,
   ...statsFlags,
   md5: Flags.boolean({ hidden: true, exclusive: ['checksum'], description: 'the same as --checksum MD5' }),
@@ -64,22 +64,8 @@ export const bulkFlags = {
   }),
 };
 
-export const filterFlags = {
-  exclude: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'exclude names that match this pattern, e.g. "*.tmp" or "DIRECTORY/*"',
-  }),
-  include: Flags.string({
-    multiple: true,
-    multipleNonGreedy: true,
-    description: 'include only names that match this pattern and no --exclude pattern, e.g. "*.jpg"',
-  }),
-};
-
 export const copyFlags = {
   ...bulkFlags,
-  ...filterFlags,
   'no-overwrite': Flags.boolean({ description: 'skip sources whose target exists' }),
   recursive: Flags.boolean({ char: 'r', description: 'include everything under a directory or prefix' }),
   tags: Flags.string({
@@ -128,19 +114,6 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     };
   }
 
-  /** `--include` and `--exclude`; undefined if neither is given. */
-  protected async nameFilter(flags: {
-    readonly include?: string[] | undefined;
-    readonly exclude?: string[] | undefined;
-  }): Promise<RemovalOptions['filter']> {
-    const { include = [], exclude = [] } = flags;
-    if (include.length + exclude.length === 0) return undefined;
-    if ([...include, ...exclude].includes(''))
-      throw new UsageError('A pattern of --include or --exclude is empty.', 'Check for an unset shell variable.');
-    const { NameFilter } = await loadTransfers();
-    return new NameFilter({ include, exclude });
-  }
-
   protected rewindMs(text: string | undefined): number | undefined {
     return text === undefined ? undefined : parseRewind(text, Date.now()).getTime();
   }
@@ -163,12 +136,13 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     parts: Partial<Pick<TransferContext, 'partSizeBytes' | 'partParallel'>> = {},
   ): Promise<TransferContext> {
     const { parseChecksum, parseRateLimit, transferContext } = await loadTransfers();
+    const { attempts = RETRY_DEFAULT.attempts, onRetry } = this.connectionOptions();
     return transferContext(this.session.aliases.dir, this.signal, {
       isMultipartDisabled: flags['disable-multipart'] ?? false,
       checksum: parseChecksum(flags.md5 === true ? 'MD5' : flags.checksum),
       uploadLimit: parseRateLimit(flags['limit-upload'], '--limit-upload'),
       downloadLimit: parseRateLimit(flags['limit-download'], '--limit-download'),
-      retry: { ...RETRY_DEFAULT, onRetry: (error) => this.retried(error) },
+      retry: { ...RETRY_DEFAULT, attempts, onRetry },
       ...parts,
     });
   }
@@ -215,16 +189,28 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     options: RunOptions,
     context: TransferContext,
   ): Promise<void> {
-    const { ownStream, ServerUnreachable } = await loadTransfers();
+    const { ownStream, saveRetryList, ServerUnreachable } = await loadTransfers();
     const { target } = copies;
     const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === process.stdout && !this.isDryRun;
     const listener = await this.copyListener({ verb, isSilent: isDataOnStdout, isMirror: false });
     const startMs = performance.now();
-    const totals = this.startProgress({
+    const totals: TransferTotals = this.startProgress({
       action: options.isMove ? 'move' : 'copy',
       noun: 'file',
       kind: isDataOnStdout ? 'log' : copies.isBulk ? 'bulk' : 'single',
-      remainder: ({ flags }) => ({ flags, args: [...copies.remainingSources, target].map(({ text }) => text) }),
+      remainder: ({ flags }) => {
+        const sources = copies.remainingSources;
+        if (sources.length === 0) return undefined;
+        const args = [...sources, target].map(({ text }) => text);
+        // A move finds only the rest anyway.
+        const names = options.isMove || totals.doneCount === 0 ? undefined : copies.remainingNames;
+        const list = names && saveRetryList(this.session.aliases.dir, names);
+        if (list === undefined) return { flags, args };
+        return {
+          flags: [...flags.filter(({ name }) => !(name in filterFlags)), { name: 'files-from0', value: list }],
+          args,
+        };
+      },
     });
     try {
       await this.untilDone(copies.run(options, context, listener, totals));

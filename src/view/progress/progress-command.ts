@@ -1,11 +1,12 @@
 /** The base of the commands that show their progress and end with a summary. */
 import { Flags, type Command } from '@oclif/core';
+import type { S3Options } from '../../client/index.js';
 import { TransferTotals } from '../../operations/index.js';
 import { commandText, type CommandLine } from '../cli/command-line.js';
-import { MtsCommand } from '../cli/command.js';
 import { EXIT } from '../cli/exit-codes.js';
 import { Failure, failureSentence } from '../cli/failure.js';
 import { parseIntervalMs } from '../cli/interval.js';
+import { ObjectCommand } from '../objects/object-command.js';
 import { NO_COLOURS } from '../output/terminal.js';
 import type { ProgressDisplay } from './display.js';
 import { StatusMeter, type Run } from './status.js';
@@ -28,11 +29,11 @@ interface RunOptions extends Pick<Run, 'action' | 'noun'> {
    * each event, and has no display.
    */
   readonly kind: 'bulk' | 'single' | 'summarized' | 'log';
-  /** Narrows the command line to the work that is left. */
-  readonly remainder?: (line: CommandLine) => CommandLine;
+  /** Narrows the command line to the work that is left. Undefined if no command does just that. */
+  readonly remainder?: (line: CommandLine) => CommandLine | undefined;
 }
 
-export abstract class ProgressCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class ProgressCommand<T extends typeof Command> extends ObjectCommand<T> {
   #run: (Run & RunOptions) | undefined;
   #display: ProgressDisplay | undefined;
   #displayTimer: NodeJS.Timeout | undefined;
@@ -63,7 +64,11 @@ export abstract class ProgressCommand<T extends typeof Command> extends MtsComma
     return totals;
   }
 
-  protected override retried(error: Error): void {
+  protected override connectionOptions(): S3Options {
+    return { ...super.connectionOptions(), onRetry: (error) => this.#retried(error) };
+  }
+
+  #retried(error: Error): void {
     if (this.#run === undefined) return;
     this.#run.retryCount += 1;
     this.#run.lastRetry = { atMs: performance.now(), error };
@@ -87,14 +92,14 @@ export abstract class ProgressCommand<T extends typeof Command> extends MtsComma
     process.exitCode = exitCode;
   }
 
-  protected override conclude(exitCode: number): void {
+  protected override summarize(exitCode: number): void {
+    if (this.#run === undefined) return super.summarize(exitCode);
     clearTimeout(this.#displayTimer);
     clearInterval(this.#statsTimer);
     this.#display?.close();
-    super.conclude(exitCode);
-    this.#run?.totals.endPlan();
-    if (this.#run !== undefined && exitCode !== EXIT.brokenPipe)
-      this.#summarize(
+    this.#run.totals.endPlan();
+    if (exitCode !== EXIT.brokenPipe)
+      this.#printSummary(
         this.#run,
         exitCode === EXIT.ok ? 'Done' : exitCode === EXIT.failed ? 'Incomplete' : 'Interrupted',
       );
@@ -107,8 +112,8 @@ export abstract class ProgressCommand<T extends typeof Command> extends MtsComma
   }
 
   /** Scripts parse standard output, and cron mails standard error, so a successful run adds to neither unless asked. */
-  #summarize(run: Run & RunOptions, ending: Ending): void {
-    const { kind, totals } = run;
+  #printSummary(run: Run & RunOptions, ending: Ending): void {
+    const { kind, totals, remainder = (line: CommandLine) => line } = run;
     const isOnScreen = this.isInteractive && kind !== 'log';
     const isRequested = run.isDryRun || this.#statsTimer !== undefined;
     const isNotable = (ending !== 'Done' || process.stderr.isTTY === true) && kind === 'bulk';
@@ -118,8 +123,12 @@ export abstract class ProgressCommand<T extends typeof Command> extends MtsComma
     const lines = isOnScreen ? this.#hiddenErrors() : [];
     if (kind !== 'summarized' || ending === 'Interrupted')
       lines.push(summaryText(run, ending, performance.now() - run.startMs, isOnScreen ? this.paint : NO_COLOURS));
-    const command = ending === 'Done' ? undefined : this.#retryCommand(run);
-    if (command !== undefined) lines.push(`To retry the rest, run:\n  ${command}`);
+    const isRetried = ending !== 'Done' && !run.isDryRun && kind !== 'log';
+    const retry = isRetried ? remainder(this.commandLine) : undefined;
+    const command = retry && commandText(this.words, retry);
+    const input = retry?.flags.some(({ value }) => value === '-' || String(value).startsWith('/dev/')) === true;
+    if (command !== undefined)
+      lines.push(`To retry the rest, run${input ? ' with the same input' : ''}:\n  ${command}`);
     if (lines.length === 0) return;
     if (isOnScreen) return this.print(lines.join('\n'));
     const sizes = { total: totals.sizeBytes, transferred: totals.movedBytes };
@@ -130,12 +139,5 @@ export abstract class ProgressCommand<T extends typeof Command> extends MtsComma
     const errors = this.#errors;
     if (errors === undefined || this.lineCount - errors.lineCount < (process.stdout.rows || 24) / 2) return [];
     return ['First errors:', ...errors.sentences.map((sentence) => `  ${this.paint.itemError(sentence)}`)];
-  }
-
-  #retryCommand({ isDryRun, kind, remainder }: Run & RunOptions): string | undefined {
-    if (isDryRun || kind === 'log') return undefined;
-    const line = remainder?.(this.commandLine) ?? this.commandLine;
-    const readsInput = line.flags.some(({ name, value }) => name === 'stdin' || value === '-');
-    return commandText(this.words, line) + (readsInput ? '  # with the same standard input' : '');
   }
 }

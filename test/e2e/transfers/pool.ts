@@ -24,9 +24,16 @@ export class Pool {
     return new Pool(root, await Promise.all([start('one'), start('two')]));
   }
 
+  get ports(): readonly [number, number] {
+    return [this.servers[0].port, this.servers[1].port];
+  }
+
+  directory(name: string): string {
+    return join(String(this.root), name);
+  }
+
   run(spec: Case): Promise<Result> {
-    const [one, two] = this.servers;
-    return runCase(spec, [one.port, two.port], join(String(this.root), `case-${spec.seed}`));
+    return runCase(spec, this.ports, this.directory(`case-${spec.seed}`));
   }
 
   async stop(): Promise<void> {

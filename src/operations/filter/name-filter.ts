@@ -4,12 +4,29 @@
  * those. Commands refuse an order of the flags in which the AWS CLI would select other names.
  */
 
+/** Names are relative to the walked directory or prefix. */
+export interface Selection {
+  selects(name: string): boolean;
+  /** True if neither `directory`, which ends with a slash, nor any name below it can be selected. */
+  skipsDirectory(directory: string): boolean;
+}
+
+/** The same selection, for a walk that starts in one of its directories. */
+export const selectionBelow = (selection: Selection | undefined, directory: string): Selection | undefined =>
+  selection && {
+    selects: (name) => selection.selects(directory + name),
+    skipsDirectory: (name) => selection.skipsDirectory(directory + name),
+  };
+
 export interface NamePatterns {
   readonly include?: readonly string[] | undefined;
   readonly exclude?: readonly string[] | undefined;
+  /** Ordered rules or a list of names, which must select a name too. */
+  readonly rules?: Selection | undefined;
 }
 
-export class NameFilter {
+export class NameFilter implements Selection {
+  readonly #rules: Selection | undefined;
   readonly #included: readonly RegExp[];
   readonly #excluded: readonly RegExp[];
   /** Exclude patterns that end with `*`: if one matches a directory, it matches everything below it. */
@@ -17,7 +34,8 @@ export class NameFilter {
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
-  constructor({ include = [], exclude = [] }: NamePatterns) {
+  constructor({ include = [], exclude = [], rules }: NamePatterns) {
+    this.#rules = rules;
     // `--exclude "*" --include PATTERN` is the AWS CLI's way to select only PATTERN.
     const effective = include.length === 0 ? exclude : exclude.filter((pattern) => pattern !== '*');
     this.#included = include.map(compilePattern);
@@ -27,6 +45,7 @@ export class NameFilter {
   }
 
   selects(name: string): boolean {
+    if (this.#rules?.selects(name) === false) return false;
     return !this.excludes(name) && (this.#included.length === 0 || matchesAny(this.#included, name));
   }
 
@@ -35,9 +54,8 @@ export class NameFilter {
     return matchesAny(this.#excluded, name);
   }
 
-  /** True if neither `directory`, which ends with a slash, nor any name below it can be selected. */
   skipsDirectory(directory: string): boolean {
-    if (matchesAny(this.#excludedTrees, directory)) return true;
+    if (this.#rules?.skipsDirectory(directory) === true || matchesAny(this.#excludedTrees, directory)) return true;
     const prefixes = this.#includedPrefixes;
     return prefixes.length > 0 && !prefixes.some((each) => each.startsWith(directory) || directory.startsWith(each));
   }

@@ -1,0 +1,53 @@
+// @module-tag long
+// @module-tag system
+/** Generated trees, filters, dry runs and backups; see docs/internals/testing.md. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readRules } from '../../../../src/operations/filter/index.js';
+import { scaled } from '../../../soak.js';
+import { Pool } from '../pool.js';
+import { Random } from '../random.js';
+import { checkChanges } from './changes.js';
+import { checkReads } from './reads.js';
+import { FILTER_KINDS, namesOf, plant, rulesOf, selectedByRclone } from './selection.js';
+import { Trees, type FlagCase } from './trees.js';
+
+/** The lengths of these lists and of FILTER_KINDS have no common factor, so 210 seeds have every combination. */
+const COMMANDS = ['backup', 'cp', 'mirror', 'mv', 'rm', 'read'] as const;
+const ROUTES = ['upload', 'download', 'local', 'server-copy', 'relay'] as const;
+
+const FIRST = Number(process.env['MTS_TEST_SEED'] ?? 0);
+
+let pool: Pool;
+beforeAll(async () => {
+  pool = await Pool.start();
+});
+afterAll(() => pool.stop());
+
+for (let seed = FIRST; seed < FIRST + scaled(21, 420); seed++) {
+  const turn = <T>(items: readonly T[]): T => items.at(seed % items.length)!;
+  const spec: FlagCase = { seed, command: turn(COMMANDS), route: turn(ROUTES), filter: turn(FILTER_KINDS) };
+  test(`seed ${seed}: ${spec.command}, ${spec.route}, ${spec.filter}`, async () => {
+    expect.hasAssertions();
+    await using trees = new Trees(spec, pool.directory(`flags-${seed}`));
+    await trees.build(pool.ports);
+    await (spec.command === 'read' ? checkReads(trees) : checkChanges(trees));
+  });
+}
+
+test('rules select the same names as in rclone', { timeout: 900_000 }, async () => {
+  const random = new Random(`rules ${FIRST}`);
+  const names = namesOf(random, 300).sort();
+  const root = plant(pool.directory('rules'), names);
+  for (let count = 0; count < scaled(60, 600); count++) {
+    const filter = rulesOf(random);
+    const rules = await readRules({ filter });
+    const expected = await selectedByRclone(
+      root,
+      filter.map((rule) => `--filter=${rule}`),
+    );
+    expect(
+      names.filter((name) => rules.selects(name)),
+      filter.join('\n'),
+    ).toEqual(expected);
+  }
+});
