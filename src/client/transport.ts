@@ -146,11 +146,11 @@ export class Transport {
       const outgoing = link.request(options);
       outgoing.maxHeadersCount = 0;
       const activity: Activity = { isAwaitingSource: false, response: undefined };
-      const { idleTimeoutMs = IDLE_TIMEOUT_MS } = this.#options;
-      limitSilence(outgoing, request.isSlow === true ? SLOW_TIMEOUT_MS : idleTimeoutMs, activity);
+      const { idleTimeoutMs = IDLE_TIMEOUT_MS, slowTimeoutMs = SLOW_TIMEOUT_MS, connectTimeoutMs } = this.#options;
+      limitSilence(outgoing, request.isSlow === true ? slowTimeoutMs : idleTimeoutMs, activity);
       const isRepaired = link.repeatsFraming;
       outgoing.on('socket', (socket) => {
-        if (socket.connecting) limitConnecting(outgoing, socket);
+        if (socket.connecting) limitConnecting(outgoing, socket, connectTimeoutMs);
         if (isRepaired) repairFraming(socket);
       });
       let sourceError: Error | undefined;
@@ -233,7 +233,7 @@ export class Transport {
       const signals = [signal, options.connectSignal];
       connectThrough(proxy, url, {
         tls: () => this.tlsOptions(),
-        timeoutMs: PROXY_TIMEOUT_MS,
+        timeoutMs: (this.#options.connectTimeoutMs ?? PROXY_TIMEOUT_MS) || SLOW_TIMEOUT_MS,
         signals,
         ...this.#lookup(),
       })

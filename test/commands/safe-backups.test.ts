@@ -60,7 +60,7 @@ test('an empty list selects nothing', async () => {
   expect([(await run('rm -r --force --files-from - dst')).code, read('dst/a')]).toEqual([0, 'old']);
 });
 
-test('an excluded backup directory keeps files and directories that swap places, as the dry run says', async () => {
+test('an excluded backup directory keeps files and directories that swap places, as the dry run predicts', async () => {
   for (const name of ['src/b', 'dst/b/c', 'src/d/e', 'dst/d', 'dst/old/earlier', 'outside']) h.file(name, name);
   link('dst/old/a', 'outside');
   for (const flag of ['--dry-run', '--stats=1h']) {
@@ -124,7 +124,7 @@ test.each([
   expect([code, read('dst/a'), proxy.log.filter((entry) => !/\b(?:GET|HEAD) /.test(entry))]).toEqual([0, 'old', []]);
 });
 
-test('diff tells equal content from content that it cannot read', async () => {
+test('diff distinguishes equal content from content that it cannot read', async () => {
   const diff = async (flag: string): Promise<unknown> => (await run(`diff ${flag} --exclude b src loc/locked`)).code;
   expect(await diff('--download')).toBe(0);
   rule = ({ kind }) => kind === 'get' && { respond: errorResponse(403, 'AccessDenied') };
@@ -136,7 +136,7 @@ test.each([
   ['mirror src loc/bkt', 'put', 6],
   ['cp loc/locked/a a', 'get', 2],
   ['ls loc/bkt', 'list', 3],
-])('%s sends a failing %s as often as --retries %i says', async (line, failing, retries) => {
+])('%s sends a failing %s %i times with that value of --retries', async (line, failing, retries) => {
   let count = 0;
   rule = ({ kind }) => kind === failing && ++count > 0 && { respond: errorResponse(503, 'ServiceUnavailable') };
   expect([(await run(`${line} --retries ${retries}`)).code, count]).toEqual([1, retries]);

@@ -126,7 +126,7 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     const isRetried = ending !== 'Done' && !run.isDryRun && kind !== 'log';
     const retry = isRetried ? remainder(this.commandLine) : undefined;
     const command = retry && commandText(this.words, retry);
-    const input = retry?.flags.some(({ value }) => value === '-' || String(value).startsWith('/dev/')) === true;
+    const input = retry?.flags.some(({ value }) => /^(?:-|\/dev\/stdin|\/dev\/fd\/\d+)$/.test(String(value))) === true;
     if (command !== undefined)
       lines.push(`To retry the rest, run${input ? ' with the same input' : ''}:\n  ${command}`);
     if (lines.length === 0) return;
