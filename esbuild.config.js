@@ -47,6 +47,7 @@ async function settle(pending) {
 const programs = await settle({
   main: bundleProgram(mainEntry(), { isSync: true }),
   transfer: bundleProgram(commandsEntry(bundles.COMMANDS.transfer), { isMinimal: true }),
+  mirror: bundleProgram(commandsEntry(bundles.COMMANDS.mirror), { isMinimal: true }),
   listing: bundleProgram(commandsEntry(bundles.COMMANDS.listing), { isMinimal: true }),
   ...Object.fromEntries(STARTED.map((file) => [basename(file, '.js'), bundleProgram(`import './${file}';`)])),
 });

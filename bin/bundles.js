@@ -10,7 +10,8 @@ const ROOT = join(__dirname, '..');
 
 /** Commands that scripts call many times, by the small bundle that has them. The `main` bundle has all commands. */
 const COMMANDS = {
-  transfer: ['cat', 'cp', 'get', 'mirror', 'mv', 'pipe', 'put', 'rm'],
+  transfer: ['cat', 'cp', 'get', 'mv', 'pipe', 'put', 'rm'],
+  mirror: ['mirror'],
   listing: ['du', 'find', 'ls', 'mb', 'stat'],
 };
 

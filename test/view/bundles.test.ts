@@ -39,7 +39,7 @@ it('runs a command whose code cache is missing or from another version of V8', a
   expect((await mts('ls', 'files')).stdout).toMatch(/ a\.txt\n$/);
 });
 
-it.each(['transfer', 'main'])('waits for every asynchronous module of the %s bundle', (bundle) => {
+it.each(['transfer', 'mirror', 'main'])('waits for every asynchronous module of the %s bundle', (bundle) => {
   const text = readFileSync(join(ROOT, `dist/bundles/${bundle}.js`), 'utf8');
   const names = [...text.matchAll(/(init_\w+)=\s*__esm\(\s*\{\s*async/g)].map(([, name]) => name);
   const unawaited = new Set([...text.matchAll(/(?<!await\s+)\b(init_\w+)\(\s*\)\s*[;}]/g)].map(([, name]) => name));

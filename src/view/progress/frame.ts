@@ -1,10 +1,12 @@
 /** Lays out the progress display for a terminal of a given size. */
-import stringWidth from 'string-width';
 import { escapeControls } from '../../base/index.js';
 import { formatSize } from '../output/size.js';
 import type { Palette } from '../output/terminal.js';
 import type { Pace, Status } from './status.js';
 import { byteFields, countFields, etaText, percentText, rateText, stallText } from './text.js';
+
+// A static import would add its tables to the bundle of every small copy.
+const { default: stringWidth } = await import('string-width');
 
 const GAP = '  ';
 /** Room for the figures beside the bar, so that its length does not change with them. */
