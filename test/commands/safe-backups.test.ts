@@ -60,7 +60,7 @@ test('an empty list selects nothing', async () => {
   expect([(await run('rm -r --force --files-from - dst')).code, read('dst/a')]).toEqual([0, 'old']);
 });
 
-test('an excluded backup directory keeps files and directories that swap places, as the dry run predicts', async () => {
+test('an excluded backup directory keeps files and directories that replace each other, as the dry run predicts', async () => {
   for (const name of ['src/b', 'dst/b/c', 'src/d/e', 'dst/d', 'dst/old/earlier', 'outside']) h.file(name, name);
   link('dst/old/a', 'outside');
   for (const flag of ['--dry-run', '--stats=1h']) {

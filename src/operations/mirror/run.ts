@@ -145,12 +145,7 @@ export async function runMirror(
     try {
       if (complete instanceof Error) throw complete;
       const count = complete.extras.filter((name) => target.kind === 'remote' || !name.endsWith('/')).length;
-      const total = count + (watch?.removedCount ?? 0);
-      if (total > deleteMax)
-        throw new Error(
-          `${total} removals exceed --max-delete ${deleteMax}, so ${total === count ? 'nothing' : 'nothing more'} is ` +
-            'removed. Check the source, or raise the limit.',
-        );
+      requireWithinLimit(count, watch?.removedCount ?? 0, deleteMax);
       totals.extraCount = totals.removedCount + count;
       const onRemove = (location: Location): void => {
         if (location.kind === 'remote' || !location.text.endsWith('/')) {
@@ -177,6 +172,14 @@ export async function runMirror(
     for (const { sizeBytes } of blocked) totals.unplan(sizeBytes);
     await runTransfers(Readable.from(blocked), transfer, context, listener, totals);
   }
+}
+
+function requireWithinLimit(count: number, earlierCount: number, deleteMax: number): void {
+  if (count + earlierCount <= deleteMax) return;
+  throw new Error(
+    `${count + earlierCount} removals exceed --max-delete ${deleteMax}, so ` +
+      `${earlierCount === 0 ? 'nothing' : 'nothing more'} is removed. Check the source, or raise the limit.`,
+  );
 }
 
 /** A file exists where a directory is needed, or vice versa. The removals may resolve the conflict. */
