@@ -8,7 +8,7 @@ import { completeUpload } from '../multipart/complete.js';
 import { createUpload } from '../multipart/create.js';
 import { putPart } from '../multipart/put-part.js';
 import { ChangeRecorder, type RecorderOptions } from '../replication/change-recorder.js';
-import type { ObjectInfo, ObjectStore, Origin, PartInfo } from '../types.js';
+import type { Body, ObjectInfo, ObjectStore, Origin, PartInfo } from '../types.js';
 import { deleteObject } from '../write/delete.js';
 import { putObject } from '../write/put.js';
 import { storedBytes } from '../write/removed-bytes.js';
@@ -16,6 +16,7 @@ import { setLock } from '../write/set-lock.js';
 import { updateMetadata } from '../write/update-metadata.js';
 import { updateReplica } from '../write/update-replica.js';
 import type { BucketSettingsFile } from './bucket-settings.js';
+import { GrowingReservation } from './growing-reservation.js';
 import type { Quotas } from './quota.js';
 
 export class Admission {
@@ -46,17 +47,22 @@ export class Admission {
     const metaUser = newMetadata(bucket, settings, options, context.lockTime);
     const admitted = { ...options, metaUser, versioning: () => this.versioningOf(bucket, key) };
     const ledger = await this.quotas.ledger(bucket, settings);
-    const write = (onRemoved?: (bytes: number) => void): Promise<ObjectInfo> =>
+    const write = (source: Body, onRemoved?: (bytes: number) => void): Promise<ObjectInfo> =>
       this.#recording(bucket, key, (recorder) =>
-        putObject(context, bucket, key, body, { ...admitted, onRemoved, recorder }),
+        putObject(context, bucket, key, source, { ...admitted, onRemoved, recorder }),
       );
-    if (ledger === undefined) return write();
-    const growth = (body.clientSize ?? body.size ?? 0) - (await this.#replacedBytes(bucket, key, options.origin));
-    return ledger.reserve(Math.max(growth, 0), Math.max(-growth, 0), async (): Promise<ObjectInfo> => {
-      const info = await write(ledger.removed);
+    if (ledger === undefined) return write(body);
+    const counted = async (source: Body): Promise<ObjectInfo> => {
+      const info = await write(source, ledger.removed);
       ledger.added(info.size);
       return info;
-    });
+    };
+    const size = body.clientSize ?? body.size;
+    const replaced = await this.#replacedBytes(bucket, key, options.origin);
+    if (size !== undefined)
+      return ledger.reserve(Math.max(size - replaced, 0), Math.max(replaced - size, 0), () => counted(body));
+    const reservation = new GrowingReservation(ledger, replaced);
+    return counted({ ...body, stream: reservation.covering(body.stream) }).finally(() => reservation.release());
   };
 
   readonly delete: ObjectStore['delete'] = async (bucket, key, options) => {

@@ -1,0 +1,42 @@
+/** Quota for a body whose size is not known in advance. */
+import type { QuotaLedger } from './quota.js';
+
+/** In a request worker, each step is a call to the main process. */
+const STEP_BYTES = 4 * 1024 * 1024;
+
+export class GrowingReservation {
+  #release: (() => Promise<void>) | undefined;
+
+  /** @param replacedBytes the size of the version that the write replaces */
+  constructor(
+    private readonly ledger: QuotaLedger,
+    private readonly replacedBytes: number,
+  ) {}
+
+  /** The same bytes. The stream ends only when all of them are reserved, and throws quota-exceeded otherwise. */
+  async *covering(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    let [size, reserved] = [0, 0];
+    for await (const piece of stream) {
+      size += piece.length;
+      if (size - reserved >= STEP_BYTES) await this.#resize((reserved = size));
+      yield piece;
+    }
+    await this.#resize(size);
+  }
+
+  async release(): Promise<void> {
+    await this.#release?.();
+  }
+
+  async #resize(size: number): Promise<void> {
+    await this.release();
+    const growth = size - this.replacedBytes;
+    let end = (): void => undefined;
+    const ended = new Promise<void>((resolve) => (end = resolve));
+    await new Promise<void>((onReserved, onRefused) => {
+      const hold = (): Promise<void> => (onReserved(), ended);
+      const held = this.ledger.reserve(Math.max(growth, 0), Math.max(-growth, 0), hold).catch(onRefused);
+      this.#release = () => (end(), held);
+    });
+  }
+}
