@@ -5,7 +5,8 @@ import { actForClient, type ClientInfo } from './client.js';
 
 /** Returns the client's end. Requests count as those of `client`. As with a socket, destroying one end closes both. */
 export function connectInMemory(server: Server, client: ClientInfo): Duplex {
-  const [near, far] = duplexPair();
+  // Writers reuse a buffer once its write has completed, so a write must not complete while the reader has it queued.
+  const [near, far] = duplexPair({ readableHighWaterMark: 0 });
   for (const [end, other] of [
     [near, far],
     [far, near],
