@@ -16,6 +16,7 @@ import { run as benchReactions, type ReactionRow } from './reactions.js';
 import { run as benchReplication, runMemory as benchReplicationMemory } from './replication.js';
 import { run as benchSelect } from './select.js';
 import { run as benchServer, type ServerRow } from './server.js';
+import { run as benchSftp } from './sftp.js';
 import { run as benchStartUp } from './start-up.js';
 import { run as benchThroughput } from './throughput/index.js';
 
@@ -89,5 +90,6 @@ if (wants('heal')) {
 // Only on request: it needs the services of `npm run test:rest`.
 if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
 if (sections.includes('large-bodies')) await benchLargeBodies(process.env['MTS_BENCH_ROUTES']);
+if (sections.includes('sftp')) await benchSftp();
 if (wants('start-up')) benchStartUp();
 if (wants('cli')) await benchCli();

@@ -79,6 +79,11 @@ export class BenchServer {
     return this.#child.pid ?? 0;
   }
 
+  /** CPU time so far, of all its processes. */
+  get cpuMs(): number {
+    return processesOf(this.pid).reduce((sum, pid) => sum + cpuMs(`/proc/${pid}/stat`), 0);
+  }
+
   /** Highest resident memory so far, summed over its processes, MB. */
   get peakMb(): number {
     const peakKb = (pid: number): number =>

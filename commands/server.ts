@@ -89,12 +89,24 @@ export default class Server extends Command {
       ...lastOf,
       description: 'HOST:PORT of the web console [default: the server address, env MINIO_CONSOLE_ADDRESS]',
     }),
+    sftp: Flags.string({
+      ...lastOf,
+      helpValue: 'KEY=VALUE',
+      description: 'serve SFTP; repeat for each option: ssh-private-key=FILE, address=:8022 and those in docs/sftp.md',
+    }),
+    'website-address': Flags.string({
+      ...lastOf,
+      description: 'HOST:PORT on which static websites are served [env MTS_WEBSITE_ADDRESS]',
+    }),
+    'website-domain': Flags.string({
+      ...lastOf,
+      description: 'serve websites at BUCKET.DOMAIN; can be repeated [default: localhost, env MTS_WEBSITE_DOMAIN]',
+    }),
     'config-dir': Flags.string({ ...lastOf, char: 'C', hidden: true }),
     anonymous: Flags.boolean({ hidden: true }),
     'log-compress': Flags.boolean({ hidden: true }),
     'no-compat': Flags.boolean({ hidden: true }),
     ftp: Flags.string({ ...lastOf, hidden: true }),
-    sftp: Flags.string({ ...lastOf, hidden: true }),
     ...ofVariables,
   };
 
@@ -106,8 +118,11 @@ export default class Server extends Command {
       { ...Server, flags: lenient(Server.flags) },
       spellBooleans([...words, ...this.argv], Server.flags),
     );
-    if (flags.ftp !== undefined || flags.sftp !== undefined)
-      throw new UsageError('FTP and SFTP are not supported', 'remove --ftp and --sftp, and switch those clients to S3');
+    if (flags.ftp !== undefined)
+      throw new UsageError(
+        'FTP is not supported',
+        'remove --ftp, and switch those clients to SFTP with --sftp ssh-private-key=FILE; see docs/sftp.md',
+      );
     const ignored = (['anonymous', 'log-compress', 'no-compat'] as const).filter(
       (flag) => flags[flag] !== undefined && flags[flag] !== false,
     );
@@ -115,6 +130,8 @@ export default class Server extends Command {
       const value = (flags as Record<string, unknown>)[name];
       return Array.isArray(value) ? [[`MINIO_${name.toUpperCase().replaceAll('-', '_')}`, String(value.at(-1))]] : [];
     });
+    if (flags['website-address']) asVariables.push(['MTS_WEBSITE_ADDRESS', flags['website-address'].at(-1) ?? '']);
+    if (flags['website-domain']) asVariables.push(['MTS_WEBSITE_DOMAIN', flags['website-domain'].join()]);
     const code = await runServer({
       drives: argv as string[],
       address: flags.address?.at(-1),
@@ -125,6 +142,7 @@ export default class Server extends Command {
       isQuiet: flags.quiet,
       isReadOnly: flags['read-only'],
       withoutPools: flags['without-pool'] ?? [],
+      sftp: flags.sftp ?? [],
       ignored: ignored.map((flag) => `--${flag}`),
       environment: { ...process.env, ...(Object.fromEntries(asVariables) as Record<string, string>) },
     });

@@ -45,3 +45,15 @@ export class IdleRelease {
     else this.release();
   }
 }
+
+let collector: ((options?: { readonly type: 'minor' }) => void) | undefined;
+
+/** Runs a collection of the whole heap, or of its young generation only. */
+export function collectGarbage(type: 'full' | 'minor'): void {
+  if (collector === undefined) {
+    process.getBuiltinModule('node:v8').setFlagsFromString('--expose-gc');
+    collector = process.getBuiltinModule('node:vm').runInNewContext('gc') as () => void;
+  }
+  if (type === 'minor') collector({ type });
+  else collector();
+}

@@ -10,6 +10,8 @@ export const PART_NUMBER_MAX = 10_000;
 export const PART_SIZE_MIN = 5 * 1024 * 1024;
 /** S3: one PUT or one part carries at most 5 GiB. */
 export const PUT_SIZE_MAX = 5 * 1024 * 1024 * 1024;
+/** S3: an object is at most 5 TiB. */
+export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;
 /** S3: one listing or bulk delete carries at most 1,000 keys. */
 export const LIST_KEYS_MAX = 1000;
 /** MinIO's erasure sets hold 2 to 16 drives (one in single-drive mode). */

@@ -78,3 +78,4 @@ export {
 } from './versioning.js';
 export { parseRestoreDays } from './restore-request.js';
 export { dueTier, tiersOfRule, transitionRules, transitionsAtOnce } from './transition.js';
+export * from './website.js';

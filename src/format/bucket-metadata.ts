@@ -16,6 +16,7 @@ const OPTIONAL = [
   'LoggingConfigXML',
   'ServicePolicyJSON',
   'SiteStateJSON',
+  'WebsiteConfigXML',
 ] as const;
 /** The documents in the order of the file, by their member names. */
 const DOCUMENTS = [
@@ -52,6 +53,7 @@ const CHANGE_TIMES: readonly (readonly [member: string, document: BucketDocument
   ['LoggingConfigUpdatedAt', 'LoggingConfigXML'],
   ['ServicePolicyUpdatedAt', 'ServicePolicyJSON'],
   ['SiteStateUpdatedAt', 'SiteStateJSON'],
+  ['WebsiteConfigUpdatedAt', 'WebsiteConfigXML'],
 ];
 const DOCUMENT_NAMES: ReadonlySet<string> = new Set(DOCUMENTS);
 const DOCUMENT_OF_TIME = new Map(CHANGE_TIMES);

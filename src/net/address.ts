@@ -9,20 +9,22 @@ export interface ListenAddress {
   readonly host: string | undefined;
   /** 0 lets the system choose one. */
   readonly port: number;
+  /** What precedes the address on the command line, for hints. Default `--address `. */
+  readonly flag?: string;
 }
 
 /** Throws a UsageError if the text is not a valid address. */
-export function parseListenAddress(text: string): ListenAddress {
+export function parseListenAddress(text: string, flag?: string): ListenAddress {
   const match = /^(?:\[([0-9a-fA-F:.%]*)\]|([^:[\]/]*)):(\d*)$/.exec(text);
   const port = Number(match?.[3] ?? Number.NaN);
   if (match === null || match[3] === '' || port > 65_535) {
     throw new UsageError(
       `"${text}" is not a valid listen address: expected HOST:PORT or :PORT, with a port from 0 to 65535`,
-      'use, for example, --address :9000 or --address 127.0.0.1:9000',
+      `use, for example, ${flag ?? '--address '}:9000 or ${flag ?? '--address '}127.0.0.1:9000`,
     );
   }
   const host = match[1] ?? match[2] ?? '';
-  return { host: host === '' || host === '::' ? undefined : host, port };
+  return { host: host === '' || host === '::' ? undefined : host, port, ...(flag !== undefined && { flag }) };
 }
 
 /** Addresses under which a listener can be reached; IPv6 ones without brackets, link-local ones left out. */

@@ -15,7 +15,14 @@ export {
 export { actForClient, clientOf, TrustedProxies, type ClientInfo } from './client.js';
 export { connectInMemory } from './in-memory.js';
 export { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
-export { listen, serveConnections, type ConnectionServer, type Listener, type RequestHandler } from './listener.js';
+export {
+  bind,
+  listen,
+  serveConnections,
+  type ConnectionServer,
+  type Listener,
+  type RequestHandler,
+} from './listener.js';
 export { openAgent } from './outgoing.js';
 export { trusted } from './trusted.js';
 export * from './peer/index.js';

@@ -80,9 +80,9 @@ export function serveConnections(options: ListenerOptions): ConnectionServer {
 }
 
 /** Throws a UsageError if the address cannot be bound. */
-export function bind(server: NetServer, { host, port }: ListenAddress): Promise<void> {
+export function bind(server: NetServer, { host, port, flag = '--address ' }: ListenAddress): Promise<void> {
   return new Promise((resolve, reject) => {
-    const onError = (error: NodeJS.ErrnoException): void => reject(listenFailure(error, host, port));
+    const onError = (error: NodeJS.ErrnoException): void => reject(listenFailure(error, host, port, flag));
     server.once('error', onError);
     server.listen({ port, ...(host !== undefined && { host }), backlog: 1024 }, () => {
       server.off('error', onError);
@@ -371,25 +371,25 @@ function errorXml(code: string, message: string): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>${code}</Code><Message>${message}</Message></Error>`;
 }
 
-function listenFailure(error: NodeJS.ErrnoException, host: string | undefined, port: number): Error {
+function listenFailure(error: NodeJS.ErrnoException, host: string | undefined, port: number, flag: string): Error {
   const where = `port ${port}${host === undefined ? '' : ` of ${host}`}`;
   switch (error.code) {
     case 'EADDRINUSE':
       return new UsageError(
         `${where} is in use by another process`,
-        `find it with: ss -ltnp 'sport = :${port}' (or lsof -i :${port}); stop it, or choose another port with --address :${port + 1}`,
+        `find it with: ss -ltnp 'sport = :${port}' (or lsof -i :${port}); stop it, or choose another port with ${flag}:${port + 1}`,
       );
     case 'EACCES':
       return new UsageError(
         `this user is not permitted to listen on ${where}`,
-        'choose a port above 1023 with --address, for example --address :9000',
+        `choose a port above 1023, for example ${flag}:9000`,
       );
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return new UsageError(
         `${host ?? 'the address'} is not assigned to this machine`,
-        `listen on all addresses with --address :${port}, or specify an address of this machine`,
+        `listen on all addresses with ${flag}:${port}, or specify an address of this machine`,
       );
     default:
       return error;

@@ -70,6 +70,8 @@ export const loadTags = () => import('./objects/tags.js');
 export type { Taggable } from './objects/tags.js';
 /** The CORS rules of buckets. */
 export const loadCors = () => import('./buckets/cors.js');
+/** The website configuration of buckets. */
+export const loadWebsite = () => import('./buckets/website.js');
 /** Bucket notification rules and live event streams. */
 export const loadEvents = () => import('./events/index.js');
 export type * from './events/index.js';

@@ -64,6 +64,10 @@ export const S3_ERRORS = {
     message: 'The content of the form does not meet the conditions specified in the policy document.',
   },
   InvalidRange: { status: 416, message: 'The requested range is not satisfiable' },
+  InvalidRedirectLocation: {
+    status: 400,
+    message: 'The website redirect location must start with /, http:// or https:// and have at most 2,048 bytes.',
+  },
   InvalidRequest: { status: 400, message: 'The request is not valid.' },
   InvalidRetentionPeriod: { status: 400, message: 'The retention period must be a positive number of days or years.' },
   InvalidStorageClass: { status: 400, message: 'The storage class that you specified is not valid.' },

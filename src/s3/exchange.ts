@@ -8,6 +8,7 @@ import { clientOf } from '../net/index.js';
 import { recordedText, S3Error } from './errors.js';
 import type { Deletion, S3Response } from './handler.js';
 import type { OperationName } from './operations.js';
+import { fileTransferOf } from './request/file-transfer.js';
 import type { RequestTarget } from './request/query.js';
 import type { Sent } from './response/send.js';
 import { minioName, type BegunRequest, type Rejection, type Traffic } from './traffic.js';
@@ -35,10 +36,12 @@ export class Exchange {
     readonly requestId: string,
     /** Monotonic time. */
     readonly startedMs: number,
+    readonly isWebsite = false,
   ) {}
 
-  /** Called once the request is authenticated and routed. */
+  /** Called once the request is authenticated and routed. A website request counts once, whatever it reads. */
   begin(operation: OperationName, bucket: string, traffic: Traffic): void {
+    if (this.#begun !== undefined) return;
     this.operation = operation;
     this.#begun = { operation, bucket };
     traffic.begin(this.#begun);
@@ -85,7 +88,7 @@ export class Exchange {
   }
 
   get #receivedBytes(): number {
-    return Number(this.message.headers['content-length'] ?? 0);
+    return Number(this.message.headers['content-length'] ?? fileTransferOf(this.message)?.receivedBytes ?? 0);
   }
 
   #record(operation: OperationName | undefined, { bucket, key }: RequestTarget, clock: Clock, tracer: Tracer): void {

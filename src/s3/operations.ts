@@ -350,6 +350,14 @@ const table = [
     actions: ['PutBucketPolicy'],
   },
   { level: 'bucket', method: 'GET', query: ['website'], operation: 'GetBucketWebsite', actions: ['GetBucketPolicy'] },
+  { level: 'bucket', method: 'PUT', query: ['website'], operation: 'PutBucketWebsite', actions: ['PutBucketPolicy'] },
+  {
+    level: 'bucket',
+    method: 'DELETE',
+    query: ['website'],
+    operation: 'DeleteBucketWebsite',
+    actions: ['PutBucketPolicy'],
+  },
   {
     level: 'bucket',
     method: 'GET',

@@ -40,6 +40,8 @@ import { SigningKeys } from './signature/sigv4/signing-key.js';
 import type { AuthContext, Verified } from './signature/sigv4/verify.js';
 import { handleSts, isStsRequest, STS_BODY_BYTES_MAX } from './sts/service.js';
 import type { Traffic } from './traffic.js';
+import { websiteBucket } from './website/host.js';
+import { serveWebsite } from './website/serve.js';
 
 interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAll' | 'compression' | 'events'> {
   /** Encrypts new objects even if encryption is not requested: MINIO_KMS_AUTO_ENCRYPTION. */
@@ -60,15 +62,20 @@ interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAl
   readonly defer: (close: () => Promise<void>) => void;
 }
 
+/** @param websiteDomains given for a request to the website address */
+export type S3RequestHandler = (
+  message: IncomingMessage,
+  response: ServerResponse,
+  websiteDomains?: readonly string[],
+) => void;
+
 /**
  * The S3 API. Register it for both `request` and `checkContinue`: a client that sends `Expect: 100-continue` receives
  * `100 Continue` only after its signature is verified and a handler reads the body.
  */
-export function createS3Handler(
-  options: S3HandlerOptions,
-): (message: IncomingMessage, response: ServerResponse) => void {
+export function createS3Handler(options: S3HandlerOptions): S3RequestHandler {
   const handler = new S3Handler(options);
-  return (message, response) => void handler.answer(message, response);
+  return (message, response, websiteDomains) => void handler.answer(message, response, websiteDomains);
 }
 
 const NO_TARGET: RequestTarget = {
@@ -116,9 +123,9 @@ class S3Handler {
   }
 
   /** Never rejects. */
-  async answer(message: IncomingMessage, response: ServerResponse): Promise<void> {
+  async answer(message: IncomingMessage, response: ServerResponse, websiteDomains?: readonly string[]): Promise<void> {
     const { clock, traffic, tracer } = this.#options;
-    const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs());
+    const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs(), websiteDomains !== undefined);
     // Connection errors are handled by the body reader or the response writer.
     message.on('error', ignore);
     response.on('error', ignore);
@@ -134,15 +141,12 @@ class S3Handler {
         await this.#responder.send(exchange, { status: 200 });
         return;
       }
-      request = {
-        ...request,
-        target: parseTarget(message.url ?? '/', bucketOfHost(message.headers.host, this.#options.domains ?? [])),
-      };
+      request = { ...request, target: parseTarget(message.url ?? '/', this.#hostBucket(message, websiteDomains)) };
       if (message.headers.origin !== undefined)
         exchange.corsRules = await corsRulesOf(this.#context.store, request.target.bucket);
       const answer = isPreflight(message)
         ? preflight(message, exchange.corsRules)
-        : await this.#handle(request, exchange);
+        : await (exchange.isWebsite ? this.#handleWebsite(request, exchange) : this.#handle(request, exchange));
       await this.#responder.send(exchange, answer);
     } catch (error) {
       await this.#responder.fail(request, exchange, error);
@@ -150,6 +154,27 @@ class S3Handler {
       exchange.end(request.target, clock, traffic, tracer);
       this.#accessLog.note(exchange, request.target);
     }
+  }
+
+  #hostBucket({ headers: { host } }: IncomingMessage, websiteDomains: readonly string[] | undefined): string {
+    if (websiteDomains === undefined) return bucketOfHost(host, this.#options.domains ?? []);
+    const bucket = websiteBucket(host, websiteDomains);
+    if (bucket === '')
+      throw new S3Error(
+        'NoSuchBucket',
+        `No website has this host name. Sites are served at BUCKET.${websiteDomains[0]}.`,
+      );
+    return bucket;
+  }
+
+  #handleWebsite(raw: RawRequest, exchange: Exchange): Promise<S3Response> {
+    const { method, target } = raw;
+    if (method !== 'GET' && method !== 'HEAD')
+      throw new S3Error('MethodNotAllowed', 'A website supports only GET and HEAD.', {
+        headers: { Allow: 'GET, HEAD' },
+      });
+    exchange.begin(method === 'GET' ? 'GetObject' : 'HeadObject', target.bucket, this.#options.traffic);
+    return serveWebsite(this.#context.store, raw, (read) => this.#handle(read, exchange));
   }
 
   #handle(raw: RawRequest, exchange: Exchange): Promise<S3Response> | S3Response {

@@ -2,8 +2,8 @@
  * Node stops a thread that reaches its heap limit, but only if the last allocation is small: one of more than 16 MB
  * aborts the whole process. Code that may allocate that much at once checks first that there is room.
  */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { getHeapStatistics } from 'node:v8';
+import { collectGarbage } from '../base/index.js';
 import { outOfMemory, SelectError } from './errors.js';
 import { TEXT_LENGTH_MAX } from './limits.js';
 
@@ -13,8 +13,6 @@ const HEADROOM_BYTES = 48 * 1024 * 1024;
 /** Two bytes for each character, and the copies that converting and escaping make. */
 const BYTES_PER_CHARACTER = 16;
 
-let collectGarbage: (() => void) | undefined;
-
 function hasRoom(bytes: number): boolean {
   const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
   return used + bytes + HEADROOM_BYTES <= limit;
@@ -23,11 +21,7 @@ function hasRoom(bytes: number): boolean {
 /** @throws SelectError OverMaxQueryMemory */
 export function reserve(bytes: number): void {
   if (bytes < SMALL_BYTES || hasRoom(bytes)) return;
-  if (collectGarbage === undefined) {
-    setFlagsFromString('--expose-gc');
-    collectGarbage = runInNewContext('gc') as () => void;
-  }
-  collectGarbage();
+  collectGarbage('full');
   if (!hasRoom(bytes)) throw outOfMemory();
 }
 

@@ -70,6 +70,8 @@ export interface ServerConfig extends DeploymentSettings {
   readonly oldConfig?: OldConfig | undefined;
   /** Processes that serve requests. Default 1: this process. `auto` follows the available cores and memory. */
   readonly requestWorkers?: number | 'auto';
+  /** The `KEY=VALUE` options of the SFTP server, which is off without any. */
+  readonly sftp?: readonly string[];
 }
 
 /** What exists before the store opens. */

@@ -11,6 +11,12 @@ import { Closing } from './closing.js';
 import { openAdmin, type OpenAdmin } from './endpoints/admin.js';
 import { openEventDispatcher, publishExpiration, publishTierEvent } from './endpoints/events.js';
 import { openConsole } from './endpoints/console.js';
+import {
+  frontEndSettings,
+  openFrontEnds,
+  type FrontEndAddresses,
+  type FrontEndSettings,
+} from './endpoints/front-ends.js';
 import { RequestRouter } from './endpoints/request-router.js';
 import { openS3 } from './endpoints/s3.js';
 import { Hook } from './hook.js';
@@ -58,6 +64,7 @@ export interface OpenServer {
   readonly port: number;
   /** undefined if the console is disabled. */
   readonly consolePort: number | undefined;
+  readonly frontEnds: FrontEndAddresses;
   drives(): DriveStatus[];
   /** A notice for the operator about what is served; undefined if nothing is unusual. */
   readonly notice: string | undefined;
@@ -94,9 +101,16 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
     return (closed ??= ended.then(() => services.close()));
   };
   try {
+    const fronts = await frontEndSettings(config);
     const node = await openNode(config, front, services);
     const running = await openServices(config, node, front, services);
-    const { consolePort, setCertificate } = await openEndpoints(config, node, running, front, services);
+    const { consolePort, frontEnds, setCertificate } = await openEndpoints(
+      { ...config, fronts },
+      node,
+      running,
+      front,
+      services,
+    );
     if (!node.isReadOnly) startBackgroundWork(node, running, services);
     const { address, scheme, listener, opened, fsDrive, log } = node;
     const { store, documents, targets, identities, asked } = running;
@@ -107,6 +121,7 @@ export async function openServer(config: ServerConfig): Promise<OpenServer> {
       scheme,
       port: listener.port,
       consolePort,
+      frontEnds,
       drives: opened.statuses,
       notice: fsDrive ? fsNotice(fsDrive) : IS_WINDOWS ? WINDOWS_NOTICE : undefined,
       setCertificate,
@@ -296,12 +311,13 @@ function openAdminApi(
 
 /** Starts routing requests to their endpoints. */
 async function openEndpoints(
-  { certificate, environment = {} }: ServerConfig,
-  { s3: settings, served, isReadOnly, opened, listener, kms, clock, random, log, tracer, traffic }: OpenNode,
+  { certificate, environment = {}, fronts }: ServerConfig & { readonly fronts: FrontEndSettings },
+  node: OpenNode,
   { caches, replication, identities, events, admin }: Services,
   front: RequestRouter,
   services: Closing,
-): Promise<Pick<OpenServer, 'consolePort' | 'setCertificate'>> {
+): Promise<Pick<OpenServer, 'consolePort' | 'frontEnds' | 'setCertificate'>> {
+  const { s3: settings, served, isReadOnly, opened, listener, kms, clock, random, log, tracer, traffic } = node;
   const { clientStore: store, authority, changes, onPolicy, sites } = identities;
   const { deployment } = opened;
   const s3 = openS3(settings, {
@@ -334,6 +350,7 @@ async function openEndpoints(
           trustedProxies: settings.trustedProxies,
           region: regionIn(served.atStart),
           s3,
+          websiteDomains: fronts.website?.domains ?? [],
           s3Port: listener.port,
           admin,
           authority,
@@ -346,6 +363,7 @@ async function openEndpoints(
       )
     : undefined;
   if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
+  const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   front.open({
     hasDefaultClasses: () => hasDefaultClasses(served.latest),
     s3,
@@ -354,9 +372,11 @@ async function openEndpoints(
   });
   return {
     consolePort: web?.port,
+    frontEnds: frontEnds.addresses,
     setCertificate: (renewed) => {
       listener.setCertificate(renewed);
       web?.setCertificate(renewed);
+      frontEnds.setCertificate(renewed);
     },
   };
 }

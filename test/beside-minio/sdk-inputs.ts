@@ -97,6 +97,7 @@ export function inputsOf({ Bucket, UploadId }: Fixture): Readonly<Record<string,
         },
       },
     },
+    PutBucketWebsite: { usual: { WebsiteConfiguration: { IndexDocument: { Suffix: 'index.html' } } } },
     PutBucketTagging: documents({ Tagging }),
     PutBucketVersioning: documents({ VersioningConfiguration: { Status: 'Enabled' } }),
     PutObject: {

@@ -31,7 +31,7 @@ const MODULES = importRules.flatMap(({ name }) => /^(.*)-imports$/.exec(name)?.[
 /** The groups of docs/architecture.md, each in dependency order. All other modules are shared. */
 const GROUPS = {
   engine: ['content', 'drive', 'cluster', 'jobs', 'store'],
-  server: ['iam', 'events', 'select', 'tiers', 'replication', 's3', 'sites', 'batch', 'admin', 'web', 'server'],
+  server: ['iam', 'events', 'select', 'tiers', 'replication', 's3', 'sites', 'batch', 'admin', 'web', 'sftp', 'server'],
   cli: ['offline', 'doctor', 'view', 'tui'],
 };
 

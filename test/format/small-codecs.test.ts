@@ -81,7 +81,7 @@ describe('.metadata.bin', () => {
     const later = {
       ...decodeBucketMetadata(bytes),
       documents: new Map([...documents, ...cors]),
-      unknown: new Map([['WebsiteConfigXML', fromHex('c40161')]]),
+      unknown: new Map([['InventoryConfigXML', fromHex('c40161')]]),
     };
     expect(decodeBucketMetadata(encodeBucketMetadata(later))).toEqual(later);
   });

@@ -158,7 +158,7 @@ describe('request lines and headers', () => {
     for (const [method, query] of [
       ['PUT', 'inventory'],
       ['PUT', 'metrics'],
-      ['DELETE', 'website'],
+      ['DELETE', 'inventory'],
       ['DELETE', 'analytics'],
     ] as const) {
       expect(await request(api.port, { method, target: `/photos?${query}`, body: '' })).toMatchObject({

@@ -54,8 +54,8 @@ describe('the router', () => {
   });
 
   it.each([
-    ['PUT', '/b?website', 501],
-    ['DELETE', '/b?website', 501],
+    ['PUT', '/b?inventory', 501],
+    ['DELETE', '/b?inventory', 501],
     ['GET', '/b?inventory', 501],
     ['POST', '/b/k?torrent', 501],
     ['PUT', '/b/k?futureFeature', 501],

@@ -27,10 +27,13 @@ export class AccessServer {
   #operator: Visitor | undefined;
   #root: Keys = ROOT;
 
-  private constructor(private readonly folder: string) {}
+  private constructor(
+    private readonly folder: string,
+    private readonly sftp: readonly string[],
+  ) {}
 
-  static async start(environment: Record<string, string> = {}): Promise<AccessServer> {
-    const server = new AccessServer(await mkdtemp(join(tmpdir(), 'mts-access-')));
+  static async start(environment: Record<string, string> = {}, sftp: readonly string[] = []): Promise<AccessServer> {
+    const server = new AccessServer(await mkdtemp(join(tmpdir(), 'mts-access-')), sftp);
     onTestFinished(async () => {
       await server.#server?.close(0);
       await rm(server.folder, { recursive: true, force: true });
@@ -47,7 +50,8 @@ export class AccessServer {
     const keep = (message: string): void => void this.logged.push(message);
     this.#server = await openServer({
       ...root,
-      drives: [join(this.folder, 'drive')],
+      drives: [this.drive],
+      sftp: this.sftp,
       address: '127.0.0.1:0',
       allowRootDrive: true,
       environment,
@@ -58,6 +62,18 @@ export class AccessServer {
 
   get port(): number {
     return this.#server?.port ?? 0;
+  }
+
+  get sftpPort(): number {
+    return this.#server?.frontEnds.sftp?.port ?? 0;
+  }
+
+  get websitePort(): number {
+    return this.#server?.frontEnds.website?.port ?? 0;
+  }
+
+  get drive(): string {
+    return join(this.folder, 'drive');
   }
 
   get url(): string {

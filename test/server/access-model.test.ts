@@ -14,6 +14,7 @@ import { generator } from '../mutations.js';
 import { scaled } from '../soak.js';
 import { AccessServer, policyOf } from './access-fixture.js';
 import { ADMIN_ROUTES, DEPENDENT_ROUTES } from './access-model/admin-routes.js';
+import { SFTP_ROUTES, WEBSITE_ROUTES } from './access-model/front-ends.js';
 import { ACCESS_KEY, EVERYTHING, generatePolicies, TEMPORARY, USER, type Policies } from './access-model/policies.js';
 import { ROUTES, type Call, type Route } from './access-model/routes.js';
 import { NOTHING, OPEN, World } from './access-model/world.js';
@@ -168,6 +169,39 @@ it('decides as the oracle does while user, group, session and bucket policies ch
   const share = allowed / (SEEDS.length * REQUESTS_PER_SEED);
   expect(share).toBeGreaterThan(0.2);
   expect(share).toBeLessThan(0.8);
+});
+
+it('decides SFTP operations and website requests as the oracle does', DEPTH, async () => {
+  const world = await World.open();
+  for (const [index, route] of SFTP_ROUTES.entries()) {
+    const cases = casesOf(route[1](world.objects[0]!, world.objects[6]!), index % 2);
+    // Temporary credentials cannot log in.
+    for (const { layer, requester, statements, isAllowed } of cases.filter((one) => one.requester !== TEMPORARY)) {
+      await world.store({ ...OPEN, [layer]: statements });
+      const result = await check(world, requester, route, [0, 6]);
+      expect(result, `${route[0]} with ${JSON.stringify(statements)}`).toEqual({
+        faults: [],
+        isAllowed: isAllowed ?? result.isAllowed,
+      });
+    }
+  }
+  const routes = [...SFTP_ROUTES, ...WEBSITE_ROUTES];
+  const actions = routes.flatMap(([, build]) =>
+    build(world.objects[0]!, world.objects[6]!).needs.map(({ action }) => action),
+  );
+  const outcomes = new Set<string>();
+  for (const seed of SEEDS) {
+    const next = generator(seed);
+    const policies = generatePolicies(next, actions, isAccepted);
+    await world.store(policies);
+    for (const route of routes) {
+      const requester = WEBSITE_ROUTES.includes(route) ? '' : next() < 0.5 ? USER : ACCESS_KEY;
+      const { faults, isAllowed } = await check(world, requester, route, [Math.floor(next() * 5), 6]);
+      expect(faults, `seed ${seed}: ${JSON.stringify(policies)}`).toEqual([]);
+      outcomes.add(`${route[0]} ${isAllowed}`);
+    }
+  }
+  expect(outcomes.size).toBe(2 * routes.length);
 });
 
 it('refuses each admin route to a user who has every action but those of the route', async () => {

@@ -155,6 +155,7 @@ const FILES: readonly ArchivedFile[] = [
   },
   documentFile('ownership-controls.xml', 'OwnershipControlsXML', standingInFor('BucketOwnershipControls')),
   documentFile('public-access-block.xml', 'PublicAccessBlockXML', standingInFor('BucketPublicAccessBlock')),
+  documentFile('website.xml', 'WebsiteConfigXML', standingInFor('BucketWebsite')),
   // The target bucket's policy must allow log delivery.
   { ...documentFile('logging.xml', 'LoggingConfigXML', standingInFor('BucketLogging')), needsSetup: true },
 ];

@@ -4,7 +4,8 @@ import type { S3 } from '../s3.js';
 import type { ObjectHead } from '../s3-types.js';
 import type { CompareFields } from './types.js';
 
-const DESCRIPTIVE = /^(content-(type|encoding|language|disposition)|cache-control|expires|x-amz-meta-.*)$/;
+const DESCRIPTIVE =
+  /^(content-(type|encoding|language|disposition)|cache-control|expires|x-amz-website-redirect-location|x-amz-meta-.*)$/;
 
 interface VersionProperties {
   readonly etag: string;

@@ -46,6 +46,7 @@ export const BUCKET_SETTINGS: readonly BucketSetting[] = [
   { name: 'replication rule', isLocal: true, read: replicationRules },
   { name: 'access logging', isLocal: true, read: (at) => entriesOf(at, 'logging') },
   { name: 'object ownership', isLocal: true, read: (at) => entriesOf(at, 'ownershipControls') },
+  { name: 'website', isLocal: true, read: (at) => entriesOf(at, 'website') },
 ];
 
 /** Empty if the bucket has no such setting, or the server no such feature. */

@@ -97,14 +97,14 @@ function backendUse({ backend }: Inventory): FeatureUse {
 
 function flagUses(commandLine: string): FeatureUse[] {
   const notes = {
-    ftp: 'mts has no FTP server: remove the flag and move its clients to S3',
-    sftp: 'mts has no SFTP server: remove the flag and move its clients to S3',
+    ftp: 'mts has no FTP server: remove the flag and move its clients to SFTP or S3',
+    sftp: 'the options are the same; see the differences from MinIO in docs/sftp.md',
     config: 'YAML configuration files are not supported: pass the drives as arguments',
     interface: 'binding to an interface is not supported: pass one of its addresses with --address',
   };
   return Object.entries(notes)
     .filter(([flag]) => new RegExp(`(^|[\\s"'])--?${flag}([=\\s]|$)`).test(commandLine))
-    .map(([flag, note]) => use('blocking', 'server flag', [`--${flag}`], note));
+    .map(([flag, note]) => use(flag === 'sftp' ? 'differs' : 'blocking', 'server flag', [`--${flag}`], note));
 }
 
 function variableUses(environment: Environment): FeatureUse[] {

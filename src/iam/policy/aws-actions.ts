@@ -44,7 +44,7 @@ export const AWS_ACTION_OF_OPERATION: ReadonlyMap<string, readonly [standIn: str
   ),
   ...standsInFor(
     'PutBucketPolicy',
-    `PutObjectAcl PutBucketAcl PutBucketLogging PutBucketOwnershipControls
+    `PutObjectAcl PutBucketAcl PutBucketLogging PutBucketOwnershipControls PutBucketWebsite DeleteBucketWebsite
     DeleteBucketOwnershipControls=PutBucketOwnershipControls PutPublicAccessBlock=PutBucketPublicAccessBlock
     DeletePublicAccessBlock=PutBucketPublicAccessBlock`,
   ),

@@ -27,7 +27,7 @@ export interface ServerTarget extends ConvertTarget {
 }
 
 const KEPT =
-  /^(?:content-type|content-encoding|content-language|content-disposition|cache-control|expires|x-amz-meta-.*|x-amz-tagging|x-amz-storage-class)$/;
+  /^(?:content-type|content-encoding|content-language|content-disposition|cache-control|expires|x-amz-meta-.*|x-amz-tagging|x-amz-storage-class|x-amz-website-redirect-location)$/;
 const LOCK = /^x-amz-object-lock-/;
 
 /** Throws S3Error, ConnectionError. */

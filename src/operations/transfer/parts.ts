@@ -11,8 +11,6 @@ export const SMALL_BYTES_MAX = 128 * 1024;
 export const PART_PARALLEL_DEFAULT = 8;
 /** S3: the least size of all parts but the last. */
 export const PART_SIZE_MIN = 5 * 1024 * 1024;
-/** S3: the largest object. */
-export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;
 
 /** Bytes `first`..`last`, both included. `last` is Infinity for the rest of a source whose size is unknown. */
 export interface ByteRange {

@@ -5,7 +5,8 @@ import { CHECKSUM_RECORD_KEY, findName, nsToRfc3339, type ObjectVersion } from '
 import { TransferRefusal, type Destination, type Headers } from './destination.js';
 import type { OutgoingObject } from './outgoing.js';
 
-const DESCRIPTIVE = /^(content-(type|encoding|language|disposition)|cache-control|expires|x-(amz|minio)-meta-.*)$/;
+const DESCRIPTIVE =
+  /^(content-(type|encoding|language|disposition)|cache-control|expires|x-amz-website-redirect-location|x-(amz|minio)-meta-.*)$/;
 /** MinIO refuses them from clients, and old releases stored them. */
 const RESERVED = /^x-amz-meta-x-amz-unencrypted-content-/;
 

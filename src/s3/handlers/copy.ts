@@ -22,7 +22,15 @@ import { ALGORITHMS, digestBase64, digestHex, parseChecksumName, type ChecksumNa
 import { failed, evaluateReadConditions, writePrecondition } from '../parameters/conditions.js';
 import { replaces, type CopyParameters, type PartCopyParameters } from '../parameters/copy.js';
 import { encryptionHeaders } from '../parameters/encryption.js';
-import { copiedMetadata, etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY } from '../parameters/metadata.js';
+import {
+  copiedMetadata,
+  etagOf,
+  metaValue,
+  modTimeMs,
+  REDIRECT_KEY,
+  storageClassOf,
+  TAGGING_KEY,
+} from '../parameters/metadata.js';
 import { parseCopyRange } from '../parameters/ranges.js';
 import { uploadContent, storedEncryption, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { isoTime } from './listing-entries.js';
@@ -84,7 +92,8 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
     const changesContent =
       changesClass || changesChecksum || encryption !== undefined || source.content?.encryption !== undefined;
     const replacesTags = replaces('x-amz-tagging-directive', parameters.taggingDirective);
-    if (isOntoItself && !replacesMetadata && !replacesTags && !changesContent) {
+    const redirect = requested.get(REDIRECT_KEY);
+    if (isOntoItself && !replacesMetadata && !replacesTags && !changesContent && redirect === undefined) {
       throw new S3Error(
         'InvalidRequest',
         "This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, tags, storage class, encryption or checksum.",
@@ -92,6 +101,7 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
     }
     const metaUser = replacesMetadata ? requested : withClass(copiedMetadata(sourceInfo), storageClass);
     applyTags(parameters, sourceInfo, metaUser);
+    if (redirect !== undefined) metaUser.set(REDIRECT_KEY, redirect);
     const isMetadataOnly = isOntoItself && settings.versioning === 'unversioned' && !changesContent && !lock;
     const precondition = writePrecondition(context, bucket, parameters.conditions);
     const stored =
@@ -141,7 +151,7 @@ async function copyBytes(
   precondition: ReturnType<typeof writePrecondition>,
 ): Promise<ObjectInfo> {
   const size = clientSize(info);
-  if (size > PUT_SIZE_MAX)
+  if (size > PUT_SIZE_MAX && request.body.fileTransfer === undefined)
     throw new S3Error(
       'InvalidRequest',
       'The specified copy source is larger than the maximum allowable size for a copy source: 5 GiB.',

@@ -1,6 +1,7 @@
 /** How each bucket configuration is stored, by a client's PUT or by another API. */
+import { parseWebsite, websiteDocument } from '../../bucket/index.js';
 import type { BucketDocumentName } from '../../format/index.js';
-import type { ApplyDocument } from './bucket-document.js';
+import { storeDocument, type ApplyDocument } from './bucket-document.js';
 import { applyBucketCors } from './cors.js';
 import { applyBucketEncryption } from './encryption.js';
 import { applyBucketLifecycle } from './lifecycle.js';
@@ -25,4 +26,5 @@ export const APPLY_DOCUMENT = {
   PublicAccessBlockXML: applyPublicAccessBlock,
   OwnershipControlsXML: applyBucketOwnershipControls,
   LoggingConfigXML: applyBucketLogging,
+  WebsiteConfigXML: storeDocument('WebsiteConfigXML', (sent) => websiteDocument(parseWebsite(sent))),
 } as const satisfies Partial<Record<BucketDocumentName, ApplyDocument>>;

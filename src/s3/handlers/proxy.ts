@@ -14,7 +14,7 @@ export type Operation = (context: S3Context, request: S3Request & RawRequest) =>
 const PASSED_QUERY = /^(versionId|partNumber|tagging|response-.+)$/;
 const PASSED_HEADERS = /^(range|if-.+|x-amz-checksum-mode|x-amz-server-side-encryption-customer-.+)$/;
 const RETURNED_HEADERS =
-  /^(content-.+|cache-control|expires|etag|last-modified|accept-ranges|x-(amz|minio)-meta-.+|x-amz-(version-id|checksum-.+|mp-parts-count|object-lock-.+|server-side-encryption.*|storage-class|tagging-count))$/;
+  /^(content-.+|cache-control|expires|etag|last-modified|accept-ranges|x-(amz|minio)-meta-.+|x-amz-(version-id|checksum-.+|mp-parts-count|object-lock-.+|server-side-encryption.*|storage-class|tagging-count|website-redirect-location))$/;
 
 export function proxied(operation: ProxiedOperation, local: Operation): Operation {
   return async (context, request) => {

@@ -13,7 +13,7 @@ import { encryptionHeaders } from '../parameters/encryption.js';
 import { etagOf } from '../parameters/metadata.js';
 import { originOf } from '../parameters/origin.js';
 import type { WriteParameters } from '../parameters/write.js';
-import type { UploadBody } from '../request/body.js';
+import { withSizeIfSmall, type UploadBody } from '../request/body.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
@@ -35,7 +35,8 @@ export async function putObject(
   await authorizeOrigin(context, request, origin, metaUser);
   // The store checks again under its lock; checking now avoids uploading a body that would be rejected.
   await precondition?.(await orUndefined(context.store.stat(bucket, key, {}), 'object-not-found', 'delete-marker'));
-  const size = request.body.uploadSize();
+  const source = request.body.uploadSize() === undefined ? await withSizeIfSmall(request.body) : request.body;
+  const size = source.uploadSize();
   const keeping = contentEncodingFor(context, effectiveEncryption(context, settings, encryption), {
     settings,
     key,
@@ -44,7 +45,7 @@ export async function putObject(
   });
   const content =
     sealedContent(claim, encryption) ?? (await NewContent.ofObject(keeping, { bucket, key }, context.kms));
-  const upload = receiveUpload(request.body, claims);
+  const upload = receiveUpload(source, claims);
   let checksum: ObjectChecksum | undefined;
   const { body, finalize } = content.keep(upload.body, (digests) => {
     const received = upload.verify(digests);

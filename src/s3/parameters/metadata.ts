@@ -16,6 +16,9 @@ const USER_METADATA_BYTES_MAX = 2048;
 export const USER_METADATA = /^x-(?:amz|minio)-meta-/;
 /** The metadata key for an object's tags, which are stored form-encoded. */
 export const TAGGING_KEY = 'X-Amz-Tagging';
+/** Where a website redirects requests for the object. */
+export const REDIRECT_KEY = 'x-amz-website-redirect-location';
+const REDIRECT_BYTES_MAX = 2048;
 const STORAGE_CLASS_KEY = 'x-amz-storage-class';
 
 const DEFAULT_CONTENT_TYPE = 'binary/octet-stream';
@@ -36,7 +39,7 @@ const ANSWERED_AS_KEPT = new Set([
   'x-amz-object-lock-retain-until-date',
   'x-amz-object-lock-legal-hold',
   'x-amz-restore',
-  'x-amz-website-redirect-location',
+  REDIRECT_KEY,
 ]);
 
 export interface RequestMetadata {
@@ -52,7 +55,8 @@ export interface RequestMetadata {
 /**
  * The object metadata in a PUT, CopyObject or CreateMultipartUpload request.
  *
- * @throws S3Error MetadataTooLarge, InvalidStorageClass, InvalidTag, InvalidArgument, those of encryption
+ * @throws S3Error MetadataTooLarge, InvalidStorageClass, InvalidTag, InvalidArgument, InvalidRedirectLocation, those of
+ * encryption
  */
 export function requestMetadata(request: RawRequest): RequestMetadata {
   const metaUser = new Map<string, string>([['content-type', DEFAULT_CONTENT_TYPE]]);
@@ -75,6 +79,12 @@ export function requestMetadata(request: RawRequest): RequestMetadata {
   }
   const tags = header(request, 'x-amz-tagging');
   if (tags !== undefined) metaUser.set(TAGGING_KEY, checkTagText(tags));
+  const redirect = header(request, REDIRECT_KEY);
+  if (redirect !== undefined) {
+    if (redirect.length > REDIRECT_BYTES_MAX || !/^(?:\/|https?:\/\/)/.test(redirect))
+      throw new S3Error('InvalidRedirectLocation');
+    metaUser.set(REDIRECT_KEY, decodeHeaderText(redirect));
+  }
   const storageClass = requestStorageClass(request);
   if (storageClass !== undefined) metaUser.set(STORAGE_CLASS_KEY, storageClass);
   return {
@@ -173,6 +183,7 @@ export function copiedMetadata(source: ObjectInfo): Map<string, string> {
     const lower = name.toLowerCase();
     const isOwn =
       lower === 'etag' ||
+      lower === REDIRECT_KEY ||
       lower === STORAGE_CLASS_KEY ||
       lower === 'x-amz-tagging' ||
       lower.startsWith('x-amz-object-lock-') ||

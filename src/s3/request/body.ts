@@ -1,8 +1,9 @@
 /** A request body: its length, how it is signed, and its payload as a stream or (for documents) a buffer. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createHash } from 'node:crypto';
-import { PUT_SIZE_MAX } from '../../base/index.js';
+import { BLOCK_SIZE_BYTES, PUT_SIZE_MAX } from '../../base/index.js';
 import { S3Error } from '../errors.js';
+import { fileTransferOf, type FileTransfer } from './file-transfer.js';
 import { collectDocument } from './large-documents.js';
 import { MessageReader } from './message-reader.js';
 import { ChunkParser } from '../signature/sigv4/chunk-parser.js';
@@ -47,6 +48,26 @@ export function plainBody(size: number | undefined, stream: () => AsyncIterable<
   return { uploadSize: () => size, stream, sha256Hex: undefined, trailerNames: [], trailers: new Map() };
 }
 
+/** Reads the first block of a body of unknown size, so that a small one has a size and can be stored inline. */
+export async function withSizeIfSmall(body: UploadBody): Promise<UploadBody> {
+  const source = body.stream()[Symbol.asyncIterator]();
+  let first = Buffer.alloc(0);
+  let size = 0;
+  let step = await source.next();
+  for (; step.done !== true && size + step.value.length <= BLOCK_SIZE_BYTES; step = await source.next()) {
+    const end = size + step.value.length;
+    if (end > first.length) first = Buffer.concat([first], Math.max(end, 2 * first.length));
+    first.set(step.value, size);
+    size = end;
+  }
+  const pending: IteratorResult<Uint8Array>[] = [{ value: first.subarray(0, size) }, step];
+  const pieces: AsyncIterator<Uint8Array> = {
+    next: async () => pending.shift() ?? source.next(),
+    return: async () => (await source.return?.()) ?? { done: true, value: undefined },
+  };
+  return plainBody(step.done === true ? size : undefined, () => ({ [Symbol.asyncIterator]: () => pieces }));
+}
+
 export class RequestBody implements UploadBody {
   /** Payload bytes; undefined if the client did not declare them. */
   readonly size: number | undefined;
@@ -80,8 +101,13 @@ export class RequestBody implements UploadBody {
     return this.#parser?.trailers ?? new Map<string, string>();
   }
 
+  get fileTransfer(): FileTransfer | undefined {
+    return fileTransferOf(this.message);
+  }
+
   /** The payload's size. @throws S3Error MissingContentLength, EntityTooLarge */
-  uploadSize(): number {
+  uploadSize(): number | undefined {
+    if (this.fileTransfer !== undefined) return this.size;
     if (this.size === undefined) throw new S3Error('MissingContentLength');
     if (this.size > PUT_SIZE_MAX) {
       throw new S3Error('EntityTooLarge', undefined, {
@@ -100,7 +126,7 @@ export class RequestBody implements UploadBody {
     if (this.size === 0 && !this.#isChunked) return NOTHING;
     const reader = new MessageReader(this.message);
     const source = this.watch?.guard(reader) ?? reader;
-    if (this.payload.kind !== 'chunked') return source;
+    if (this.payload.kind !== 'chunked') return this.fileTransfer?.counted(source) ?? source;
     if (this.size === undefined) throw new S3Error('MissingContentLength');
     this.#parser = new ChunkParser({
       ...(this.payload.seed === undefined ? {} : { seed: this.payload.seed }),

@@ -6,6 +6,7 @@ import type { Exchange } from '../exchange.js';
 import type { S3Response } from '../handler.js';
 import { drain, hasUnreadBody } from '../request/drain.js';
 import type { RawRequest } from '../request/request.js';
+import { errorPage } from '../website/error-page.js';
 import { bucketCorsHeaders, corsHeaders } from './cors.js';
 import { errorResponse } from './error-response.js';
 import { ClientDisconnected, send } from './send.js';
@@ -56,6 +57,7 @@ export class Responder {
     // sandbox.
     if (
       this.#options.isBesideConsole === true &&
+      !exchange.isWebsite &&
       message.headers.authorization === undefined &&
       headers['Content-Type'] !== 'application/pdf'
     )
@@ -97,7 +99,7 @@ export class Responder {
     }
     const context = { method: request.method, bucket, key, resource: rawPath, requestId, hostId: this.hostId };
     try {
-      await this.send(exchange, errorResponse(s3Error, context));
+      await this.send(exchange, (exchange.isWebsite ? errorPage : errorResponse)(s3Error, context));
     } catch (failure) {
       if (!(failure instanceof ClientDisconnected))
         this.#options.log.error('sending an error response failed', { requestId, cause: failure });

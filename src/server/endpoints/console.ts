@@ -1,5 +1,6 @@
 /** The web console, served at the server's address or at a separate one. */
 import { listen, parseListenAddress, type Certificate, type RequestHandler } from '../../net/index.js';
+import { websiteBucket } from '../../s3/index.js';
 import { ConsoleHandler, type ConsoleOptions, type PublicUrls } from '../../web/index.js';
 import type { Closing } from '../closing.js';
 import { VERSION } from '../version.js';
@@ -11,6 +12,8 @@ export interface ConsoleSettings
   readonly address: string;
   readonly certificate: Certificate | undefined;
   readonly trustedProxies: readonly string[] | undefined;
+  /** Cookies are not scoped by port, so the console is not served on the host name of a website. */
+  readonly websiteDomains: readonly string[];
   readonly s3Port: number;
   readonly admin: OpenAdmin;
 }
@@ -36,12 +39,17 @@ export async function openConsole(settings: ConsoleSettings, services: Closing):
     isSecure,
     ...(address === '' && { s3Port: undefined }),
   });
-  if (address === '') return { answer: handler.answer, port: s3Port, setCertificate: () => undefined };
+  const answer: RequestHandler = (request, response) => {
+    if (websiteBucket(request.headers.host, settings.websiteDomains) === '') return handler.answer(request, response);
+    response.writeHead(403, { 'Content-Type': 'text/plain' });
+    response.end('This host name is in a website domain. Open the console under another host name.\n');
+  };
+  if (address === '') return { answer, port: s3Port, setCertificate: () => undefined };
   const listener = await listen({
-    address: parseListenAddress(address),
+    address: parseListenAddress(address, '--console-address '),
     certificate,
     trustedProxies,
-    handler: handler.answer,
+    handler: answer,
   });
   services.defer(() => listener.close(CLOSE_MS));
   return {

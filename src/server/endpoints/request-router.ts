@@ -26,7 +26,7 @@ export class RequestRouter {
   readonly #starting = new StartupHandler();
   #health: HealthOptions = { node: undefined, hasDefaultClasses: () => true };
   #admin: OpenAdmin | undefined;
-  #listener: Listener | undefined;
+  readonly #listeners: Pick<Listener, 'close'>[] = [];
 
   readonly answer: RequestHandler = (request, response) => {
     if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
@@ -50,9 +50,9 @@ export class RequestRouter {
     this.#starting.offerTo(isShown ? (request, response) => api.handle(request, response, state) : undefined);
   }
 
-  /** Sets the listener that its requests come from. */
-  follow(listener: Listener): void {
-    this.#listener = listener;
+  /** Adds a listener that requests come from. */
+  follow(listener: Pick<Listener, 'close'>): void {
+    this.#listeners.push(listener);
   }
 
   /** Waits up to `limitMs` for requests in flight. Calling it again with a lower limit shortens the wait. */
@@ -61,6 +61,6 @@ export class RequestRouter {
     this.#admin?.health.leave();
     this.#admin?.endStreams();
     this.gate.open();
-    await this.#listener?.close(limitMs);
+    await Promise.all(this.#listeners.map((listener) => listener.close(limitMs)));
   }
 }

@@ -4,9 +4,8 @@ import { loadSnappy, type CompressionRules, type Kms } from '../../content/index
 import { useDirectIo } from '../../drive/index.js';
 import type { EventDispatcher } from '../../events/index.js';
 import { policyWarnings, type Authority, type PolicyListener } from '../../iam/index.js';
-import type { RequestHandler } from '../../net/index.js';
 import type { TargetProxy, Replication } from '../../replication/index.js';
-import { createS3Handler, type Traffic } from '../../s3/index.js';
+import { createS3Handler, type S3RequestHandler, type Traffic } from '../../s3/index.js';
 import type { Sites } from '../../sites/index.js';
 import type { Store } from '../../store/index.js';
 import type { CacheSync } from '../node/cache-sync.js';
@@ -49,7 +48,7 @@ interface Tools {
 export function openS3(
   { encryptsAll, domains, isBesideConsole, trustedProxies, policyRules }: S3Settings,
   { served, caches, ...tools }: Tools,
-): RequestHandler {
+): S3RequestHandler {
   let compression: CompressionRules | undefined;
   served.follow((latest) => {
     useDirectIo(usesDirectIo(latest));
@@ -68,10 +67,10 @@ export function openS3(
     serverName: SERVER_NAME,
     ...tools,
   });
-  return (request, response) => {
+  return (request, response, websiteDomains) => {
     const check = caches.overdue();
-    if (check === undefined) handler(request, response);
-    else void check.then(() => response.destroyed || handler(request, response));
+    if (check === undefined) handler(request, response, websiteDomains);
+    else void check.then(() => response.destroyed || handler(request, response, websiteDomains));
   };
 }
 

@@ -1,10 +1,11 @@
 /** Pure functions that format the startup banner. */
 import { plural } from '../../base/index.js';
 import type { DriveStatus } from '../../cluster/index.js';
-import { reachableHosts, urlOf, type ListenAddress } from '../../net/index.js';
+import { hostPort, reachableHosts, urlOf, type ListenAddress } from '../../net/index.js';
+import type { FrontEndAddresses } from '../endpoints/front-ends.js';
 import type { RootKeys } from '../settings/index.js';
 
-export interface BannerInfo {
+export interface BannerInfo extends FrontEndAddresses {
   readonly version: string;
   readonly address: ListenAddress;
   readonly scheme: 'http' | 'https';
@@ -33,6 +34,13 @@ function endpointUrls({ address, scheme, port }: Pick<BannerInfo, 'address' | 's
   return reachableHosts(address.host).map((host) => urlOf(scheme, host, port));
 }
 
+function frontEndUrls({ scheme, website, sftp }: BannerInfo): { websites?: string[]; sftp?: string[] } {
+  return {
+    ...(website && { websites: website.domains.map((domain) => urlOf(scheme, `BUCKET.${domain}`, website.port)) }),
+    ...(sftp && { sftp: reachableHosts(sftp.host).map((host) => `sftp://${hostPort(host, sftp.port)}`) }),
+  };
+}
+
 /** The human-readable banner. Test suites that launch MinIO wait for the line that begins with `API: `. */
 export function bannerLines(conditionValues: BannerInfo): string[] {
   const { version, keys, drives } = conditionValues;
@@ -42,6 +50,9 @@ export function bannerLines(conditionValues: BannerInfo): string[] {
   if (conditionValues.consolePort !== undefined)
     lines.push(`WebUI: ${endpointUrls({ ...conditionValues, port: conditionValues.consolePort }).join('  ')}`);
   if (keys.areDefaults) lines.push(`   RootUser: ${keys.accessKey}`, `   RootPass: ${keys.secretKey}`);
+  const { websites, sftp } = frontEndUrls(conditionValues);
+  if (websites !== undefined) lines.push(`Websites: ${websites.join('  ')}`);
+  if (sftp !== undefined) lines.push(`SFTP: ${sftp.join('  ')}`);
   lines.push(
     `Drives: ${plural(online, 'drive')} online, ${plural(offline, 'drive')} offline${healing > 0 ? `, ${healing} to heal` : ''}`,
   );
@@ -63,6 +74,7 @@ export function bannerFields(conditionValues: BannerInfo): Record<string, unknow
     ...(conditionValues.consolePort !== undefined && {
       webUI: endpointUrls({ ...conditionValues, port: conditionValues.consolePort }),
     }),
+    ...frontEndUrls(conditionValues),
     drivesOnline: online,
     drivesOffline: offline,
     drivesHealing: healing,

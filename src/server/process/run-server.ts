@@ -48,6 +48,8 @@ interface RunOptions {
   readonly isReadOnly: boolean;
   /** Permanently removed pools, as they were last specified. */
   readonly withoutPools: readonly string[];
+  /** The values of `--sftp`. */
+  readonly sftp: readonly string[];
   /** Flags that are accepted for compatibility with scripts but have no effect. */
   readonly ignored: readonly string[];
   readonly environment: Environment;
@@ -139,6 +141,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     rootThresholdBytes: rootThresholdBytes(environment),
     isReadOnly: options.isReadOnly,
     withoutPools: options.withoutPools,
+    sftp: options.sftp,
     log,
     environment,
     oldConfig: options.oldConfig,
@@ -151,6 +154,7 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
     scheme: server.scheme,
     port: server.port,
     consolePort: server.consolePort,
+    ...server.frontEnds,
     keys,
     drives: server.drives(),
     notice: server.notice,

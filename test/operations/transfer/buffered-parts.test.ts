@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { OBJECT_SIZE_MAX, PART_SIZE_DEFAULT } from '../../../src/operations/transfer/parts.js';
+import { OBJECT_SIZE_MAX } from '../../../src/base/index.js';
+import { PART_SIZE_DEFAULT } from '../../../src/operations/transfer/parts.js';
 import { bufferedParts, bufferedPartSize } from '../../../src/operations/transfer/sink/buffered-parts.js';
 
 async function cut(chunks: readonly string[], size: number): Promise<string[]> {

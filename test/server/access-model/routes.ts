@@ -4,6 +4,7 @@
  */
 import type { Context } from '../../iam/policy/aws-reference.js';
 import type { Need } from '../../iam/policy/oracle.js';
+import type { AccessServer } from '../access-fixture.js';
 
 export interface StoredObject {
   readonly bucket: string;
@@ -29,6 +30,8 @@ export interface Call {
   readonly upload?: Readonly<Record<string, string>>;
   /** The root user first puts the object under governance retention. */
   readonly isRetained?: boolean;
+  /** Replaces the S3 request, for SFTP and websites. True if it was allowed. */
+  readonly send?: (server: AccessServer, requester: string, object: StoredObject) => Promise<boolean>;
 }
 
 /** @param other the second object of a request, such as the source of a copy */
@@ -40,13 +43,13 @@ export const RETENTION =
   '<Retention><Mode>GOVERNANCE</Mode><RetainUntilDate>2200-01-01T00:00:00Z</RetainUntilDate></Retention>';
 
 /** @param names MinIO's action, then AWS's if they differ */
-function need(names: string, { bucket, key }: Pick<Need, 'bucket' | 'key'>, context: Context = {}): Need {
+export function need(names: string, { bucket, key }: Pick<Need, 'bucket' | 'key'>, context: Context = {}): Need {
   const [action = '', ...others] = names.split(' ').map((name) => `s3:${name}`);
   return { action, awsActions: others.length > 0 ? others : [action], bucket, key, context };
 }
 
 const path = ({ bucket, key }: StoredObject): string => `/${bucket}/${key}`;
-const tagOf = ({ tag }: StoredObject): Context => ({ 's3:ExistingObjectTag/class': [tag] });
+export const tagOf = ({ tag }: StoredObject): Context => ({ 's3:ExistingObjectTag/class': [tag] });
 const versionOf = ({ versionId }: StoredObject): Context => ({ 's3:versionid': [versionId] });
 const SERVICE = { bucket: '', key: '' };
 
@@ -111,6 +114,8 @@ const BUCKET_ROUTES = `
   PutPublicAccessBlock PUT publicAccessBlock PutBucketPolicy PutBucketPublicAccessBlock
   DeletePublicAccessBlock DELETE publicAccessBlock PutBucketPolicy PutBucketPublicAccessBlock
   GetBucketWebsite GET website GetBucketPolicy GetBucketWebsite
+  PutBucketWebsite PUT website PutBucketPolicy PutBucketWebsite
+  DeleteBucketWebsite DELETE website PutBucketPolicy DeleteBucketWebsite
   GetBucketAccelerate GET accelerate GetBucketPolicy GetAccelerateConfiguration
   GetBucketRequestPayment GET requestPayment GetBucketPolicy GetBucketRequestPayment`
   .trim()

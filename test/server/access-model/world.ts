@@ -5,6 +5,7 @@ import { expect } from 'vitest';
 import type { ReferenceStatement } from '../../iam/policy/aws-reference.js';
 import { allows, sessionAllows, type Need } from '../../iam/policy/oracle.js';
 import { md5, rawRequest, request, type RawResponse } from '../../s3/requester.js';
+import { sftpOptions } from '../../sftp/fixture.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../access-fixture.js';
 import { formOf } from '../table-requests.js';
 import { ACCESS_KEY, EVERYTHING, PRINCIPALS, TEMPORARY, USER, type Policies } from './policies.js';
@@ -24,7 +25,10 @@ export class World {
   private constructor(readonly server: AccessServer) {}
 
   static async open(): Promise<World> {
-    const server = await AccessServer.start({ MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString('base64')}` });
+    const server = await AccessServer.start(
+      { MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString('base64')}`, MTS_WEBSITE_ADDRESS: '127.0.0.1:0' },
+      sftpOptions(),
+    );
     const world = new World(server);
     await server.addUser(USER, EVERYTHING);
     await world.#admin('PUT', 'update-group-members', { group: 'staff', members: [USER] });
@@ -89,6 +93,11 @@ export class World {
 
   /** Whether the server authorized the request. The object and the bucket policy are restored afterwards. */
   async sends(requester: string, call: Call, object: StoredObject): Promise<boolean> {
+    if (call.send !== undefined) {
+      const isAllowed = await call.send(this.server, requester, object);
+      if (isAllowed) this.objects[this.objects.indexOf(object)] = await this.#put(object);
+      return isAllowed;
+    }
     const { bucket, key } = object;
     const { method, body = '', upload, isRetained } = call;
     if (isRetained) await this.#asRoot('PUT', `/${bucket}/${key}?retention`, {}, RETENTION);

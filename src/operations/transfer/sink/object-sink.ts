@@ -2,13 +2,13 @@
  * Uploads an object: with one PUT, as a multipart upload of ranges that a later run can resume, or, if the source must be
  * read in order, as a multipart upload of parts in memory.
  */
-import { assert, forEachParallel, PUT_SIZE_MAX, UsageError } from '../../../base/index.js';
+import { assert, forEachParallel, OBJECT_SIZE_MAX, PUT_SIZE_MAX, UsageError } from '../../../base/index.js';
 import { isS3Error } from '../../../client/index.js';
 import type { Segment } from '../body-digest.js';
 import type { TransferContext } from '../context.js';
 import { TargetExists } from '../errors.js';
 import { ATTRIBUTES_HEADER } from '../metadata.js';
-import { choosePartSize, OBJECT_SIZE_MAX, PART_SIZE_MIN, partSize, type PartRange } from '../parts.js';
+import { choosePartSize, PART_SIZE_MIN, partSize, type PartRange } from '../parts.js';
 import type { RangeReader } from '../range-reader.js';
 import type { ObjectLocation } from '../source/object-state.js';
 import type { Source } from '../source/source.js';

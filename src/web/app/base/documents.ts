@@ -13,6 +13,7 @@ const NOT_SET = new Set([
   'NoSuchLifecycleConfiguration',
   'NoSuchObjectLockConfiguration',
   'NoSuchTagSet',
+  'NoSuchWebsiteConfiguration',
   'ObjectLockConfigurationNotFoundError',
   'ReplicationConfigurationNotFoundError',
   'ServerSideEncryptionConfigurationNotFoundError',

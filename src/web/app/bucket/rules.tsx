@@ -15,7 +15,7 @@ export interface RuleDocument {
 }
 
 /** The serializer declares each element's namespace, but the document that is sent has none. */
-const serialize = (rule: Element): string =>
+export const serialize = (rule: Element): string =>
   new XMLSerializer().serializeToString(rule).replace(/^(<\w+) xmlns="[^"]*"/, '$1');
 
 const rulesIn = (text: string): readonly Element[] =>

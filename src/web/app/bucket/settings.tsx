@@ -19,6 +19,7 @@ import { Events } from './events.js';
 import { Lifecycle } from './lifecycle.js';
 import { Replication } from './replication.js';
 import { Section } from './section.js';
+import { Website } from './website.js';
 
 export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Element {
   const { value, error, reload } = useLoad(async (signal) => {
@@ -71,6 +72,15 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
             </Section>
           )}
           <AnonymousAccess bucket={bucket} mayChange={may.policy} onChange={changed} />
+          <Section
+            title={t('Static website')}
+            mayChange={may.policy}
+            about={t(
+              'Serve the objects that anonymous users may read. The server must be started with --website-address.',
+            )}
+          >
+            <Website bucket={bucket} onChange={changed} />
+          </Section>
           <Section
             title={t('Lifecycle rules')}
             mayChange={may.lifecycle}

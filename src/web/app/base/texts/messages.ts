@@ -14,6 +14,7 @@ export const MESSAGES = {
     '在此添加规则需要 admin:ServerInfo 权限，以便列出目标。',
   'All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.':
     '所有对象、所有版本以及存储桶设置都将被永久删除，无法撤销。',
+  'All requests are redirected to {name}.': '所有请求都将重定向到 {name}。',
   'Allow anonymous access to part of the bucket. This edits the bucket policy.':
     '允许匿名访问存储桶的一部分。此操作会修改存储桶策略。',
   'Allows retention periods and legal holds. Requires versioning and cannot be disabled later.':
@@ -73,6 +74,7 @@ export const MESSAGES = {
   'Deleted bucket {name}.': '已删除存储桶 {name}。',
   'Deleting a version is permanent and cannot be undone.': '删除版本是永久性的，无法撤销。',
   'Disable default encryption?': '禁用默认加密？',
+  'Disable the website?': '要停用网站吗？',
   'Disable user {name}?': '禁用用户 {name}？',
   'Drag files or folders here to upload them.': '将文件或文件夹拖到此处即可上传。',
   'Drives are full. Writes fail until you delete objects or add space.': '磁盘已满。删除对象或增加空间后才能写入。',
@@ -137,6 +139,7 @@ export const MESSAGES = {
   'Once enabled, versioning can only be suspended.': '版本控制启用后只能暂停，无法关闭。',
   'One line per target: {example}. Delete a line to remove its target. Stored secrets are not shown.':
     '每个目标一行：{example}。删除某一行即可移除对应目标。已保存的密钥不会显示。',
+  'Optional. For a single-page application, use the index document.': '可选。单页应用请使用索引文档。',
   'Optional. Identifies the application that uses the key.': '可选，用于标识使用该密钥的应用。',
   'Overwrite the unversioned copy?': '覆盖未受版本控制的副本？',
   'Overwriting is permanent unless versioning is enabled for the object.':
@@ -160,6 +163,8 @@ export const MESSAGES = {
   'Select a page from the menu.': '请从菜单中选择页面。',
   'Copy new versions to a bucket on another server.': '将新版本复制到另一台服务器上的存储桶。',
   'Not replicated. Add a rule with mts replicate add.': '未配置复制。可使用 mts replicate add 添加规则。',
+  'Serve the objects that anonymous users may read. The server must be started with --website-address.':
+    '提供匿名用户可读取的对象。服务器必须使用 --website-address 启动。',
   'Some of the files cannot be read. Nothing was uploaded.': '部分文件无法读取，未上传任何内容。',
   'Some versions were not deleted: {reason}': '部分版本未被删除：{reason}',
   'The clocks of the servers differ.': '各服务器的时钟不一致。',
@@ -171,6 +176,8 @@ export const MESSAGES = {
     '该对象无法读取。请用 mts rescue cp 抢救剩余数据，然后上传完好的副本。',
   'The other statements of the bucket policy still apply.': '存储桶策略中的其他语句仍然有效。',
   'The retention ended on {time}.': '保留期已于 {time} 结束。',
+  'The site has {count|routing rule|routing rules}. Edit rules with mts website set.':
+    '此网站有 {count} 条路由规则。请使用 mts website set 编辑规则。',
   'The target is offline.': '目标已离线。',
   '{count|change|changes} pending ({size}), lag {age}': '{count} 项变更待复制（{size}），延迟 {age}',
   'Send object events to a webhook, message queue or database.': '将对象事件发送到 Webhook、消息队列或数据库。',
@@ -258,6 +265,8 @@ export const MESSAGES = {
   'The version can then be deleted, unless it has a legal hold.': '此后，除非该版本处于依法保留状态，否则可以被删除。',
   'The versioning configuration has changed. Nothing was deleted. Review and confirm again.':
     '版本控制配置已更改，未删除任何内容。请核对后再次确认。',
+  'The website configuration and its routing rules are deleted. Public objects stay public.':
+    '网站配置及其路由规则将被删除。公开的对象仍保持公开。',
   'These environment variables override the values below:': '以下环境变量会覆盖下方的值：',
   'This applies to every key that starts with the prefix. No credentials are needed.':
     '这适用于以该前缀开头的所有对象键，且无需凭证。',

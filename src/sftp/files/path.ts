@@ -1,0 +1,31 @@
+/** SFTP paths: `/BUCKET/KEY`. Every session starts in `/`. */
+import { posix } from 'node:path';
+import { LIMITS } from '../limits.js';
+import { SftpError } from '../status.js';
+
+export interface Path {
+  /** Absolute, and without `.`, `..` or a trailing slash. */
+  readonly text: string;
+  /** Empty for the root. */
+  readonly bucket: string;
+  /** Empty for a bucket. */
+  readonly key: string;
+  readonly hasTrailingSlash: boolean;
+}
+
+export function parsePath(sent: string): Path {
+  if (Buffer.byteLength(sent) > LIMITS.pathBytes || sent.includes('\0'))
+    throw new SftpError('failure', `A path must not exceed ${LIMITS.pathBytes} bytes or contain a null character.`);
+  const text = posix.resolve('/', sent);
+  const [, bucket = '', ...names] = text.split('/');
+  return { text, bucket, key: names.join('/'), hasTrailingSlash: sent.endsWith('/') };
+}
+
+/** The prefix of a directory's objects, which is also the key of its marker. */
+export const prefixOf = ({ key }: Path): string => key && `${key}/`;
+
+/** Without a key, the S3 request would be one for the bucket. */
+export function requireFileName({ text, key, hasTrailingSlash }: Path): void {
+  if (key === '' || hasTrailingSlash)
+    throw new SftpError('failure', `${text} is not a file name; files are in buckets, as /BUCKET/NAME.`);
+}

@@ -1,0 +1,39 @@
+/** The limits of the SFTP server, which docs/sftp.md states. */
+const MIB = 1024 * 1024;
+
+export const LIMITS = {
+  /** Per node. */
+  connections: 1024,
+  /** Connections from one address that have not logged in. */
+  loginsPerAddress: 128,
+  /** As in OpenSSH and MinIO. */
+  loginMs: 120_000,
+  /** Per connection. An agent offers each of its keys. */
+  loginAttempts: 20,
+  /** Of a user name and of a password. */
+  loginBytes: 1024,
+  /** Per connection, as in OpenSSH. */
+  sessions: 10,
+  handlesPerSession: 128,
+  handlesPerNode: 2048,
+  /** As in OpenSSH. */
+  packetBytes: 256 * 1024,
+  /** Of one read or write, which leaves space for its header. */
+  dataBytes: 255 * 1024,
+  pathBytes: 4096,
+  /** Writes that wait for earlier ones. */
+  reorderBytesPerFile: 32 * MIB,
+  reorderBytesPerNode: 256 * MIB,
+  /** An upload that gets no write for this long is discarded. */
+  uploadIdleMs: 15 * 60_000,
+  /** Objects in a directory that is renamed. */
+  renamedObjects: 10_000,
+  /** Queued in one direction, which only a client that ignores SSH flow control reaches. */
+  backlogBytes: 8 * MIB,
+} as const;
+
+/** What all sessions of a node hold together. */
+export interface NodeUsage {
+  handles: number;
+  reorderBytes: number;
+}

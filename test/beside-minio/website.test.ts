@@ -1,0 +1,28 @@
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
+import { request, type RawResponse } from '../s3/requester.js';
+import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { MINIO } from './servers.js';
+
+const send = ({ port }: ServerProcess, method: string, target: string, more = {}): Promise<RawResponse> =>
+  request(port, { method, target, accessKey: ACCESS_KEY, secretKey: SECRET_KEY, timeMs: Date.now(), ...more });
+
+it('MinIO serves a bucket that is a website, and the setting is still there afterwards', async () => {
+  using folder = temporaryFolder('website');
+  const drives = [join(folder.toString(), 'd{1...4}')];
+  await using mts = await ServerProcess.start(drives, ONE_PROCESS_IN_CI);
+  await send(mts, 'PUT', '/site');
+  await send(mts, 'PUT', '/site/old', { body: 'moved', headers: { 'x-amz-website-redirect-location': '/new' } });
+  await mts.mts('anonymous', 'set', 'download', 'srv/site');
+  await mts.mts('website', 'set', 'srv/site', '--error', '404.html');
+  await mts.end();
+
+  await using minio = await ServerProcess.start(drives, { MINIO_CI_CD: '1' }, { program: MINIO });
+  // The policy is in the same file as the website.
+  await expect.poll(async () => (await fetch(`${minio.url}/site/old`)).text(), { timeout: WAIT_MS }).toBe('moved');
+  await minio.end();
+
+  await mts.start();
+  expect((await send(mts, 'GET', '/site?website')).body).toContain('<Key>404.html</Key>');
+});
