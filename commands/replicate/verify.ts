@@ -26,7 +26,8 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     'marker. Without TARGET, an mts server compares what its rules cover with each target. With two buckets, this ' +
     'command compares everything in them, on MinIO or mts. With two aliases, it compares all buckets, their settings ' +
     'and all identities, and succeeds only if nothing would be lost without the first site. Changes that are still ' +
-    'in the backlog count as differences. Exit status: 0 no difference, 1 a difference or a failure, 130 interrupted.';
+    'in the backlog count as differences. Each difference has a reason and a remedy. Exit status: 0 no difference ' +
+    'or only harmless ones, 1 a difference (also a repaired one) or a failure, 130 interrupted.';
   static override args = {
     source: argument('ALIAS/BUCKET[/PREFIX], or the ALIAS of the old site'),
     target: argument(
@@ -36,7 +37,8 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
   };
   static override flags = {
     bytes: Flags.boolean({ description: 'also read and compare the content' }),
-    repair: Flags.boolean({ description: 'queue missing and outdated versions for replication; never deletes' }),
+    repair: Flags.boolean({ description: 'send again what is missing or outdated on the target; never deletes' }),
+    'dry-run': Flags.boolean({ description: 'with --repair, only show what would be sent', dependsOn: ['repair'] }),
     'remote-bucket': Flags.string({ description: 'compare only the target with this ARN' }),
   };
   static override examples = [
@@ -54,11 +56,8 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
 
   async run(): Promise<void> {
     const [source = '', target] = await this.given();
-    if (target !== undefined && (this.flags.repair || this.flags['remote-bucket'] !== undefined))
-      throw new UsageError(
-        '--repair and --remote-bucket cannot be used with a second bucket or alias.',
-        'Leave it out for an mts source. For a MinIO source, use `mts replicate resync start`.',
-      );
+    if (target !== undefined && this.flags['remote-bucket'] !== undefined)
+      throw new UsageError('--remote-bucket cannot be used with a second bucket or alias.');
     if (target !== undefined && [source, target].every((text) => this.server(text).bucket === ''))
       return this.#compareSites(this.server(source), this.server(target));
     const location = this.#bucket(source);
@@ -66,7 +65,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     let isSame = true;
     try {
       for await (const line of lines) {
-        isSame &&= 'totals' in line;
+        isSame &&= 'totals' in line || ('isLoss' in line && !line.isLoss);
         if ('error' in line) this.itemFailed(`Unable to compare with ${line.target}.`, new Error(line.error));
         else if ('totals' in line) this.say({ status: 'success', ...line }, summary(line.target, line.totals));
         else this.say({ status: 'success', ...line }, describe(line));
@@ -88,7 +87,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     const { compareSites } = await (await loadVerify()).loadSiteComparison();
     const names = [old.s3.alias.name, next.s3.alias.name] as const;
     const { unlistedKeys: findUnlisted } = await loadUnlistedKeys();
-    const options = { withBytes: this.flags.bytes, signal: this.signal, findUnlisted };
+    const options = { withBytes: this.flags.bytes, repair: this.#repair, signal: this.signal, findUnlisted };
     let isSafe = false;
     for await (const line of compareSites(old.s3, next.s3, options)) {
       isSafe = 'result' in line && line.result.losses === 0;
@@ -96,6 +95,10 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
       await this.outputReady();
     }
     if (!isSafe) this.exit(EXIT.failed);
+  }
+
+  get #repair(): boolean | 'dry-run' {
+    return this.flags['dry-run'] ? 'dry-run' : this.flags.repair;
   }
 
   #bucket(text: string): RemoteLocation {
@@ -106,32 +109,54 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
   }
 
   async *#onServer({ s3, bucket, key: prefix }: RemoteLocation): AsyncGenerator<TargetLine, void> {
-    const { bytes: withBytes, repair, 'remote-bucket': arn } = this.flags;
+    const { bytes: withBytes, 'remote-bucket': arn } = this.flags;
     const { verifyOnServer } = await loadVerify();
-    yield* verifyOnServer(s3, bucket, { prefix, withBytes, repair, arn, signal: this.signal });
+    yield* verifyOnServer(s3, bucket, { prefix, withBytes, repair: this.#repair, arn, signal: this.signal });
   }
 
   async *#between(source: RemoteLocation, target: RemoteLocation): AsyncGenerator<TargetLine, void> {
     const { bytes: withBytes } = this.flags;
     if (target.key !== '' && target.key !== source.key)
       throw new UsageError('A replica has the keys of its source: give the prefix only with the source.');
-    const { compareBuckets, s3Side } = await loadVerify();
+    const { compareBuckets, s3Repairs, s3Side } = await loadVerify();
     const { unlistedKeys: findUnlisted } = await loadUnlistedKeys();
     const options = { prefix: source.key, withBytes, signal: this.signal, findUnlisted };
     const sides = {
       source: s3Side(source.s3, source.bucket, options),
       target: s3Side(target.s3, target.bucket, options),
     };
-    for await (const line of compareBuckets({ ...sides, withBytes, isMirrored: () => true }))
+    const planRepair = s3Repairs({ from: source, to: target, isJoined: false, signal: this.signal });
+    for await (const line of compareBuckets({
+      ...sides,
+      withBytes,
+      repair: this.#repair,
+      planRepair,
+      isMirrored: () => true,
+    }))
       yield { ...line, arn: '', target: `${target.s3.alias.url}/${target.bucket}` };
   }
 }
 
-function describe({ difference, key, versionId, isDeleteMarker, fields, reason, queued }: Difference): string {
-  const detail = fields?.join(', ') ?? reason;
-  const repair = queued === undefined ? '' : queued ? '; queued' : '; cannot be repaired by sending it again';
-  const version = `${isDeleteMarker ? 'delete marker' : 'version'} ${versionId}`;
-  return `${JSON.stringify(key)} (${version}): ${WORDS[difference]}${detail === undefined ? '' : ` (${detail})`}${repair}`;
+function describe(line: Difference): string {
+  const { difference, key, versionId, isDeleteMarker } = line;
+  return `${JSON.stringify(key)} (${isDeleteMarker ? 'delete marker' : 'version'} ${versionId}): ${WORDS[difference]}${details(line)}`;
+}
+
+/** The servers of earlier releases give neither `isLoss` nor a remedy. */
+function details({ fields, reason, remedy, isLoss = true, queued, repairable }: Partial<Difference>): string {
+  const repair =
+    (queued ?? repairable) === false
+      ? 'cannot be repaired by sending it again'
+      : queued
+        ? 'queued'
+        : repairable && 'would be sent again';
+  return (
+    (fields === undefined ? '' : ` (${fields.join(', ')})`) +
+    (isLoss ? '' : '; not a loss') +
+    (repair ? `; ${repair}` : '') +
+    (reason === undefined ? '' : `\n  Reason: ${reason}`) +
+    (remedy === undefined || !isLoss ? '' : `\n  Remedy: ${remedy}`)
+  );
 }
 
 function summary(target: string, totals: Totals, oneSided = 'on one side only, as the rules allow'): string {
@@ -158,13 +183,12 @@ function describeSiteLine(line: SiteLine, old: string, next: string): string {
         : `Do not switch off ${old}: ${plural(losses, 'problem')}.`;
     return ['Not compared:', ...notCompared.map((text) => `  ${text}`), `${compared} ${result}`].join('\n');
   }
-  const { bucket, kind, name, difference, fields, reason, isLoss, isNotReplicated } = line;
+  const { bucket, kind, name, difference, reason, isNotReplicated } = line;
   const subject = kind === 'setting' ? name : name === '' ? kind : `${kind} ${JSON.stringify(name)}`;
   const words = { ...WORDS, missing: `missing on ${next}`, extra: `only on ${next}` }[difference];
-  const detail = fields?.join(', ') ?? reason;
-  return (
-    `${bucket === undefined ? '' : `${bucket}: `}${subject}: ${words}${detail === undefined ? '' : ` (${detail})`}` +
-    (isNotReplicated === true ? `; site replication does not copy it: create it on ${next}` : '') +
-    (isLoss ? '' : '; not a loss')
-  );
+  // The reason of a setting lists its entries.
+  const cause = isNotReplicated === true ? 'site replication does not copy it' : 'the setting has not been replicated';
+  const shown =
+    kind === 'setting' && difference !== 'unreadable' ? { ...line, fields: [reason ?? ''], reason: cause } : line;
+  return `${bucket === undefined ? '' : `${bucket}: `}${subject}: ${words}${details(shown)}`;
 }

@@ -31,7 +31,9 @@ export * from './replication.js';
 export { updatedReplica, weakensLock, type ReplicaUpdate } from './replica-update.js';
 export {
   afterLocalChange,
+  allRemoteVersions,
   awaitsReplication,
+  isExpiryMarker,
   changeTimeNs,
   keptMarkerMetadata,
   keptUntilMs,

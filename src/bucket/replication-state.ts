@@ -212,6 +212,17 @@ export function isExempt({ metaSys }: StoredVersion, arn: string): boolean {
   return textOf(metaSys, EXEMPT)?.split(';').includes(arn) === true;
 }
 
+/** True for a delete marker that a lifecycle rule created in a replicated bucket, and that was never sent. */
+export function isExpiryMarker(version: Version): boolean {
+  const isLocal = textOf(version.metaSys, EXEMPT) !== undefined && replicationStatus(version) === undefined;
+  return version.kind === 'delete-marker' && isLocal;
+}
+
+/** The IDs of the version's copies on all plain S3 targets, including those of removed rules. */
+export function allRemoteVersions(version: StoredVersion): string[] {
+  return [...remoteVersions(version).values()].map(decodeURIComponent);
+}
+
 function remoteVersions({ metaSys }: StoredVersion): Map<string, string> {
   const entries = (textOf(metaSys, REMOTE_VERSIONS) ?? '').split(';').filter((entry) => entry !== '');
   return new Map(entries.map((entry) => entry.split('=') as [string, string]));

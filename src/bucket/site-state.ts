@@ -1,5 +1,5 @@
 /** What site replication knows of a bucket beyond its name: which bucket it is, and whether this copy is complete. */
-import { getOrInsert, isStorageError } from '../base/index.js';
+import { getOrInsert, isStorageError, unlessStorageError } from '../base/index.js';
 import { storedDocument } from '../schema/index.js';
 import { replicationRules } from './replication.js';
 import type { BucketSettings } from './settings.js';
@@ -19,6 +19,10 @@ export interface BucketSiteState extends BucketIdentity {
   readonly awaited: readonly string[];
   /** Some site has no rule yet, because it still has the previous bucket. */
   readonly isPartlyLinked: boolean;
+  /** All other sites were removed. Deletions are still recorded, because one of them may join again. */
+  readonly isLastSite?: boolean | undefined;
+  /** While it catches up after a restore: versions from before this time come from the backup. */
+  readonly restoredMs?: number | undefined;
 }
 
 const DOCUMENT = 'SiteStateJSON';
@@ -33,6 +37,8 @@ const stored = storedDocument<BucketSiteState>({
       liveMs: v.number(),
       awaited: v.array(v.string()),
       isPartlyLinked: v.boolean(),
+      isLastSite: v.optional(v.boolean()),
+      restoredMs: v.optional(v.number()),
     }),
 });
 
@@ -62,6 +68,13 @@ export function isCatchingUp(settings: BucketSettings): boolean {
   }
 }
 
+/** True if deletions of versions are recorded for sites that are restored or join again. */
+export function logsDeletions(settings: BucketSettings): boolean {
+  if (siteArns(settings).length > 0) return true;
+  if (!settings.documents.has(DOCUMENT)) return false;
+  return unlessStorageError(() => bucketSiteState('', settings).isLastSite, 'state-unreadable') === true;
+}
+
 /** True if `later` was created after `earlier` had been deleted. */
 export const replaces = (later: BucketIdentity, earlier: BucketIdentity): boolean =>
   later.replacedMs >= earlier.originMs;
@@ -85,4 +98,11 @@ export const isSiteRule = (id: string): boolean => id.startsWith(SITE_RULE_PREFI
 /** The targets that are peer sites. */
 export function siteArns(settings: Pick<BucketSettings, 'documents'>): string[] {
   return replicationRules(settings).flatMap(({ id, arn }) => (isSiteRule(id) ? [arn] : []));
+}
+
+/** The deployment ID of the peer site that is this target; undefined for any other target. */
+export function siteOfArn(settings: Pick<BucketSettings, 'documents'>, arn: string): string | undefined {
+  return replicationRules(settings)
+    .find((rule) => rule.arn === arn && isSiteRule(rule.id))
+    ?.id.slice(SITE_RULE_PREFIX.length);
 }

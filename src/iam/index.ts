@@ -72,5 +72,5 @@ export { expectedInstead } from './policy/conditions.js';
 export { joinedPolicy, policyParts } from './policy/service-statements.js';
 export { narrowingsOf, type NarrowedPolicy } from './policy/narrowings.js';
 export { policyWarnings, type PolicyListener } from './policy/warnings.js';
-export { requireVersion, validatePolicy } from './policy/schema.js';
+export { heldPolicy, requireVersion, validatePolicy } from './policy/schema.js';
 export type { ConditionValues } from './policy/condition-values.js';

@@ -6,7 +6,7 @@
 export type { BucketReplication, NewTarget, ReplicationConfiguration } from './configuration.js';
 export { ReplicationError } from './errors.js';
 export { keyPages } from './pending.js';
-export { TargetProxy, type ProxiedOperation } from './proxy.js';
+export { TargetProxy, type ProxiedOperation, type TargetCopy } from './proxy.js';
 export { Replication, type PendingVersion, type ReplicationOptions } from './replication.js';
 export type { ResyncRequest, ResyncStatus } from './resync.js';
 export { TRANSFER_WAIT_MS } from './senders.js';

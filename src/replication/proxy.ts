@@ -44,7 +44,7 @@ export interface ProxyOptions {
 }
 
 /** A version on a target. Nothing is known of one that a site may have, but that it could not show. */
-interface TargetCopy {
+export interface TargetCopy {
   readonly versionId?: string | undefined;
   readonly modifiedMs?: number;
 }

@@ -17,7 +17,7 @@ import { readTargets, type RemoteTarget } from './targets.js';
 const STATUS_MS = 3000;
 
 export interface ReplicationOptions
-  extends Omit<SendersOptions, 'clients' | 'store'>, Pick<ResyncOptions, 'documents' | 'random'> {
+  extends Omit<SendersOptions, 'clients' | 'store' | 'requireCurrent'>, Pick<ResyncOptions, 'documents' | 'random'> {
   readonly store: Store;
   readonly deploymentId: string;
   readonly authorities: readonly string[];
@@ -38,6 +38,13 @@ export interface PendingFilter {
   readonly signal?: AbortSignal;
 }
 
+/** What site replication adds to the replication of a bucket. */
+export interface SiteHooks {
+  recorded(change: RecordedChange): void;
+  /** Throws while this site may hold versions that were deleted on that one. */
+  requireCurrent(deploymentId: string): Promise<void>;
+}
+
 interface Counts {
   readonly received: { count: number; bytes: number };
   readonly proxied: Record<string, { total: number; failed: number }>;
@@ -49,13 +56,14 @@ export class Replication {
   readonly clients: TargetClients;
   readonly proxy: TargetProxy;
   readonly startedMs: number;
+  sites: SiteHooks | undefined;
   readonly #senders: Senders;
   readonly #counts = new Map<string, Counts>();
   #adopting: Promise<void> | undefined;
 
   constructor(private readonly options: ReplicationOptions) {
     const clients = new TargetClients(options.authorities);
-    const senders = new Senders({ ...options, clients });
+    const senders = new Senders({ ...options, clients, requireCurrent: async (id) => this.sites?.requireCurrent(id) });
     const onChange = (bucket: string): Promise<void> => senders.configured(bucket);
     this.clients = clients;
     this.proxy = new TargetProxy({ ...options, clients, onProxied: (...counted) => this.proxied(...counted) });
@@ -81,6 +89,7 @@ export class Replication {
   /** Queues a committed change. It waits only for a target in synchronous mode. Never rejects. */
   async recorded(change: RecordedChange): Promise<void> {
     const { bucket, targets, receivedBytes } = change;
+    this.sites?.recorded(change);
     if (receivedBytes !== undefined) {
       const { received } = this.#countsOf(bucket);
       received.count++;
@@ -161,15 +170,9 @@ export class Replication {
   }
 
   /** Compares the bucket with a target, version by version. Throws what listing either side throws. */
-  async *verify(
-    bucket: string,
-    target: RemoteTarget,
-    options: VerifyOptions & { readonly repair: boolean },
-  ): AsyncGenerator<VerifyLine, void> {
+  async *verify(bucket: string, target: RemoteTarget, options: VerifyOptions): AsyncGenerator<VerifyLine, void> {
     const { verifyTarget } = await import('./verify.js');
-    const queue = options.repair
-      ? (change: RecordedChange) => this.#senders.deliver({ ...change, kind: 'change' })
-      : undefined;
+    const queue = (change: RecordedChange): Promise<unknown> => this.#senders.deliver({ ...change, kind: 'change' });
     yield* verifyTarget({ ...this.options, bucket, target, s3: await this.clients.of(target), queue }, options);
   }
 

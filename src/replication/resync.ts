@@ -121,6 +121,16 @@ export class Resync {
     return statuses;
   }
 
+  /** Sends what the target lacks of one key. Undefined while the target is offline. Throws aborted. */
+  async sendKey(
+    { bucket, arn, beforeMs }: Omit<Params, 'id'>,
+    key: string,
+    signal: AbortSignal,
+  ): Promise<KeyResult | undefined> {
+    const delivery = this.options.senders.deliver({ kind: 'resync', bucket, key, arn, beforeMs }, TRANSFER_WAIT_MS);
+    return ((await untilAborted(delivery, signal))?.value ?? undefined) as KeyResult | undefined;
+  }
+
   /** Harmless where none is running. */
   async cancel(bucket: string, arn: string): Promise<void> {
     await this.options.store.jobs.cancel(jobId({ bucket, arn })).catch((error: unknown) => {
@@ -189,10 +199,9 @@ export class Resync {
 
   /** Waits while the target is offline. A version that fails stays in the backlog. */
   async #resyncKey({ bucket, arn, beforeMs }: Params, key: string, signal: AbortSignal): Promise<KeyResult> {
-    const { senders, store } = this.options;
+    const { store } = this.options;
     for (let failures = 0; ; await pause(OFFLINE_PAUSE_MS, signal)) {
-      const delivery = senders.deliver({ kind: 'resync', bucket, key, arn, beforeMs }, TRANSFER_WAIT_MS);
-      const result = ((await untilAborted(delivery, signal))?.value ?? undefined) as KeyResult | undefined;
+      const result = await this.sendKey({ bucket, arn, beforeMs }, key, signal);
       // The first failures of an outage come before the target is known to be offline.
       if (result !== undefined && (!result.failure || result.failure.isRejection || ++failures > 3)) return result;
       if (!replicationRules(await store.bucketSettings(bucket)).some((rule) => rule.isEnabled && rule.arn === arn))

@@ -9,6 +9,7 @@ import {
   pendingSinceMs,
   remoteVersionOf,
   REPLICATED_PROPERTIES,
+  siteArns,
   statusOf,
   tagsOf,
   withChangeTime,
@@ -41,8 +42,7 @@ export interface VerifyContext {
   readonly s3: S3;
   readonly target: RemoteTarget;
   readonly bucket: string;
-  /** Queues a repair; undefined where none is wanted. */
-  readonly queue: ((change: RecordedChange) => Promise<unknown>) | undefined;
+  readonly queue: (change: RecordedChange) => Promise<unknown>;
 }
 
 /** Throws what the listings throw. */
@@ -50,14 +50,16 @@ export async function* verifyTarget(context: VerifyContext, options: VerifyOptio
   const { store, bucket, s3, target } = context;
   const { compareBuckets, s3Side } = await loadVerify();
   const settings = await store.bucketSettings(bucket);
-  const lines = compareBuckets({
+  const isJoined = siteArns(settings).includes(target.arn);
+  yield* compareBuckets({
+    ...options,
+    isJoined,
+    matchesMarkersByPosition: isJoined,
+    planRepair: (line) => (isRepairable(target, line) ? () => repair(context, line) : undefined),
     source: localSide(context, settings, options),
     target: s3Side(s3, target.targetbucket, options),
-    withBytes: options.withBytes,
     isMirrored: (key) => decidingRules(settings, key, undefined, ({ arn }) => arn === target.arn)[0]?.deletes === true,
   });
-  for await (const line of lines)
-    yield 'totals' in line || context.queue === undefined ? line : { ...line, queued: await repair(context, line) };
 }
 
 function localSide(context: VerifyContext, settings: BucketSettings, { prefix, signal }: VerifyOptions): Side {
@@ -108,15 +110,15 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
   };
 }
 
-/** Nothing is ever deleted on the target. Returns false for a difference that sending cannot repair. */
-async function repair(
-  context: VerifyContext,
-  { difference, key, versionId, fields = [] }: Difference,
-): Promise<boolean> {
+function isRepairable({ plainS3 }: RemoteTarget, { difference, fields = [] }: Difference): boolean {
+  const isReplaced = plainS3 !== true && (fields.includes('size') || fields.includes('time'));
+  return difference === 'missing' || isReplaced || fields.some((name) => REPAIRABLE.includes(name));
+}
+
+/** Nothing is ever deleted on the target. */
+async function repair(context: VerifyContext, { key, versionId, fields = [] }: Difference): Promise<void> {
   const { store, clock, bucket, target, queue } = context;
   const { arn } = target;
-  const isReplaced = target.plainS3 !== true && fields.includes('size');
-  if (difference !== 'missing' && !isReplaced && !fields.some((name) => REPAIRABLE.includes(name))) return false;
   let targets: RecordedChange['targets'] = [];
   await store.records.update(bucket, key, versionId, (current) => {
     if (current === undefined || isPurged(current.metaSys)) return undefined;
@@ -129,6 +131,5 @@ async function repair(
     targets = [isPendingFor(current, arn) ? { arn, count: 0, bytes: 0 } : { arn, count: 1, bytes: sizeOf(current) }];
     return withStatus({ ...current, metaSys }, arn, 'PENDING');
   });
-  if (targets.length > 0) await queue?.({ bucket, key, targets });
-  return targets.length > 0;
+  if (targets.length > 0) await queue({ bucket, key, targets });
 }

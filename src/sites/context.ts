@@ -4,9 +4,12 @@ import type { Kms } from '../content/index.js';
 import type { Changes, IamDocuments, Sources, SourceSettings } from '../iam/index.js';
 import type { Replication } from '../replication/index.js';
 import type { Store } from '../store/index.js';
+import type { DeletionLog } from './deletion-log.js';
+import type { Epochs } from './epochs.js';
 import type { KnownIdentities } from './identities/known.js';
 import type { Outbox } from './outbox.js';
 import type { PeerClients } from './peer.js';
+import type { Problems } from './problems.js';
 import type { SiteRecorder } from './recorder.js';
 import type { SiteDocuments } from './state.js';
 
@@ -33,6 +36,9 @@ export interface SiteContext extends SiteOptions {
   readonly outbox: Outbox;
   readonly clients: PeerClients;
   readonly known: KnownIdentities;
+  readonly epochs: Epochs;
+  readonly deletions: DeletionLog;
+  readonly problems: Problems;
   /** Aborts when the server closes. */
   readonly signal: AbortSignal;
 }

@@ -7,6 +7,7 @@ import { sendRemoval } from './buckets/send-removal.js';
 import { sendBucketChange } from './buckets/send.js';
 import type { SiteContext } from './context.js';
 import { confirmRevocation } from './identities/confirm.js';
+import { isCredential } from './identities/precedence.js';
 import { sendIdentity } from './identities/send.js';
 import { FORWARDED, CATEGORIES, type Entry, type Category } from './outbox.js';
 import type { Peer } from './peer.js';
@@ -71,7 +72,11 @@ class Channel {
 export class Delivery {
   readonly #channels = new Map<string, Channel>();
 
-  constructor(private readonly context: SiteContext) {}
+  /** @param requireCurrent throws while this site, after a restore or a join, may hold what a peer has deleted */
+  constructor(
+    private readonly context: SiteContext,
+    private readonly requireCurrent: (deploymentId: string) => Promise<void>,
+  ) {}
 
   /** Sends what is pending. Waits a short time for the peers that are online; never rejects. */
   async run({ peers }: SiteState, { waitsForAll = false } = {}): Promise<void> {
@@ -164,6 +169,9 @@ export class Delivery {
         continue;
       peer ??= await clients.connect(site);
       channel.responses++;
+      if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
+      // MinIO cannot recognize the outdated changes of a restored site.
+      if (!peer.isMts && state.peers.length > 1) await this.requireCurrent(site.deploymentID);
       let entry: Entry | undefined;
       try {
         entry = await outbox.read(path);
@@ -201,6 +209,9 @@ export class Delivery {
     const document = bytes && parseDocument(bytes);
     if (bytes !== undefined && document === undefined) throw new Error('its document on this site cannot be read');
     if (isIdentity) {
+      const mayBeOutdated = entry.detail === FORWARDED || entry.writtenMs < context.replication.startedMs;
+      if (!peer.isMts && document === undefined && isCredential(kind) && mayBeOutdated)
+        await this.#requireRemoved(state, peer, name);
       await sendIdentity(context, peer, entry, document);
       // The peer may have a later state than what another site has passed on.
       if (entry.detail !== FORWARDED) await confirmRevocation(peer, entry, document);
@@ -215,7 +226,15 @@ export class Delivery {
       await outbox.queue([peer.site], { kind: 'bucket', name, atMs: context.clock.now(), detail: 'resync' });
   }
 
+  /** MinIO applies a removal also to a user who was created again, of whom another site may know first. */
+  async #requireRemoved({ peers }: SiteState, minio: Peer, name: string): Promise<void> {
+    for (const { site, client, isMts } of await this.context.clients.others(peers, minio.site))
+      if (isMts && (await client.info(site, { entity: 'user', entityvalue: name })).UserInfoMap.has(name))
+        throw new Error(`it may have been created again on site ${site.name}`);
+  }
+
   async #sendSite({ sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
+    if (peer.isAhead) throw new Error('the list of sites may be outdated here');
     const hasId = ({ deploymentID }: Site): boolean => deploymentID === id;
     const [site, stale] = [sites.find(hasId), peer.state.peers.find(hasId)];
     if (site !== undefined) await peer.client.put('peer/edit', site);

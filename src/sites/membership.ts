@@ -5,12 +5,14 @@ import { SITE_REPLICATION_PATH } from '../format/index.js';
 import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
 import { parseJson, type SchemaOutput } from '../schema/index.js';
 import { changeSiteState } from './buckets/identity.js';
-import { recordBeforeJoin } from './buckets/join-record.js';
+import { protectMarkerRules, recordBeforeJoin } from './buckets/join-record.js';
 import { linkBucket, replaceBandwidth } from './buckets/rules.js';
 import type { SiteContext } from './context.js';
+import { EXCHANGE_STEPS } from './epochs.js';
 import { SiteError } from './errors.js';
 import { idpDifference, idpSettings } from './idp-settings.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
+import type { Peer } from './peer.js';
 import { encodeState, replicatesExpiry, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
 import type { Site, SiteState } from './state.js';
 
@@ -47,10 +49,14 @@ export async function addSites(
     deploymentID,
     'replicate-ilm-expiry': options.replicatesExpiry || (before !== undefined && replicatesExpiry(before)),
   }));
+  if (sites.some((site) => site['replicate-ilm-expiry']))
+    for (const site of added.filter(({ hasBuckets }) => hasBuckets))
+      await clients.using(site, (client) => protectMarkerRules(context, client));
+  const wasMember = before === undefined && (await hasSiteKey(context));
   const secretKey =
     before === undefined ? await createSiteKey(context, who, newSecretKey()) : await recorder.secretKey();
-  const updatedMs = clock.now();
-  const join = { svcAcctAccessKey: SITE_ACCESS_KEY, svcAcctSecretKey: secretKey, peers: wireSites(sites) };
+  const updatedMs = Math.max(clock.now(), (before?.updatedMs ?? 0) + 1);
+  const join = { svcAcctAccessKey: SITE_ACCESS_KEY, svcAcctSecretKey: secretKey, peers: wireSites(sites), mts: true };
   const joined: Candidate[] = [];
   try {
     for (const site of [...added, ...candidates.filter((one) => before?.peers.some(hasId(one.deploymentID)))]) {
@@ -70,7 +76,7 @@ export async function addSites(
     if (before === undefined) await disableSiteKey(context);
     throw error;
   }
-  await saveSites(context, before, sites, updatedMs);
+  await saveSites(context, before, sites, updatedMs, { wasMember });
   return sites.filter(({ deploymentID }) => added.some(hasId(deploymentID)));
 }
 
@@ -132,6 +138,10 @@ function checkCandidates(
   return added;
 }
 
+async function hasSiteKey({ changes }: SiteContext): Promise<boolean> {
+  return (await changes.directory()).accessKeys.has(SITE_ACCESS_KEY);
+}
+
 /** The shared service account has the permissions of the user who set up replication on this site. */
 async function createSiteKey({ changes }: SiteContext, who: Requester, secretKey: string): Promise<string> {
   await changes.make((draft) => {
@@ -164,13 +174,46 @@ export async function joinSites(
     throw new SiteError('This site already replicates with other sites; send the request to one of them');
   }
   await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey);
-  if (before === undefined) await createSiteKey(context, who, join.svcAcctSecretKey);
-  // The mode and bandwidth of each peer are this site's own settings.
-  const sites = join.peers.map((site) => {
+  const wasMember = before === undefined && (await hasSiteKey(context));
+  // MinIO cannot date the removal of a user. When it adds a former member, its identities prevail.
+  const followsMinio = before === undefined && !join.mts;
+  if (followsMinio) await context.outbox.clearTombstones('identities');
+  if (before === undefined) {
+    await forgetDeletions(context);
+    await createSiteKey(context, who, join.svcAcctSecretKey);
+  }
+  const sites = withOwnSettings(join.peers, before);
+  await saveSites(context, before, sites, timeMs(join.updatedAt), { wasMember, followsMinio });
+}
+
+/** A site is often emptied before it joins again, which must not delete anything on the others. */
+async function forgetDeletions({ outbox, deletions }: SiteContext): Promise<void> {
+  await deletions.clear();
+  await outbox.clearTombstones('buckets');
+}
+
+/** A restored site takes over the sites that were added and removed since its backup. */
+export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }: Peer): Promise<void> {
+  return context.outbox.exclusively('membership', async () => {
+    const before = await context.recorder.state();
+    if (before !== undefined && timeMs(updatedAt) > before.updatedMs)
+      await saveSites(context, before, withOwnSettings(peers, before), timeMs(updatedAt));
+  });
+}
+
+/** The mode and bandwidth of each peer are this site's own settings. */
+function withOwnSettings(sites: readonly Site[], before: SiteState | undefined): Site[] {
+  return sites.map((site) => {
     const { sync, defaultbandwidth } = before?.sites.find(hasId(site.deploymentID)) ?? site;
     return { ...site, sync, defaultbandwidth };
   });
-  await saveSites(context, before, sites, timeMs(join.updatedAt));
+}
+
+interface JoinOptions {
+  /** This site has had peers, but has none before this change. */
+  readonly wasMember?: boolean;
+  /** The identities that MinIO had in an earlier membership, and has no longer, are removed here. */
+  readonly followsMinio?: boolean;
 }
 
 /** Stores the membership. With fewer than two sites, or without this one, site replication ends here. */
@@ -179,22 +222,52 @@ export async function saveSites(
   before: SiteState | undefined,
   sites: readonly Site[],
   updatedMs: number,
+  { wasMember = false, followsMinio = false }: JoinOptions = {},
 ): Promise<void> {
-  const { documents, outbox, known, deploymentId } = context;
-  const after = stateOf(sortedSites(sites), deploymentId, updatedMs);
+  const { documents, outbox, known, epochs, deploymentId } = context;
+  const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
   const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
     some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
-  const forget = async (site: Site): Promise<void> => void (await Promise.all([outbox.clear(site), known.clear(site)]));
-  // What is left of an earlier membership must not be taken for current knowledge.
-  for (const site of lacking(after, before)) await forget(site);
-  if (lacking(after, before).length > 0)
-    await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
-  if (after === undefined) await documents.remove(SITE_REPLICATION_PATH);
-  else await documents.writePlain(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY));
-  if (after === undefined) await disableSiteKey(context);
+  const [added, removed] = [lacking(after, before), lacking(before, after)];
+  for (const site of added) {
+    await outbox.clear(site);
+    if (!followsMinio) await known.clear(site);
+    await beginEpoch(context, site, wasMember);
+  }
+  // A removed site may have sent a version to only some of the others.
+  if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
+  if (added.length > 0) await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
+  if (after === undefined) {
+    const isLastSite = sites.some(hasId(deploymentId)) || undefined;
+    await eachBucket(context, (bucket) => changeSiteState(context, bucket, () => ({ isLastSite })));
+    await documents.remove(SITE_REPLICATION_PATH);
+    await disableSiteKey(context);
+  } else await documents.writePlain(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY));
   // A new peer gets its rules with each bucket, once it has that bucket.
-  if (lacking(after, before).length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
-  for (const site of lacking(before, after)) await forget(site);
+  if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
+  if (!sites.some(hasId(deploymentId))) await forgetDeletions(context);
+  for (const site of removed) {
+    await outbox.clear(site);
+    await epochs.begin(site, [], { steps: [] });
+  }
+}
+
+/** Versions and buckets are deleted only on a site that has shared them. */
+async function beginEpoch({ epochs, outbox }: SiteContext, site: Site, wasMember: boolean): Promise<void> {
+  const { number, held } = await epochs.of(site);
+  const isReturning = number + held > 0;
+  const tombstones = outbox.tombstones('identities');
+  const needs = {
+    revocations: (await tombstones.next()).done !== true,
+    deletions: isReturning,
+    versions: isReturning || wasMember,
+  };
+  await tombstones.return();
+  await epochs.begin(
+    site,
+    EXCHANGE_STEPS.filter((step) => needs[step]),
+    { confirmed: 0 },
+  );
 }
 
 /** The bucket of a new site is merged with this one, however old it is. */
@@ -234,6 +307,8 @@ export async function editSite(
     const access = { name: before.name, endpoint, accessKey: SITE_ACCESS_KEY, secretKey: await recorder.secretKey() };
     await clients.using(access, (client) => client.info(before, {}));
   }
+  if (expiry === true)
+    for (const { client } of await clients.others(state.peers, state.self)) await protectMarkerRules(context, client);
   const nowMs = clock.now();
   const after = before && {
     ...before,
@@ -279,9 +354,13 @@ export async function removeSites(
   const failures = await Promise.all(
     state.peers.map(async (site) => {
       try {
-        const { client } = await clients.connect(site);
+        const { client, isMts } = await clients.connect(site);
         // MinIO would remain a group of one site.
-        await client.put('peer/remove', { ...removal, all: kept.length < 2, requestingDepID: deploymentId });
+        await client.put('peer/remove', {
+          ...removal,
+          all: removal.all || (kept.length < 2 && !isMts),
+          requestingDepID: deploymentId,
+        });
         return [];
       } catch (error) {
         return [{ site, isRemoved: removed.includes(site), reason: errorMessage(error) }];

@@ -8,6 +8,7 @@ import {
   type SchemaOutput,
 } from '../schema/index.js';
 import { SETTINGS, wireType } from './buckets/settings.js';
+import { EXCHANGE_STEPS } from './epochs.js';
 import { SiteError } from './errors.js';
 import { ENDPOINT_FORMAT, isEndpoint, siteFields, SITES_MAX, sitesField, timeField, wireObject } from './state.js';
 
@@ -60,6 +61,7 @@ export const joinSchema = defineSchema((v) =>
     svcAcctParent: required(v),
     peers: sitesField(v),
     updatedAt: timeField(v),
+    mts: flag(v),
   }),
 );
 
@@ -81,6 +83,32 @@ export const removeSchema = defineSchema((v) =>
 );
 
 export const stateEditSchema = defineSchema((v) => wireObject(v, { peers: sitesField(v), updatedAt: timeField(v) }));
+
+export const checkpointSchema = defineSchema((v) =>
+  wireObject(v, {
+    from: required(v),
+    /** The last checkpoint that the receiver has stored for the sender. */
+    confirmed: milliseconds(v),
+    /** The sender has just started, and needs a checkpoint in return. */
+    isFirst: flag(v),
+  }),
+);
+export type Checkpoint = SchemaOutput<typeof checkpointSchema>;
+
+export const checkpointReplySchema = defineSchema((v) => wireObject(v, { held: milliseconds(v) }));
+
+/** The versions of one page of a listing that the sender lacks. */
+export const missingSchema = defineSchema((v) =>
+  wireObject(v, {
+    from: required(v),
+    bucket: required(v),
+    versions: v.pipe(v.array(wireObject(v, { key: required(v), versionId: required(v) })), v.maxLength(1000)),
+  }),
+);
+export type MissingVersions = SchemaOutput<typeof missingSchema>;
+
+/** The index of the first of them that is still to be sent; -1 for none. */
+export const missingReplySchema = defineSchema((v) => wireObject(v, { firstPending: v.pipe(v.number(), v.integer()) }));
 
 export const userInfoSchema = defineSchema((v) => wireObject(v, { memberOf: names(v) }));
 
@@ -161,6 +189,8 @@ export const identityItemSchema = defineSchema((v) => {
         from: text(v),
         /** The last removal of this identity that the sender knows. */
         removedMs: v.nullish(milliseconds(v), 0),
+        /** When this user or access key was created. */
+        createdMs: v.optional(milliseconds(v)),
       }),
       {},
     ),
@@ -205,7 +235,7 @@ export const siteInfoSchema = defineSchema((v) => {
       bucketTimestamp: updatedAt,
       bucketDeletedTimestamp: updatedAt,
       replicationConfig: text(v),
-      mts: v.optional(wireObject(v, { ...identityFields(v), awaited: names(v) })),
+      mts: v.optional(wireObject(v, { ...identityFields(v), awaited: names(v), waits: names(v) })),
     }),
     v.transform((info) => ({ ...info, members: membersOf(info) })),
   );
@@ -221,6 +251,12 @@ export const siteInfoSchema = defineSchema((v) => {
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
     mtsTombstones: v.optional(v.boolean(), false),
+    mtsEpochs: each(
+      wireObject(v, { held: milliseconds(v), confirmed: milliseconds(v), steps: v.array(v.oneOf(EXCHANGE_STEPS)) }),
+    ),
+    mtsAccounts: each(
+      wireObject(v, { kind: v.oneOf(['user', 'accessKey']), atMs: milliseconds(v), content: v.string() }),
+    ),
   });
 });
 export type SiteInfo = SchemaOutput<typeof siteInfoSchema>;

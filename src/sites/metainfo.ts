@@ -7,6 +7,8 @@ import { isExternalGroup, SITE_ACCESS_KEY, type Attachment, type Directory } fro
 import { findBucket } from './buckets/identity.js';
 import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
+import { ownIdentities } from './identities/heal.js';
+import { isCredential } from './identities/precedence.js';
 import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
 
 export type InfoQuery = Readonly<Record<string, string>>;
@@ -28,13 +30,30 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     ...(await identityInfo(context, query)),
     ...(query['peer-state'] === 'true' && {
       State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
+      mtsEpochs: await epochInfo(context, state),
     }),
+    ...(query['mts-accounts'] === 'true' && { mtsAccounts: await accountInfo(context) }),
     mts: true,
     mtsTombstones: true,
   };
 }
 
-async function bucketInfo({ store }: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
+async function epochInfo({ epochs }: SiteContext, { peers }: SiteState): Promise<object> {
+  const entries = peers.map(async (site) => {
+    const { held, confirmed, steps } = await epochs.of(site);
+    return [site.deploymentID, { held, confirmed, steps }] as const;
+  });
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+async function accountInfo({ changes, clock, recorder }: SiteContext): Promise<object> {
+  const all = [...ownIdentities(await changes.directory(), changes.root, clock.now(), await recorder.secretKey())];
+  return Object.fromEntries(all.filter(({ kind }) => isCredential(kind)).map(({ name, ...info }) => [name, info]));
+}
+
+async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
+  const { store } = context;
+  const isForMinio = query['minio-view'] === 'true';
   const isOne = query['entity'] === 'bucket';
   const wantsBucket = selection(query, 'buckets', 'bucket');
   const wantsRule = replicatesExpiry(state) ? selection(query, 'ilm-expiry-rules', 'ilm-expiry-rule') : undefined;
@@ -45,8 +64,8 @@ async function bucketInfo({ store }: SiteContext, state: SiteState, query: InfoQ
   for (const bucket of names) {
     const settings = await findBucket(store, bucket);
     if (settings === undefined) continue;
-    if (wantsBucket !== undefined) buckets.set(bucket, wireBucket(state, bucket, settings));
-    for (const rule of wantsRule === undefined ? [] : expiryRules(bucketLifecycle(settings)?.rules ?? [])) {
+    if (wantsBucket !== undefined) buckets.set(bucket, wireBucket(context, state, { bucket, settings, isForMinio }));
+    for (const rule of wantsRule === undefined ? [] : expiryRules(bucketLifecycle(settings)?.rules ?? [], isForMinio)) {
       const text = /<Rule>.*<\/Rule>/s.exec(storedLifecycle({ rules: [rule] }))?.[0];
       const updatedAt = wireTime(settings.updatedMs.get('LifecycleConfigXML'));
       if (wantsRule?.(rule.id) === true) rules.set(rule.id, { 'ilm-rule': text, bucket, updatedAt });
@@ -55,9 +74,19 @@ async function bucketInfo({ store }: SiteContext, state: SiteState, query: InfoQ
   return { Buckets: Object.fromEntries(buckets), ILMExpiryRules: Object.fromEntries(rules) };
 }
 
-function wireBucket(state: SiteState, bucket: string, settings: BucketSettings): object {
+interface ListedBucket {
+  readonly bucket: string;
+  readonly settings: BucketSettings;
+  readonly isForMinio: boolean;
+}
+
+function wireBucket(
+  { problems }: SiteContext,
+  state: SiteState,
+  { bucket, settings, isForMinio }: ListedBucket,
+): object {
   const { originMs, replacedMs, liveMs, awaited } = bucketSiteState(bucket, settings);
-  const members = sharedSettings(state, true).flatMap((setting): [string, unknown][] => {
+  const members = sharedSettings(state, !isForMinio).flatMap((setting): [string, unknown][] => {
     const bytes = sharedDocument(setting, settings);
     const updatedMs = settings.updatedMs.get(setting.document) ?? 0;
     const isUnset = bytes === undefined && updatedMs <= originMs;
@@ -66,6 +95,9 @@ function wireBucket(state: SiteState, bucket: string, settings: BucketSettings):
       [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, originMs))],
     ];
   });
+  const waits = awaited
+    .flatMap((id) => problems.catchUps.get(`${id}/${bucket}`) ?? [])
+    .map(({ reason, command }) => `${reason}; run "${command}"`);
   return {
     bucket,
     ...Object.fromEntries(members),
@@ -73,7 +105,7 @@ function wireBucket(state: SiteState, bucket: string, settings: BucketSettings):
     replicationConfigTimestamp: wireTime(settings.updatedMs.get('ReplicationConfigXML')),
     bucketTimestamp: wireTime(liveMs),
     bucketDeletedTimestamp: wireTime(0),
-    mts: { originMs, replacedMs, awaited },
+    mts: { originMs, replacedMs, awaited, waits },
   };
 }
 

@@ -10,7 +10,7 @@ import { SYSTEM_VOLUME } from '../format/index.js';
 import type { IdentityKind } from '../iam/index.js';
 import { storedDocument } from '../schema/index.js';
 import { SETTINGS, type SettingType } from './buckets/settings.js';
-import { OWN_PREFIX, type Site, type SiteDocuments } from './state.js';
+import { DELETIONS_KEPT_MS, OWN_PREFIX, type Site, type SiteDocuments } from './state.js';
 
 export type SubjectKind = IdentityKind | SettingType | 'site' | 'bucket' | 'bucket-removal';
 
@@ -22,8 +22,8 @@ export interface Subject {
 export interface Change extends Subject {
   readonly atMs: number;
   /**
-   * Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again. Of the
-   * removal of an identity: `forwarded` if another site made it.
+   * Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again. Of an
+   * identity: `forwarded` if another site made the change or a comparison found it, so the peer may have a later one.
    */
   readonly detail?: string | undefined;
   /** Of an identity: when it was last removed. This stays if the identity is created again. */
@@ -72,8 +72,8 @@ const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 const LOCK_TIMEOUT_MS = 30_000;
 /** MinIO heals from listings that are up to a minute old, so it may send back what was just removed or disabled. */
 const RECENT_MS = 2 * 60_000;
-/** The outbox keeps a removal until each peer has it. A tombstone has to outlast only what is on its way. */
-const TOMBSTONE_MS = 7 * 24 * 3_600_000;
+/** Temporary credentials are many, and their tombstones have to outlast only what is on its way. */
+const TEMPORARY_TOMBSTONE_MS = 7 * 24 * 3_600_000;
 /** Of `replaced` and `removals`. */
 const HISTORY_MAX = 16;
 const TOMBSTONES = `${OWN_PREFIX}removed/`;
@@ -108,7 +108,7 @@ function combined(before: Change | undefined, change: Change): Change {
     ...change,
     atMs: Math.max(change.atMs, before.atMs),
     detail: change.detail ?? (change.kind === 'bucket' ? before.detail : undefined),
-    removedMs: change.removedMs ?? before.removedMs,
+    removedMs: Math.max(change.removedMs ?? 0, before.removedMs ?? 0) || undefined,
     replaced: shortened([...new Set([...(before.replaced ?? []), ...(change.replaced ?? [])])]),
     removals: shortened(removals),
   };
@@ -182,9 +182,9 @@ export class Outbox {
   }
 
   /** Records a removal, a revocation, or any change that is dated ahead of this site's clock. */
-  async noteTombstone({ kind, name, atMs, removedMs }: Change, { replaces = false } = {}): Promise<void> {
+  async noteTombstone({ kind, name, atMs, removedMs, removals }: Change, { replaces = false } = {}): Promise<void> {
     const before = await this.tombstone({ kind, name });
-    const change = combined(replaces ? undefined : before, { kind, name, atMs, removedMs });
+    const change = combined(replaces ? undefined : before, { kind, name, atMs, removedMs, removals });
     await this.documents.writePlain(
       TOMBSTONES + fileOf(change),
       stored.encode({ ...change, id: '', writtenMs: this.clock.now() }),
@@ -193,6 +193,18 @@ export class Outbox {
 
   tombstone(subject: Subject): Promise<Entry | undefined> {
     return this.read(TOMBSTONES + fileOf(subject));
+  }
+
+  /** With their paths, from the one that follows `after`. */
+  async *tombstones(category: Category, after = ''): AsyncGenerator<readonly [string, Entry], void> {
+    for await (const { path } of this.documents.list(`${TOMBSTONES}${category}/`)) {
+      const entry = path > after ? await this.read(path) : undefined;
+      if (entry !== undefined) yield [path, entry];
+    }
+  }
+
+  async clearTombstones(category: Category): Promise<void> {
+    for await (const { path } of this.documents.list(`${TOMBSTONES}${category}/`)) await this.documents.remove(path);
   }
 
   /** Drops the changes of a subject that a peer's change has made obsolete. The caller holds the subject's lock. */
@@ -248,8 +260,10 @@ export class Outbox {
   }
 
   async pruneTombstones(): Promise<void> {
+    const temporary = `${TOMBSTONES}identities/${IDENTITY_ORDER.indexOf('temporary')}-`;
     for await (const { path, changedMs } of this.documents.list(TOMBSTONES))
-      if (this.clock.now() - changedMs > TOMBSTONE_MS) await this.documents.remove(path);
+      if (this.clock.now() - changedMs > (path.startsWith(temporary) ? TEMPORARY_TOMBSTONE_MS : DELETIONS_KEPT_MS))
+        await this.documents.remove(path);
   }
 
   #write(peer: Site, entry: Entry): Promise<void> {

@@ -3,6 +3,7 @@ import { errorMessage, withLimit, type Clock } from '../base/index.js';
 import { S3 } from '../client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { sealPayload } from '../wire/index.js';
+import { isBehind, type Epoch, type Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
 import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
 import { PeerClock } from './peer-clock.js';
@@ -40,7 +41,10 @@ export class PeerClient {
     private readonly clock: Clock,
   ) {
     const url = new URL(endpoint).origin;
-    this.s3 = new S3({ name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' }, { authorities });
+    this.s3 = new S3(
+      { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' },
+      { authorities, idleTimeoutMs: CALL_TIMEOUT_MS },
+    );
   }
 
   /** @param path below `/minio/admin/v3/`. Throws S3Error and ConnectionError. */
@@ -76,7 +80,12 @@ export class PeerClient {
 
   /** @param path below `site-replication/` */
   async put(path: string, message: unknown): Promise<void> {
-    await this.call('PUT', `site-replication/${path}`, { body: Buffer.from(JSON.stringify(message)) });
+    await this.ask(path, message);
+  }
+
+  /** The same for a call with a response. */
+  ask(path: string, message: unknown): Promise<Buffer> {
+    return this.call('PUT', `site-replication/${path}`, { body: Buffer.from(JSON.stringify(message)) });
   }
 
   async putSealed(path: string, message: unknown): Promise<void> {
@@ -105,7 +114,7 @@ export class PeerClient {
     if (info.DeploymentID === site.deploymentID) return info;
     throw new SiteError(
       info.DeploymentID === ''
-        ? 'Site replication is not enabled there'
+        ? 'Site replication is not enabled there; remove the site here with "mts admin replicate remove", then add it again'
         : `Its endpoint belongs to deployment ${info.DeploymentID}, not ${site.deploymentID}`,
     );
   }
@@ -122,6 +131,12 @@ export interface Peer {
   readonly clock: PeerClock;
   /** Its view of the membership. */
   readonly state: SiteInfo['State'];
+  /** Its epoch for this site. MinIO and earlier releases of mts have none. */
+  readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
+  /** It has deletions that this site lacks since a restore or a join. */
+  readonly isAhead: boolean;
+  /** Each site has the other's deletions, so what only one of them holds may be copied. */
+  readonly isSettled: boolean;
 }
 
 /** One client for each peer, signed with the shared service account. */
@@ -133,6 +148,7 @@ export class PeerClients {
   constructor(
     private readonly deploymentId: string,
     private readonly secretKey: () => Promise<string>,
+    private readonly epochs: Epochs,
     private readonly authorities: readonly string[],
     private readonly signal: AbortSignal,
     private readonly clock: Clock,
@@ -169,16 +185,44 @@ export class PeerClients {
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
     const client = await this.of(site);
+    // Each checkpoint that was confirmed is read before the one that is held, because both grow meanwhile.
+    const own = await this.epochs.of(site);
     const {
+      mtsEpochs,
       State: state,
       mts: isMts,
       mtsTombstones: takesTombstones,
     } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
     if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
       throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
-    const peer = { site, client, isMts, takesTombstones, clock: isMts ? new PeerClock() : client.peerClock, state };
+    const epoch = mtsEpochs.get(this.deploymentId);
+    const isAhead =
+      epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
+    const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);
+    const peer = {
+      site,
+      client,
+      isMts,
+      takesTombstones,
+      clock: isMts ? new PeerClock() : client.peerClock,
+      state,
+      epoch,
+      isAhead,
+      isSettled,
+    };
     this.#connected.set(site.deploymentID, peer);
     return peer;
+  }
+
+  /** The peers except one, as far as they respond. */
+  async others(peers: readonly Site[], except: Site): Promise<Peer[]> {
+    const sites = peers.filter(({ deploymentID }) => deploymentID !== except.deploymentID);
+    const results = await Promise.allSettled(sites.map((site) => this.connect(site)));
+    return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  }
+
+  hasMinio(peers: readonly Site[]): boolean {
+    return peers.some(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
   }
 
   /** The sender of a message that names none: the only peer that can be MinIO, if there is just one. */

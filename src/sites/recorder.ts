@@ -1,15 +1,22 @@
 /** Records this site's own changes of identities and buckets in the outbox. It runs in every process that serves requests. */
 import { StorageError, type Clock } from '../base/index.js';
-import { bucketSiteState, isCatchingUp, siteStateDocuments, type BucketSettings } from '../bucket/index.js';
+import {
+  bucketSiteState,
+  isCatchingUp,
+  logsDeletions,
+  siteStateDocuments,
+  type BucketSettings,
+} from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
-import { accountOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY, type Document } from '../iam/index.js';
+import { accountOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY } from '../iam/index.js';
 import type { IamDocuments, Identities } from '../iam/index.js';
 import type { ObjectStore } from '../store/index.js';
 import { settingDigest } from './buckets/precedence.js';
 import { SETTINGS, sharedDocument } from './buckets/settings.js';
+import { creationTimeMs, documentTimeMs, isCredential, withCreationTime } from './identities/precedence.js';
 import { Outbox } from './outbox.js';
-import { decodeState, replicatesExpiry, timeMs, type SiteDocuments, type SiteState } from './state.js';
+import { decodeState, replicatesExpiry, type SiteDocuments, type SiteState } from './state.js';
 
 interface RecorderOptions {
   readonly documents: SiteDocuments;
@@ -25,9 +32,6 @@ interface RecorderOptions {
 
 type BucketChanges = Pick<ObjectStore, 'makeBucket' | 'updateBucket' | 'deleteBucket'>;
 
-export const documentTimeMs = (document: Document | undefined): number =>
-  timeMs([document?.['updatedAt'], document?.['UpdateDate']].find((value) => typeof value === 'string'));
-
 export class SiteRecorder {
   readonly outbox: Outbox;
 
@@ -37,10 +41,15 @@ export class SiteRecorder {
 
   /** Undefined unless this site has peers. A deployment that never joined reads nothing from its drives for this. */
   async state(): Promise<SiteState | undefined> {
-    const { identities, documents, deploymentId } = this.options;
-    if (identities().lacks(SITE_ACCESS_KEY)) return undefined;
+    const { documents, deploymentId } = this.options;
+    if (!this.#hasEverJoined) return undefined;
     const state = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
     return typeof state === 'string' ? undefined : state;
+  }
+
+  /** Also true while the identities are loading. */
+  get #hasEverJoined(): boolean {
+    return !this.options.identities().lacks(SITE_ACCESS_KEY);
   }
 
   /** The secret key of the service account that all sites share. */
@@ -55,7 +64,10 @@ export class SiteRecorder {
     const change = async (path: string, bytes: Uint8Array | undefined): Promise<void> => {
       const apply = (): Promise<void> => (bytes === undefined ? documents.remove(path) : documents.write(path, bytes));
       const [state, subject] = [await this.state(), identityAt(path)];
-      if (state === undefined || subject === undefined) return apply();
+      if (subject === undefined) return apply();
+      // A former member still records its revocations, because it may join again.
+      const isShared = subject.name !== SITE_ACCESS_KEY && subject.kind !== 'temporary';
+      if (state === undefined && !(isShared && this.#hasEverJoined)) return apply();
       if (subject.kind === 'accessKey' && subject.name === SITE_ACCESS_KEY && bytes === undefined) throw siteKeyInUse();
       const [before, after] = [await documents.read(path), bytes].map((some) => some && parseDocument(some));
       const document = after ?? before;
@@ -77,9 +89,11 @@ export class SiteRecorder {
       const isRemoval = bytes === undefined && subject.kind !== 'temporary';
       const detail = subject.kind === 'temporary' ? account?.parent : undefined;
       const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined };
-      hasRecorded = true;
-      return this.outbox.record(state.peers, recorded, async () => {
-        await apply();
+      const dated =
+        after && isCredential(subject.kind) && withCreationTime(after, before ? creationTimeMs(before) : atMs);
+      hasRecorded ||= state !== undefined;
+      return this.outbox.record(state?.peers ?? [], recorded, async () => {
+        await (dated ? documents.write(path, Buffer.from(JSON.stringify(dated))) : apply());
         if (isRemoval || atMs > nowMs) await this.outbox.noteTombstone(recorded);
       });
     };
@@ -109,8 +123,12 @@ export class SiteRecorder {
     options: Parameters<ObjectStore['makeBucket']>[1],
   ): Promise<void> {
     const state = await this.state();
-    if (state === undefined) return store.makeBucket(name, options);
     const removal = { kind: 'bucket-removal', name } as const;
+    if (state === undefined) {
+      // The deletion of its predecessor, which a faster clock may have dated, must not cover it after a join.
+      const { atMs = 0 } = (this.#hasEverJoined && (await this.outbox.tombstone(removal))) || {};
+      return store.makeBucket(name, atMs < this.options.clock.now() ? options : { ...options, createdMs: atMs + 1 });
+    }
     // Recorded afterwards: a refused creation must not make an existing bucket look new, and healing finds a missed one.
     await this.outbox.locked(removal, async () => {
       const replacedMs = (await this.outbox.tombstone(removal))?.atMs ?? 0;
@@ -129,9 +147,10 @@ export class SiteRecorder {
   async #updateBucket(store: ObjectStore, name: string, documents: BucketSettings['documents']): Promise<void> {
     const state = await this.state();
     const changed = SETTINGS.filter(
-      ({ document, type }) => state && documents.has(document) && (type !== 'lc-config' || replicatesExpiry(state)),
+      ({ document, type }) =>
+        documents.has(document) && (type !== 'lc-config' || state === undefined || replicatesExpiry(state)),
     );
-    if (state === undefined || changed.length === 0) return store.updateBucket(name, documents);
+    if (!this.#hasEverJoined || changed.length === 0) return store.updateBucket(name, documents);
     const settings = await store.bucketSettings(name);
     // The previous value, or the bucket itself, may come from a site whose clock is ahead.
     const before = changed.map(({ document }) => settings.updatedMs.get(document) ?? 0);
@@ -140,32 +159,33 @@ export class SiteRecorder {
     for (const setting of changed) {
       const replaced = [settingDigest(setting, sharedDocument(setting, settings))];
       const inner = apply;
-      apply = () => this.outbox.record(state.peers, { kind: setting.type, name, atMs, replaced }, inner);
+      apply = () => this.outbox.record(state?.peers ?? [], { kind: setting.type, name, atMs, replaced }, inner);
     }
     await apply();
-    await this.options.deliver();
+    if (state !== undefined) await this.options.deliver();
   }
 
   async #deleteBucket(store: ObjectStore, name: string, options: { readonly force: boolean }): Promise<void> {
     const { clock, deploymentId } = this.options;
     const state = await this.state();
-    if (state === undefined) return store.deleteBucket(name, options);
+    if (state === undefined && !(await this.#isOfLastSite(store, name))) return store.deleteBucket(name, options);
     const subject = { kind: 'bucket-removal', name } as const;
     // Recorded afterwards: after a crash in between, the peers restore the bucket, which loses nothing.
     await this.outbox.locked(subject, async () => {
       const settings = await store.bucketSettings(name);
       const { liveMs, awaited } = bucketSiteState(name, settings);
-      if (!options.force && isCatchingUp(settings)) throw stillCatchingUp(name, state, awaited);
+      if (state !== undefined && !options.force && isCatchingUp(settings)) throw stillCatchingUp(name, state, awaited);
       const atMs = Math.max(clock.now(), liveMs);
       await store.deleteBucket(name, options);
-      await this.outbox.add(state.peers, {
-        ...subject,
-        atMs,
-        removals: [{ atMs, isForced: options.force, by: deploymentId }],
-      });
-      await this.outbox.noteTombstone({ ...subject, atMs });
+      const change = { ...subject, atMs, removals: [{ atMs, isForced: options.force, by: deploymentId }] };
+      await this.outbox.add(state?.peers ?? [], change);
+      await this.outbox.noteTombstone(change);
     });
     await this.options.deliver();
+  }
+
+  async #isOfLastSite(store: ObjectStore, name: string): Promise<boolean> {
+    return this.#hasEverJoined && store.bucketSettings(name).then(logsDeletions, () => false);
   }
 }
 

@@ -1,18 +1,23 @@
 /** Site replication in a node's main process: the admin calls, the calls of peers, and the background loops. */
 import { setMaxListeners } from 'node:events';
-import { errorMessage, orUndefined, scheduleByTimers, withLimit } from '../base/index.js';
+import { errorMessage, orUndefined, pause, scheduleByTimers, withLimit } from '../base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { PeriodicTask } from '../jobs/index.js';
 import { S3Error } from '../s3/index.js';
+import type { RecordedChange } from '../store/index.js';
 import { CatchUp } from './buckets/catch-up.js';
 import { healBuckets } from './buckets/heal.js';
 import { restoreAfterJoin } from './buckets/join-record.js';
+import { indexOfPending } from './buckets/pending-versions.js';
 import { receiveBucket, receiveSetting } from './buckets/receive.js';
 import { receiveRemoval, receiveUndatedRemoval } from './buckets/removal.js';
 import { linkBucket } from './buckets/rules.js';
 import type { SiteContext, SiteOptions } from './context.js';
+import { DeletionLog } from './deletion-log.js';
 import { Delivery, RETRY_MS } from './delivery.js';
+import { Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
+import { Exchange } from './exchange.js';
 import { healIdentities, ownIdentities } from './identities/heal.js';
 import { KnownIdentities } from './identities/known.js';
 import { receiveIdentity } from './identities/receive.js';
@@ -20,12 +25,22 @@ import { idpSettings } from './idp-settings.js';
 import { addSites, editSite, joinSites, removedSites, removeSites, saveSites, withExpiry } from './membership.js';
 import type { AddOptions } from './membership.js';
 import { addSchema, bucketItemSchema, editSchema, identityItemSchema, joinSchema, readMessage } from './messages.js';
-import { bucketRemovalSchema, newBucketSchema, removeSchema, stateEditSchema } from './messages.js';
+import {
+  bucketRemovalSchema,
+  checkpointSchema,
+  missingSchema,
+  newBucketSchema,
+  removeSchema,
+  stateEditSchema,
+} from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { PeerClients } from './peer.js';
+import { Problems } from './problems.js';
+import { settingName, skippingRefusal } from './refusals.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
 import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
+import { waitWarnings } from './waits.js';
 
 const HEAL_MS = 30_000;
 /** Between two checks of the buckets that are catching up. */
@@ -35,6 +50,7 @@ const CATCH_UP_WAIT_MS = 1000;
 const PRUNE_MS = 3_600_000;
 /** How long `add` waits for the first synchronization, which continues afterwards. */
 const FIRST_SYNC_WAIT_MS = 45_000;
+const SETTLE_POLL_MS = 200;
 
 type Body = string | Uint8Array;
 
@@ -42,6 +58,7 @@ export class SiteService {
   readonly #closing = new AbortController();
   readonly #context: SiteContext;
   readonly #delivery: Delivery;
+  readonly #exchange: Exchange;
   readonly #healing: PeriodicTask;
   readonly #retrying: PeriodicTask;
   readonly #catchUp: CatchUp;
@@ -55,15 +72,24 @@ export class SiteService {
     const { signal } = this.#closing;
     const { outbox } = recorder;
     setMaxListeners(0, signal);
-    const clients = new PeerClients(deploymentId, () => recorder.secretKey(), authorities, signal, clock);
-    this.#context = { ...options, outbox, clients, signal, known: new KnownIdentities(documents, outbox, signal, log) };
-    this.#delivery = new Delivery(this.#context);
+    const epochs = new Epochs(documents, outbox);
+    this.#context = {
+      ...options,
+      outbox,
+      epochs,
+      signal,
+      clients: new PeerClients(deploymentId, () => recorder.secretKey(), epochs, authorities, signal, clock),
+      known: new KnownIdentities(documents, outbox, signal, log),
+      deletions: new DeletionLog(options),
+      problems: new Problems(clock),
+    };
+    this.#exchange = new Exchange(this.#context, () => this.#healing.wake());
+    this.#delivery = new Delivery(this.#context, (id) => this.requireCurrent(id));
     const failed = (error: unknown): void =>
       log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
     const pauseMs = (): number => (this.#missedPeer ? 2 * RETRY_MS : HEAL_MS);
     this.#healing = new PeriodicTask(scheduleByTimers, pauseMs, () => this.#heal(), failed);
-    const retry = async (): Promise<void> => (this.#delivery.hasFailures ? this.deliver() : undefined);
-    this.#retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, retry, failed);
+    this.#retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, () => this.#retry(), failed);
     this.#catchUp = new CatchUp(this.#context);
     const catchUpMs = (): number => (this.#isCatchingUp ? CATCH_UP_MS : HEAL_MS);
     this.#catchingUp = new PeriodicTask(scheduleByTimers, catchUpMs, () => this.#checkCatchUp(), failed);
@@ -76,7 +102,22 @@ export class SiteService {
     this.#closing.abort();
     this.#context.clients.close();
     await Promise.all([this.#healing.close(), this.#retrying.close(), this.#catchingUp.close(), this.#delivery.idle()]);
-    await this.#context.known.saved();
+    await this.#exchange.idle();
+    await Promise.all([this.#context.known.saved(), this.#context.deletions.flush()]);
+  }
+
+  /** A version was written, received or deleted. */
+  recorded({ bucket, key, deleted }: RecordedChange): void {
+    if (deleted !== undefined) this.#context.deletions.note({ bucket, key, ...deleted });
+    this.#exchange.touch();
+  }
+
+  requireCurrent(deploymentId: string): Promise<void> {
+    return this.#exchange.requireCurrent(deploymentId);
+  }
+
+  warnings(state: SiteState): Promise<string[]> {
+    return waitWarnings(this.#context, state);
   }
 
   /** Sends what the recorder queued. A new bucket gets its rules first. */
@@ -85,6 +126,7 @@ export class SiteService {
     if (state === undefined) return this.#delivery.reset();
     if (newBucket !== undefined) await linkBucket(this.#context, newBucket, state.peers);
     await this.#delivery.run(state);
+    this.#exchange.touch();
   }
 
   async info(): Promise<object> {
@@ -175,8 +217,26 @@ export class SiteService {
 
   async receiveSetting(who: Requester, body: Body): Promise<void> {
     const state = await this.#stateFor(who);
-    await receiveSetting(this.#context, state, readMessage(bucketItemSchema, body));
+    const item = readMessage(bucketItemSchema, body);
+    const apply = (): Promise<void> => receiveSetting(this.#context, state, item);
+    const isFromMinio = item.mts === undefined && who.accessKey === SITE_ACCESS_KEY;
+    await (isFromMinio ? skippingRefusal(this.#context, settingName(item.type, item.bucket), apply) : apply());
     if (state.peers.length > 1) void this.#delivery.run(state);
+  }
+
+  async receiveCheckpoint(who: Requester, body: Body): Promise<object> {
+    await this.#stateFor(who);
+    const checkpoint = readMessage(checkpointSchema, body);
+    const held = await this.#exchange.receive(await this.#peer(checkpoint.from), checkpoint);
+    if (checkpoint.isFirst) this.#retrying.wake();
+    if (held < checkpoint.confirmed) this.#healing.wake();
+    return { held };
+  }
+
+  async receiveMissing(who: Requester, body: Body): Promise<object> {
+    await this.#stateFor(who);
+    const missing = readMessage(missingSchema, body);
+    return { firstPending: await indexOfPending(this.#context, await this.#peer(missing.from), missing) };
   }
 
   async receiveBucketOperation(who: Requester, query: InfoQuery): Promise<void> {
@@ -255,7 +315,10 @@ export class SiteService {
   }
 
   #changing<T>(work: () => Promise<T>): Promise<T> {
-    return this.#context.outbox.exclusively('membership', work);
+    return this.#context.outbox.exclusively('membership', work).finally(() => {
+      this.#exchange.reset();
+      this.#retrying.wake();
+    });
   }
 
   async #state(): Promise<SiteState> {
@@ -278,7 +341,8 @@ export class SiteService {
 
   /** Sends all identities and buckets to new peers. Gives the failures. */
   async #synchronize(added: readonly Site[]): Promise<string[]> {
-    const { changes, outbox, store, clock, signal } = this.#context;
+    const { changes, outbox, store, clients, clock, signal } = this.#context;
+    for (const site of added) while (!(await clients.connect(site)).isSettled) await pause(SETTLE_POLL_MS, signal);
     for (const { kind, name, atMs } of [...ownIdentities(await changes.directory(), changes.root, clock.now())]) {
       signal.throwIfAborted();
       await outbox.queue(added, { kind, name, atMs });
@@ -304,18 +368,26 @@ export class SiteService {
     this.#isCatchingUp = (await orUndefined(outbox.exclusively('catch-up', check, RETRY_MS), 'timed-out')) ?? true;
   }
 
+  async #retry(): Promise<void> {
+    const state = await this.#context.recorder.state();
+    if (state === undefined) return this.#delivery.reset();
+    this.#exchange.run(state);
+    if (this.#delivery.hasFailures) await this.#delivery.run(state);
+  }
+
   async #heal(): Promise<void> {
-    const { recorder, outbox, clock } = this.#context;
+    const { recorder, outbox, deletions, clock } = this.#context;
     this.#missedPeer = false;
+    if (clock.monotonicMs() - this.#prunedMs >= PRUNE_MS) {
+      this.#prunedMs = clock.monotonicMs();
+      await Promise.all([outbox.pruneTombstones(), deletions.prune()]);
+    }
     const state = await recorder.state();
     if (state === undefined) return;
     // Entries that another node left behind, or this one before a restart.
     await this.deliver();
     const compare = async (): Promise<void> => {
       for (const site of state.peers) await this.#compare(site);
-      if (clock.monotonicMs() - this.#prunedMs < PRUNE_MS) return;
-      this.#prunedMs = clock.monotonicMs();
-      await outbox.pruneTombstones();
     };
     // A timeout means that another node is healing.
     await orUndefined(outbox.exclusively('healing', compare, RETRY_MS), 'timed-out');
@@ -329,8 +401,14 @@ export class SiteService {
     const site = state?.peers.find((one) => one.deploymentID === deploymentID);
     if (state === undefined || site === undefined) return;
     const peer = await context.clients.connect(site).catch(() => undefined);
-    this.#missedPeer ||= peer === undefined;
-    if (peer === undefined) return;
+    const isReady =
+      peer?.isSettled === true &&
+      (await this.requireCurrent(deploymentID).then(
+        () => true,
+        () => false,
+      ));
+    this.#missedPeer ||= !isReady;
+    if (!isReady) return;
     try {
       if (!(await healIdentities(context, state, peer))) this.#missedPeer = true;
       // Until both sites agree on it, one of them refuses expiration rules.

@@ -23,6 +23,13 @@ export class Sites {
     };
     // The same failure is reported where identities are loaded.
     this.#watching = new PeriodicTask(scheduleByTimers, CHECK_MS, check, () => undefined);
+    options.replication.sites = {
+      recorded: (change) =>
+        void (change.deleted === undefined ? this.#service : this.service())?.then((service) =>
+          service.recorded(change),
+        ),
+      requireCurrent: async (deploymentId) => (await this.service()).requireCurrent(deploymentId),
+    };
   }
 
   start(): void {
@@ -55,7 +62,7 @@ export class Sites {
     return ofSites(rules) === ofSites(replicationRules(await store.bucketSettings(bucket)));
   }
 
-  /** For the log and `cluster status`: a configuration that cannot be used, and changes that peers have lacked for long. */
+  /** For the log and `cluster status`: a configuration that cannot be used, and every long wait. */
   async warnings(): Promise<string[]> {
     const { documents, deploymentId, recorder } = this.options;
     const state = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
@@ -69,13 +76,14 @@ export class Sites {
     const backlogs = await Promise.all(
       state.peers.map(async (site) => ({ site, ...(await recorder.outbox.backlog(site)) })),
     );
-    return backlogs
+    const lags = backlogs
       .filter(({ oldestAgeSeconds }) => oldestAgeSeconds >= 60)
       .map(
         ({ site, pendingChanges, oldestAgeSeconds }) =>
           `site ${JSON.stringify(site.name)} lacks ${pendingChanges} changes of identities or buckets, the oldest for ` +
           `${Math.floor(oldestAgeSeconds / 60)} min; see "mts admin replicate status"`,
       );
+    return [...lags, ...((await (await this.#service)?.warnings(state)) ?? [])];
   }
 
   async close(): Promise<void> {

@@ -12,6 +12,7 @@ import type { Delivery } from './delivery.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { wireSites, wireTime, type Site, type SiteState } from './state.js';
+import { exchangeWait } from './waits.js';
 
 const EVERYTHING: InfoQuery = {
   buckets: 'true',
@@ -164,9 +165,13 @@ export async function siteStatus(
   asked: InfoQuery,
 ): Promise<object> {
   const isEmpty = !asked['entity'] && ![...Object.keys(EVERYTHING), 'metrics'].some((flag) => asked[flag] === 'true');
-  const query = isEmpty ? EVERYTHING : asked;
+  const query: InfoQuery = {
+    ...(isEmpty ? EVERYTHING : asked),
+    'minio-view': String(context.clients.hasMinio(state.peers)),
+  };
   const own = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
   const peers = await Promise.all(state.peers.map((site) => peerStatus(context, delivery, site, query)));
+  const exchanges = await Promise.all(state.peers.map((site) => exchangeWait(context, state, site)));
   const infos = [own, ...peers.flatMap(({ info }) => info ?? [])];
   const summaries = new Map<SiteInfo, Record<string, number>>(infos.map((info) => [info, {}]));
   const compared = sections(state).map((section) => compare(section, summaries, query['entity'] === section.entity));
@@ -177,6 +182,7 @@ export async function siteStatus(
     ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
     Metrics: query['metrics'] === 'true' ? await objectMetrics(context, peers) : {},
     mts: {
+      waits: [...exchanges.flatMap((wait) => wait ?? []), ...context.problems.refusals()],
       incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
       peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({
         name,
@@ -194,7 +200,9 @@ export async function siteStatus(
 function incompleteBuckets({ sites }: SiteState, { DeploymentID, Buckets }: SiteInfo): object[] {
   const nameOf = (id: string): string => sites.find(({ deploymentID }) => deploymentID === id)?.name ?? id;
   return [...Buckets].flatMap(([bucket, { mts }]) =>
-    mts?.awaited.length ? [{ bucket, site: nameOf(DeploymentID), awaited: mts.awaited.map(nameOf) }] : [],
+    mts?.awaited.length
+      ? [{ bucket, site: nameOf(DeploymentID), awaited: mts.awaited.map(nameOf), waits: mts.waits }]
+      : [],
   );
 }
 

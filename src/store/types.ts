@@ -68,6 +68,8 @@ export interface Origin {
 /** The store looks up the bucket's versioning itself, for puts and for deletes. */
 export interface PutOptions {
   readonly origin?: Origin;
+  /** The bytes count towards the bucket's quota, but may exceed it. */
+  readonly ignoresQuota?: boolean;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys?: ReadonlyMap<string, Uint8Array>;
   readonly storageClass?: string;
@@ -165,6 +167,8 @@ export interface DeleteOptions {
   readonly isReplicated?: boolean;
   /** The deletion of a version is replicated even if the version is not here. */
   readonly replicatesIfAbsent?: boolean;
+  /** With `marker`: it takes the place of a marker that a lifecycle rule has put above the same version here. */
+  readonly replacesExpiryMarker?: boolean;
   /** Called if nothing changed, because the version is missing, or the key is missing or hidden by a marker. */
   readonly onAbsent?: () => void;
   /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
@@ -318,7 +322,7 @@ export interface ObjectStore {
   createUpload(
     bucket: string,
     key: string,
-    options: Pick<PutOptions, 'metaUser' | 'metaSys' | 'storageClass' | 'lock' | 'origin'>,
+    options: Pick<PutOptions, 'metaUser' | 'metaSys' | 'storageClass' | 'lock' | 'origin' | 'ignoresQuota'>,
   ): Promise<UploadInfo>;
   uploadInfo(bucket: string, key: string, uploadId: string): Promise<UploadInfo>;
   putPart(
@@ -327,7 +331,7 @@ export interface ObjectStore {
     uploadId: string,
     partNumber: number,
     body: Body,
-    options: { readonly finalize: FinalizeBody; readonly signal?: AbortSignal },
+    options: Pick<PutOptions, 'finalize' | 'signal' | 'ignoresQuota'>,
   ): Promise<PartInfo>;
   /**
    * Parts in order. A page needs only the parts following `after`, up to one more than `limit` to detect truncation.

@@ -138,7 +138,7 @@ it('exits with 0 only if nothing would be lost', async () => {
   await next.createBucket('later');
   expect(await runMts(['replicate', 'verify', 'old', 'new'], env)).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/bucket "later": only on new; not a loss\nNot compared:/) as string,
+    stdout: expect.stringMatching(/bucket "later": only on new; not a loss\n {2}Reason: .+\nNot compared:/) as string,
   });
   expect(await runMts(['replicate', 'verify', 'new', 'old'], env)).toMatchObject({
     code: 1,

@@ -354,6 +354,57 @@ it('a plain S3 service gets each version once, in order, with its changes', asyn
   );
 });
 
+it('a plain S3 service gets no version twice from a new rule, and only the last state of a folder object', async () => {
+  link.disposition = ({ url = '' }) => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
+  const expectCopies = async (): Promise<void> => {
+    await expect.poll(() => a.isDrained(bucket), WAIT).toBe(true);
+    const [own, copies] = await Promise.all(
+      [a, b].map(async (site) =>
+        (await site.contents(bucket)).map((one) => ({ ...one, versionId: '', modifiedAt: 0 })),
+      ),
+    );
+    expect(copies).toEqual(own);
+  };
+  await a.replicate(bucket, link.address);
+  for (const content of ['one', 'two', 'one']) await a.put(bucket, 'note', content);
+  await a.mark(bucket, 'note');
+  await a.put(bucket, 'dir/', '', { 'x-amz-meta-state': 'first' });
+  await expectCopies();
+  await a.call({ method: 'DELETE', bucket, query: { replication: '' } });
+  await a.put(bucket, 'dir/', '', { 'x-amz-meta-state': 'second' });
+  await a.replicate(bucket, link.address);
+  await expectCopies();
+  await a.s3.delete(bucket, 'dir/');
+  await expectCopies();
+});
+
+it('finds a silent target offline although new writes keep starting transfers', async () => {
+  await a.replicate(bucket, link.address);
+  link.disposition = () => new Promise(() => undefined);
+  let writes = 0;
+  const isOnline = async () => a.put(bucket, `key-${writes++}`).then(async () => (await status())?.online);
+  await expect.poll(isOnline, { ...WAIT, interval: 1000 }).toBe(false);
+  // With 32, no further transfer would have started.
+  expect(writes).toBeLessThan(32);
+});
+
+it('repairs a second bucket without deleting, and only reports in a dry run', async () => {
+  const tagged = await a.put(bucket, 'note', 'text', { 'x-amz-meta-by': 'a', 'x-amz-tagging': 'n=1' });
+  await a.mark(bucket, 'note');
+  await a.put(bucket, 'dir/', '');
+  await b.put(bucket, 'own');
+  const own = await b.contents(bucket);
+  const repair = (...flags: string[]) => mts('replicate', 'verify', '--repair', ...flags, `a/${bucket}`, `b/${bucket}`);
+  const explained = { reason: expect.any(String) as string, remedy: expect.any(String) as string };
+  const lines = [true, true, true, false].map((repairable) => ({ ...explained, repairable }));
+  expect(await repair('--dry-run')).toMatchObject({ code: 1, lines: [...lines, {}] });
+  expect(await b.contents(bucket)).toEqual(own);
+  await repair();
+  await a.tag(bucket, 'note', tagged, { n: '2' });
+  expect((await repair()).lines).toMatchObject([{ fields: ['tags'], queued: true }, { key: 'own', queued: false }, {}]);
+  expect(await b.contents(bucket)).toEqual([...(await a.contents(bucket)), ...own]);
+});
+
 it('a plain S3 service gets a governance retention that was shortened', async () => {
   const locked = `${bucket}-locked`;
   await Promise.all([a.makeBucket(locked, true), b.makeBucket(locked, true)]);

@@ -10,7 +10,10 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   static override args = { aliases: argument('ALIAS1 ALIAS2 [ALIAS3...]', 'list') };
   static override flags = {
     'replicate-ilm-expiry': Flags.boolean({ description: 'also replicate lifecycle expiration rules' }),
-    force: Flags.boolean({ description: 'merge sites that already have buckets; the first site must run mts' }),
+    force: Flags.boolean({
+      description:
+        'merge sites that already have buckets; the first site must run mts, and a site that it has removed gets the deletions since then',
+    }),
   };
   static override examples = [
     { description: 'Replicate two sites.', command: '<%= config.bin %> admin replicate add berlin paris' },

@@ -90,8 +90,8 @@ export async function replicationFailures(context: AdminContext, request: AdminR
 export async function verifyReplication({ replication }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { query } = request;
   const bucket = requiredParameter(request, 'bucket');
-  const repair = query.get('repair') === 'true';
-  if (repair) request.demand(['SetBucketTarget']);
+  const repair = query.get('repair') === 'dry-run' ? ('dry-run' as const) : query.get('repair') === 'true';
+  if (repair === true) request.demand(['SetBucketTarget']);
   const targets = await replication.configuration.usedTargets(bucket, query.get('arn') || undefined);
   const options = { prefix: query.get('prefix') ?? '', withBytes: query.get('bytes') === 'true', repair };
   await refuseDeniedListing(request, bucket, options.prefix);

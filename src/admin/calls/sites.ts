@@ -44,9 +44,21 @@ const edit: SiteCall = async (sites, request) => {
   return sites.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
+const metainfo: SiteCall = (sites, request) => {
+  const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
+  return sites.metainfo({ 'minio-view': String(isMinio), ...queryOf(request) });
+};
+
 const receiving =
   (
-    method: 'receiveIdentity' | 'receiveSetting' | 'receiveEdit' | 'receiveState' | 'receiveRemoval',
+    method:
+      | 'receiveIdentity'
+      | 'receiveSetting'
+      | 'receiveEdit'
+      | 'receiveState'
+      | 'receiveRemoval'
+      | 'receiveCheckpoint'
+      | 'receiveMissing',
     authorize?: (request: AdminRequest, body: Uint8Array) => Promise<void>,
   ): SiteCall =>
   async (sites, request) => {
@@ -88,7 +100,7 @@ export const SITE_CALLS = [
   ),
   row('GET', 'info', 'SiteReplicationInfo', 'Info', (sites) => sites.info()),
   row('GET', 'status', 'SiteReplicationStatus', 'Info', (sites, request) => sites.status(queryOf(request))),
-  row('GET', 'metainfo', 'SiteReplicationMetaInfo', 'Info', (sites, request) => sites.metainfo(queryOf(request))),
+  row('GET', 'metainfo', 'SiteReplicationMetaInfo', 'Info', metainfo),
   row('PUT', 'resync/op', 'SiteReplicationResyncOp', 'Resync', async (sites, request) =>
     sites.resync(request.query.get('operation') ?? '', await bodyOf(request)),
   ),
@@ -111,6 +123,8 @@ export const SITE_CALLS = [
     'Operation',
     receiving('receiveSetting', authorizePeerSetting),
   ),
+  row('PUT', 'peer/checkpoint', 'SRPeerCheckpoint', 'Operation', receiving('receiveCheckpoint')),
+  row('PUT', 'peer/missing', 'SRPeerMissingVersions', 'Operation', receiving('receiveMissing')),
   row('PUT', 'peer/bucket-ops', 'SRPeerBucketOps', 'Operation', async (sites, request) => {
     await authorizePeerBucketOperation(request, queryOf(request));
     return sites.receiveBucketOperation(request.who, queryOf(request));

@@ -129,10 +129,13 @@ export interface SitesStatus {
   readonly StatsSummary?: Readonly<Record<string, object>> | null;
   readonly mts?: {
     /** The buckets that have not yet received the existing versions of the `awaited` sites. */
+    /** Unfinished exchanges of state, and changes of peers that were refused. */
+    readonly waits?: readonly string[];
     readonly incomplete?: readonly {
       readonly bucket: string;
       readonly site: string;
       readonly awaited: readonly string[];
+      readonly waits?: readonly string[];
     }[];
     readonly peers: readonly {
       readonly name: string;

@@ -1,13 +1,25 @@
 /** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
 import { compareKeys, errorMessage, mapInOrder } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
+import { CAUSES, unreadable } from './causes.js';
 import { differingFields } from './fields.js';
-import type { Described, Difference, ListedKey, ListedVersion, Side, Totals, VerifyLine } from './types.js';
+import { MUTABLE_FIELDS, withRepair } from './repair.js';
+import type {
+  Described,
+  Difference,
+  ListedKey,
+  ListedVersion,
+  Pair,
+  RepairPlanner,
+  Side,
+  Totals,
+  VerifyLine,
+  VerifyOptions,
+} from './types.js';
 
 export const CONCURRENCY = 16;
-const UNLISTED = 'the source does not list it, because a part of its path is an object too';
 
-export interface Comparison {
+export interface Comparison extends Pick<VerifyOptions, 'repair'> {
   readonly source: Side;
   readonly target: Side;
   readonly withBytes: boolean;
@@ -15,17 +27,14 @@ export interface Comparison {
   readonly isMirrored: (key: string) => boolean;
   /** Delete markers above the same version count as equal, because each side's lifecycle rules create their own. */
   readonly matchesMarkersByPosition?: boolean;
-}
-
-interface Pair {
-  readonly key: string;
-  readonly own: ListedVersion | undefined;
-  readonly copy: ListedVersion | undefined;
+  /** The two buckets belong to sites that replicate with each other. */
+  readonly isJoined?: boolean;
+  readonly planRepair?: RepairPlanner;
 }
 
 type Counts = { -readonly [Name in keyof Totals]: Totals[Name] };
 
-type Outcome = 'same' | 'sealed' | 'outside' | 'gone' | Pick<Difference, 'difference' | 'fields' | 'reason'>;
+type Outcome = 'same' | 'sealed' | 'outside' | 'gone' | Omit<Difference, 'key' | 'versionId' | 'isDeleteMarker'>;
 
 /** Throws what the listings throw. */
 export async function* compareBuckets(comparison: Comparison): AsyncGenerator<VerifyLine, void> {
@@ -33,7 +42,7 @@ export async function* compareBuckets(comparison: Comparison): AsyncGenerator<Ve
   yield* differences(comparison, pairs(comparison), totals);
   try {
     for await (const line of differences(comparison, unlistedPairs(comparison), totals))
-      yield line.difference === 'missing' ? { ...line, reason: UNLISTED } : line;
+      yield line.reason === CAUSES.missing.reason ? { ...line, reason: CAUSES.unlisted.reason } : line;
   } catch (error) {
     if (error instanceof ConnectionError || (error as Error).name === 'AbortError') throw error;
     totals.unsearched = errorMessage(error);
@@ -46,23 +55,23 @@ async function* differences(
   all: AsyncIterable<Pair>,
   totals: Counts,
 ): AsyncGenerator<Difference, void> {
-  const compared = mapInOrder(all, CONCURRENCY, async (pair) => ({
-    ...pair,
-    outcome: await comparePair(comparison, pair).catch(unreadable),
-  }));
-  for await (const { key, own, copy, outcome } of compared) {
+  const compared = mapInOrder(all, CONCURRENCY, async (pair) => {
+    const outcome = await comparePair(comparison, pair).catch((error: unknown) => unreadable(errorMessage(error)));
+    if (typeof outcome !== 'object') return outcome;
+    const { versionId = '', isDeleteMarker = false } = pair.own ?? pair.copy ?? {};
+    const line: Difference = { ...outcome, key: pair.key, versionId, isDeleteMarker };
+    // Sending it again would undo a deletion.
+    const work = line.reason === CAUSES.deleting.reason ? undefined : comparison.planRepair?.(line, pair);
+    return withRepair(line, comparison.repair, work);
+  });
+  for await (const outcome of compared) {
     if (outcome === 'outside') totals.outsideRules++;
     else if (outcome !== 'gone') totals.versions++;
     if (outcome === 'sealed') totals.sealed++;
     if (typeof outcome !== 'object') continue;
-    totals.differences++;
-    const { versionId = '', isDeleteMarker = false } = own ?? copy ?? {};
-    yield { ...outcome, key, versionId, isDeleteMarker };
+    if (outcome.isLoss) totals.differences++;
+    yield outcome;
   }
-}
-
-function unreadable(error: unknown): Outcome {
-  return { difference: 'unreadable', reason: errorMessage(error) };
 }
 
 async function* pairs({ source, target, matchesMarkersByPosition }: Comparison): AsyncGenerator<Pair, void> {
@@ -77,12 +86,15 @@ async function* pairs({ source, target, matchesMarkersByPosition }: Comparison):
     const listed = (order >= 0 ? there?.versions : undefined) ?? [];
     const matched = matchesMarkersByPosition === true ? withMatchedMarkers(owns, listed) : listed;
     const copies = new Map(matched.map((copy) => [copy.versionId, copy]));
+    const redundant = new Set(
+      matchesMarkersByPosition === true ? [...redundantMarkers(owns, matched), ...redundantMarkers(matched, owns)] : [],
+    );
     for (const own of owns) {
       const id = own.targetVersionId ?? own.versionId;
-      yield { key, own, copy: copies.get(id) };
+      yield { key, own, copy: copies.get(id), isRedundant: redundant.has(own) };
       copies.delete(id);
     }
-    for (const copy of copies.values()) yield { key, own: undefined, copy };
+    for (const copy of copies.values()) yield { key, own: undefined, copy, isRedundant: redundant.has(copy) };
     if (order <= 0) here = await next(sourceKeys);
     if (order >= 0) there = await next(targetKeys);
   }
@@ -107,26 +119,54 @@ function withMatchedMarkers(owns: readonly ListedVersion[], copies: readonly Lis
   return copies.map((copy) => matches.get(copy) ?? copy);
 }
 
+/** The markers that `others` lacks, where both sides hide the same version, or where no object is older. */
+function redundantMarkers(versions: readonly ListedVersion[], others: readonly ListedVersion[]): ListedVersion[] {
+  const hiddenBy = (all: readonly ListedVersion[]): Map<ListedVersion, string> => {
+    const byMarker = new Map<ListedVersion, string>();
+    let hidden = '';
+    for (const version of all.toReversed())
+      if (version.isDeleteMarker) byMarker.set(version, hidden);
+      else hidden = version.versionId;
+    return byMarker;
+  };
+  const ids = new Set(others.map(({ versionId }) => versionId));
+  const hiddenThere = new Set(hiddenBy(others).values());
+  const oldestMs = others.findLast(({ isDeleteMarker }) => !isDeleteMarker)?.modifiedMs ?? Infinity;
+  return [...hiddenBy(versions)].flatMap(([marker, hidden]) =>
+    !ids.has(marker.versionId) && (hidden === '' ? marker.modifiedMs < oldestMs : hiddenThere.has(hidden))
+      ? [marker]
+      : [],
+  );
+}
+
 async function* unlistedPairs({ source }: Comparison): AsyncGenerator<Pair, void> {
   for await (const { key, versions } of source.unlistedKeys?.() ?? [])
     for (const own of versions) yield { key, own, copy: undefined };
 }
 
 /** What only one listing shows is looked up again: it may have been written or replicated in between. */
-async function comparePair(
-  { source, target, withBytes, isMirrored }: Comparison,
-  { key, own, copy }: Pair,
-): Promise<Outcome> {
+async function comparePair(comparison: Comparison, { key, own, copy, isRedundant = false }: Pair): Promise<Outcome> {
+  const { source, target, withBytes, isMirrored } = comparison;
   if (own === undefined) {
     if (copy === undefined || !isMirrored(key)) return 'outside';
-    return isPresent(await source.describe(key, copy.versionId, false), copy) ? 'gone' : { difference: 'extra' };
+    const has = async (side: Side): Promise<boolean> =>
+      isPresent(await side.describe(key, copy.versionId, false), copy);
+    if ((await has(source)) || !(await has(target))) return 'gone';
+    return { difference: 'extra', ...CAUSES[isRedundant ? 'marker' : 'extra'] };
   }
   if (copy === undefined && own.isOptional === true) return 'outside';
   const isPlain = own.targetVersionId !== undefined;
-  const listed = (['isDeleteMarker', 'size', 'modifiedMs'] as const).filter(
-    (name) => copy !== undefined && own[name] !== copy[name] && !(isPlain && name === 'modifiedMs'),
-  );
-  if (listed.length > 0) return { difference: 'different', fields: listed.map((name) => LISTED_NAMES[name]) };
+  const listed = (['isDeleteMarker', 'size', 'modifiedMs'] as const)
+    .filter((name) => copy !== undefined && own[name] !== copy[name] && !(isPlain && name === 'modifiedMs'))
+    .map((name) => LISTED_NAMES[name]);
+  const different = (fields: readonly string[]): Outcome => ({
+    difference: 'different',
+    fields,
+    ...CAUSES[causeOf(fields, own, copy)],
+  });
+  const isRewrittenFolder =
+    listed.join() === 'time' && key.endsWith('/') && own.versionId === 'null' && !own.isDeleteMarker;
+  if (listed.length > 0 && !isRewrittenFolder) return different(listed);
   if (copy?.isDeleteMarker === true) return 'same';
   const [here, there] = await Promise.all([
     source.describe(key, own.versionId, withBytes),
@@ -135,14 +175,36 @@ async function comparePair(
       : target.describe(key, own.targetVersionId ?? own.versionId, withBytes),
   ]);
   if (!isPresent(here, own)) return 'gone';
-  if (!isPresent(there, own)) return { difference: 'missing' };
+  if (!isPresent(there, own)) {
+    const cause = there === 'marker' ? 'deleting' : here === 'sealed' ? 'sealed' : 'missing';
+    return { difference: 'missing', ...CAUSES[isRedundant ? 'marker' : cause] };
+  }
   if (typeof here !== 'object' || typeof there !== 'object') {
-    if (here !== there) return { difference: 'different', fields: ['encryption'] };
+    if (here !== there) return different(['encryption']);
     return here === 'sealed' ? 'sealed' : 'same';
   }
   // Other services compute their own ETags and use their own keys.
-  const fields = differingFields(here, there).filter((name) => !(isPlain && (name === 'etag' || name === 'kmsKey')));
-  return fields.length === 0 ? 'same' : { difference: 'different', fields };
+  const ignored = isPlain ? ['etag', 'kmsKey'] : [];
+  // MinIO shows a random ETag for an encrypted folder object.
+  if (copy?.size === 0) ignored.push('etag');
+  const all = differingFields(here, there).filter((name) => !ignored.includes(name));
+  const isOriginal =
+    !isPlain && there['status'] !== 'REPLICA' && (here['status'] === 'REPLICA' || comparison.isJoined === true);
+  const fields =
+    isOriginal && !there['encryption'] ? all.filter((name) => name !== 'encryption' && name !== 'kmsKey') : all;
+  if (fields.length > 0) return different([...listed, ...fields]);
+  if (all.length + listed.length === 0) return 'same';
+  return {
+    difference: 'different',
+    fields: [...listed, ...all],
+    ...CAUSES[isRewrittenFolder ? 'folder' : 'encrypted'],
+  };
+}
+
+function causeOf(fields: readonly string[], own: ListedVersion, copy: ListedVersion | undefined): keyof typeof CAUSES {
+  if (own.versionId === 'null' && fields.includes('time'))
+    return (copy?.modifiedMs ?? 0) > own.modifiedMs ? 'replaced' : 'outdated';
+  return fields.every((name) => MUTABLE_FIELDS.includes(name)) ? 'outdated' : 'content';
 }
 
 const LISTED_NAMES = { isDeleteMarker: 'type', size: 'size', modifiedMs: 'time' } as const;

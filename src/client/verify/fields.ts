@@ -4,7 +4,7 @@ import type { S3 } from '../s3.js';
 import type { ObjectHead } from '../s3-types.js';
 import type { CompareFields } from './types.js';
 
-const DESCRIPTIVE =
+export const DESCRIPTIVE =
   /^(content-(type|encoding|language|disposition)|cache-control|expires|x-amz-website-redirect-location|x-amz-meta-.*)$/;
 
 interface VersionProperties {
@@ -34,6 +34,7 @@ export function compareFieldsOf({
   return {
     ...Object.fromEntries([...values].filter(([name]) => DESCRIPTIVE.test(name))),
     etag,
+    status: values.get('x-amz-replication-status') ?? '',
     tags: pairs.toString(),
     retention: mode ? `${mode} ${untilSeconds}` : '',
     legalHold: values.get('x-amz-object-lock-legal-hold')?.toUpperCase() || 'OFF',
@@ -74,7 +75,8 @@ export function differingFields(original: CompareFields, copy: CompareFields): s
   const isDefault = (name: string): boolean =>
     ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
   return Object.keys({ ...original, ...copy }).filter(
-    (name) => !isDefault(name) && normalized(name, original[name]) !== normalized(name, copy[name]),
+    (name) =>
+      name !== 'status' && !isDefault(name) && normalized(name, original[name]) !== normalized(name, copy[name]),
   );
 }
 

@@ -6,7 +6,6 @@ import type { VerifyLine, VerifyOptions } from './types.js';
 export interface ServerVerifyOptions extends VerifyOptions {
   /** Undefined for all targets. */
   readonly arn: string | undefined;
-  readonly repair: boolean;
 }
 
 /** `target` is the URL of the bucket. A target that could not be listed ends with `error` instead of totals. */
@@ -16,7 +15,7 @@ export type TargetLine = (VerifyLine | { readonly error: string }) & { readonly 
 export async function* verifyOnServer(
   s3: S3,
   bucket: string,
-  { prefix, arn, withBytes, repair, signal }: ServerVerifyOptions,
+  { prefix, arn, withBytes, repair = false, signal }: ServerVerifyOptions,
 ): AsyncGenerator<TargetLine, void> {
   const query = { bucket, prefix, arn, bytes: String(withBytes), repair: String(repair) };
   const plainPath = '/minio/admin/v3/mts/replication/verify';

@@ -1,5 +1,5 @@
 /** The users, groups, policies and access keys of a server, in a form that can be compared with another's. */
-import { readZip } from '../../zip/index.js';
+import { readZip, writeZip } from '../../zip/index.js';
 import { Identities } from '../identities/index.js';
 import type { S3 } from '../s3.js';
 import { policyPermissions } from './canonical.js';
@@ -11,6 +11,8 @@ export interface Identity {
   readonly isLocal?: boolean;
   /** The values include secret keys, and are never shown. */
   readonly fields: Readonly<Record<string, string>>;
+  /** Its entry in a file of the export. */
+  readonly exported?: readonly [file: string, entry: unknown];
 }
 
 interface Exported {
@@ -37,10 +39,12 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
     return Object.entries((JSON.parse(Buffer.from(bytes ?? '').toString() || '{}') ?? {}) as Record<string, Exported>);
   };
   const users = new Map(read('users'));
-  const attachments = (kind: string, all: [string, Exported][]): Identity[] =>
-    all.flatMap(([name, { policy = '' }]) =>
-      policy === '' ? [] : { kind, name, fields: { policies: sorted(policy.split(',').map((one) => one.trim())) } },
-    );
+  const attachments = (kind: string, file: string, all = read(file)): Identity[] =>
+    all.flatMap(([name, entry]) => {
+      const { policy = '' } = entry;
+      const policies = sorted(policy.split(',').map((one) => one.trim()));
+      return policy === '' ? [] : { kind, name, fields: { policies }, exported: [file, entry] };
+    });
   // The others belong to temporary credentials.
   const ldapUsers = read('stsuser_mappings', true).filter(([name]) => /^\w+=.+,/.test(name));
   return [
@@ -48,20 +52,24 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
       kind: 'policy',
       name,
       fields: { statements: sorted(policyPermissions(policy)) },
+      exported: ['policies', policy] as const,
     })),
     ...[...users].map(([name, user]) => ({
       kind: 'user',
       name,
       fields: { secretKey: user.secretKey ?? '', status: statusOf(user) },
+      exported: ['users', user] as const,
     })),
     ...read('groups').map(([name, group]) => ({
       kind: 'group',
       name,
       fields: { members: sorted(group.members), status: statusOf(group) },
+      exported: ['groups', group] as const,
     })),
     ...read('svcaccts').flatMap(([name, key]) => accessKey(name, key, users)),
-    ...attachments('policies of user', [...read('user_mappings'), ...ldapUsers]),
-    ...attachments('policies of group', read('group_mappings')),
+    ...attachments('policies of user', 'user_mappings'),
+    ...attachments('policies of user', 'stsuser_mappings', ldapUsers),
+    ...attachments('policies of group', 'group_mappings'),
   ];
 }
 
@@ -79,5 +87,16 @@ function accessKey(name: string, key: Exported, users: ReadonlyMap<string, unkno
     policy: sorted(policyPermissions(sessionPolicy)),
     expiration: String(expirySeconds),
   };
-  return [{ kind: 'access key', name, isLocal: isOfRoot, fields }];
+  return [{ kind: 'access key', name, isLocal: isOfRoot, fields, exported: ['svcaccts', key] }];
+}
+
+/** Needs `admin:ImportIAM`. Throws if the server refuses it. */
+export async function importIdentity(s3: S3, { name, exported }: Identity): Promise<void> {
+  const [file, entry] = exported ?? [];
+  const bytes = Buffer.from(JSON.stringify({ [name]: entry }));
+  const report = await new Identities(s3).import(writeZip([{ name: `iam-assets/${file}.json`, bytes }]));
+  const failures = Object.values(report?.failed ?? {})
+    .flat()
+    .filter(Boolean);
+  if (failures.length > 0) throw new Error(`the import failed: ${JSON.stringify(failures)}`);
 }

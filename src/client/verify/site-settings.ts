@@ -84,14 +84,18 @@ async function quotaOf({ s3, bucket }: BucketAt): Promise<string[]> {
 
 /**
  * Each action with the conditions of its rule, because site replication splits rules.
- * @param ofMarkers selects the removal of expired delete markers, which MinIO does not replicate on its own
+ * @param ofMarkers selects the actions for delete markers, which MinIO does not replicate
  */
 async function lifecycleActions(at: BucketAt, names: readonly string[], ofMarkers = false): Promise<string[]> {
   return childrenOf(await rootOf(at, 'lifecycle'), 'Rule').flatMap(({ children }) => {
     const conditions = children.filter(({ name }) => ['Status', 'Filter', 'Prefix'].includes(name));
     const actions = children.filter((action) => names.includes(action.name) && canonicalXml([action]) !== '');
     return actions
-      .filter((action) => (textOf(action, 'ExpiredObjectDeleteMarker').trim() === 'true') === ofMarkers)
+      .filter(
+        (action) =>
+          (action.name === 'DelMarkerExpiration' || textOf(action, 'ExpiredObjectDeleteMarker').trim() === 'true') ===
+          ofMarkers,
+      )
       .map((action) => canonicalXml([action, ...conditions]));
   });
 }

@@ -1,4 +1,4 @@
-/** Compares two deployments, to decide whether the old one can be switched off. It changes nothing. */
+/** Compares two deployments, to decide whether the old one can be switched off. Only a repair changes anything. */
 import { errorMessage, UsageError } from '../../base/index.js';
 import { readZip } from '../../zip/index.js';
 import { Admin } from '../admin/admin.js';
@@ -7,9 +7,11 @@ import { isS3Error } from '../errors.js';
 import { ReplicationAdmin } from '../replication/index.js';
 import type { S3 } from '../s3.js';
 import { TierCalls } from '../tiers/index.js';
+import { NO_REMEDY, REPAIR, unreadable } from './causes.js';
 import { compareBuckets } from './compare.js';
+import { s3Repairs, withRepair } from './repair.js';
 import { s3Side } from './s3-side.js';
-import { identitiesOf, type Identity } from './site-identities.js';
+import { identitiesOf, importIdentity, type Identity } from './site-identities.js';
 import { BUCKET_SETTINGS, type BucketSetting } from './site-settings.js';
 import type { SiteDifference, SiteLine, VerifyOptions } from './types.js';
 
@@ -23,7 +25,8 @@ const ENTRIES_SHOWN_MAX = 5;
 export async function* compareSites(old: S3, next: S3, options: Options): Lines {
   const result = { buckets: 0, versions: 0, losses: 0 };
   let sealed = 0;
-  for await (const line of new SiteComparison(old, next, options).lines()) {
+  for await (const found of new SiteComparison(old, next, options).lines()) {
+    const line = 'kind' in found ? { ...explanation(found, old.alias.name, next.alias.name), ...found } : found;
     if ('isLoss' in line && line.isLoss) result.losses++;
     if ('totals' in line) {
       result.buckets++;
@@ -42,9 +45,31 @@ export async function* compareSites(old: S3, next: S3, options: Options): Lines 
   yield { result: { ...result, notCompared } };
 }
 
+/** For a difference that has none of its own. */
+function explanation(line: SiteDifference, old: string, next: string): { reason: string; remedy: string } {
+  const { difference, name, bucket, isLoss, isNotReplicated } = line;
+  if (difference === 'unreadable') return unreadable('');
+  if (!isLoss) return { reason: 'the sites do not replicate with each other', remedy: NO_REMEDY };
+  if (isNotReplicated === true) {
+    const copy = `run "mts ilm rule export ${old}/${bucket} | mts ilm rule import ${next}/${bucket}"`;
+    const remedy =
+      bucket !== undefined && name.startsWith('lifecycle') ? copy : `create it on ${next}, or remove it from ${old}`;
+    return { reason: 'site replication does not copy it', remedy };
+  }
+  const fix =
+    difference === 'extra'
+      ? `remove it from ${next} or create it on ${old}`
+      : `save it again on the site where it is correct`;
+  const reason =
+    difference === 'extra' ? 'its creation or its removal has not been replicated' : 'a change has not been replicated';
+  return { reason, remedy: `see "mts admin replicate status"; if it stays, ${fix}` };
+}
+
 class SiteComparison {
   /** While the sites replicate, what only the new one has may be a deletion or a revocation that it has missed. */
   #isJoined = true;
+  /** Until the servers are known, a repair replaces nothing. */
+  #isKnownJoined = false;
 
   constructor(
     private readonly old: S3,
@@ -91,10 +116,12 @@ class SiteComparison {
     }
     const { sites = [] } = await new ReplicationAdmin(this.next).sites();
     this.#isJoined = sites?.some(({ deploymentID }) => deploymentID === here.deploymentID) === true;
+    this.#isKnownJoined = this.#isJoined;
   }
 
   async *#identities(read: (s3: S3) => Promise<Identity[]>): Lines {
     const idOf = ({ kind, name }: Identity): string => `${kind}\n${name}`;
+    const mayImport = await this.#mayImport();
     const [here, there] = await this.#both(read);
     const copies = new Map(there.map((copy) => [idOf(copy), copy]));
     for (const identity of here) {
@@ -103,11 +130,35 @@ class SiteComparison {
       copies.delete(idOf(identity));
       const fields = Object.keys(identity.fields).filter((field) => identity.fields[field] !== copy?.fields[field]);
       const subject = { kind, name, isLoss: true, ...(isLocal && { isNotReplicated: true }) };
-      if (copy === undefined) yield { ...subject, difference: 'missing' };
-      else if (fields.length > 0) yield { ...subject, difference: 'different', fields };
+      if (copy !== undefined && fields.length === 0) continue;
+      const difference =
+        copy === undefined ? ({ difference: 'missing' } as const) : ({ difference: 'different', fields } as const);
+      const isRepairable =
+        mayImport &&
+        !isLocal &&
+        !fields.includes('status') &&
+        (copy === undefined || kind === 'user' || kind === 'access key');
+      const repair = async (): Promise<void> => {
+        if (!(await this.#mayImport())) throw new Error('an identity was changed meanwhile');
+        await importIdentity(this.next, identity);
+      };
+      const line = { ...subject, ...difference, ...(isRepairable && { remedy: REPAIR }) };
+      yield await withRepair(line, this.options.repair, isRepairable ? repair : undefined);
     }
     for (const { kind, name, isLocal } of copies.values())
       if (isLocal !== true) yield { kind, name, difference: 'extra', isLoss: this.#isJoined };
+  }
+
+  /** MinIO does not repeat a change of an identity. Importing it could undo a revocation that mts has yet to deliver. */
+  async #mayImport(): Promise<boolean> {
+    if (!this.#isKnownJoined) return false;
+    const statuses = await this.#both((s3) =>
+      new ReplicationAdmin(s3).sitesStatus({ entity: 'policy', entityvalue: 'readonly' }),
+    ).catch(() => []);
+    const [old, next] = statuses.map(({ mts }) => mts);
+    return (
+      old === undefined && next?.peers.every(({ online, pendingChanges }) => online && pendingChanges === 0) === true
+    );
   }
 
   async *#buckets(): Lines {
@@ -152,10 +203,17 @@ class SiteComparison {
   async *#versions(bucket: string): Lines {
     const options = { ...this.options, prefix: '' };
     const sides = { source: s3Side(this.old, bucket, options), target: s3Side(this.next, bucket, options) };
-    const rules = { isMirrored: () => this.#isJoined, matchesMarkersByPosition: true };
+    const isJoined = this.#isKnownJoined;
+    const planRepair = s3Repairs({
+      from: { s3: this.old, bucket },
+      to: { s3: this.next, bucket },
+      isJoined,
+      signal: options.signal,
+    });
+    const rules = { isMirrored: () => this.#isJoined, matchesMarkersByPosition: true, isJoined, planRepair };
     for await (const line of compareBuckets({ ...sides, ...options, ...rules })) {
       if (!('totals' in line)) {
-        yield { ...line, bucket, isLoss: true };
+        yield { ...line, bucket };
         continue;
       }
       const { unsearched: reason } = line.totals;

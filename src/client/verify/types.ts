@@ -16,7 +16,7 @@ export interface ListedKey {
   readonly versions: readonly ListedVersion[];
 }
 
-/** What must be equal on both sides, by name: `etag`, `tags`, `retention`, `content-type`, `bytes` and so on. */
+/** By name: `etag`, `tags`, `retention`, `content-type`, `bytes` and so on. All but `status` must be equal on both sides. */
 export type CompareFields = Readonly<Record<string, string>>;
 
 /** `sealed`: an SSE-C object, which shows nothing without its key. */
@@ -39,8 +39,14 @@ export interface Difference {
   /** For `different`: the names of the facts. */
   readonly fields?: readonly string[];
   readonly reason?: string;
-  /** The version was queued for replication. */
+  /** What resolves it. */
+  readonly remedy?: string;
+  /** False for a harmless difference, which does not count. */
+  readonly isLoss: boolean;
+  /** With a repair: the version was sent again, or queued for that. */
   readonly queued?: boolean;
+  /** With a dry run: a repair would send it again. */
+  readonly repairable?: boolean;
 }
 
 export interface Totals {
@@ -62,12 +68,17 @@ export interface VerifyOptions {
   readonly prefix: string;
   readonly withBytes: boolean;
   readonly signal: AbortSignal;
+  /** Sends again what differs. With `dry-run`, it only reports what it would send. */
+  readonly repair?: boolean | 'dry-run';
   /** Searches a source for keys that it does not list. */
   readonly findUnlisted?: (s3: S3, bucket: string, options: VerifyOptions) => AsyncIterable<ListedKey>;
 }
 
 /** A difference between two deployments in anything but a version. */
-export interface SiteDifference extends Pick<Difference, 'difference' | 'fields' | 'reason'> {
+export interface SiteDifference extends Pick<
+  Difference,
+  'difference' | 'fields' | 'reason' | 'remedy' | 'queued' | 'repairable'
+> {
   /** `bucket`, `setting`, `user`, `access key` and so on. */
   readonly kind: string;
   readonly name: string;
@@ -88,6 +99,18 @@ export interface SiteResult {
 
 export type SiteLine =
   | SiteDifference
-  | (Difference & { readonly bucket: string; readonly isLoss: true })
+  | (Difference & { readonly bucket: string })
   | { readonly bucket: string; readonly totals: Totals }
   | { readonly result: SiteResult };
+
+/** A version with its copy on the target. At least one of them is listed. */
+export interface Pair {
+  readonly key: string;
+  readonly own: ListedVersion | undefined;
+  readonly copy: ListedVersion | undefined;
+  /** Only one side has this delete marker, and it hides nothing that the other side shows. */
+  readonly isRedundant?: boolean;
+}
+
+/** Gives the work that resolves a difference without deleting anything; undefined if there is none. */
+export type RepairPlanner = (difference: Difference, pair: Pair) => (() => Promise<unknown>) | undefined;

@@ -99,7 +99,7 @@ export function checkSites({ warnings = [] }: ClusterState, alias: string): Find
     severity: 'warning',
     subject: alias,
     problem,
-    advice: 'Check that all sites are online and agree.',
+    advice: 'Check that all sites are online and agree. In a quoted command, site names stand for their aliases.',
     command: shell`mts admin replicate status ${alias}`,
   }));
 }

@@ -4,7 +4,7 @@ import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
 import { signToken, tokenClaims, type Claims } from '../accounts/session-token.js';
 import { isNoPolicy } from '../policy/policy.js';
-import { validatePolicy } from '../policy/schema.js';
+import { heldPolicy, validatePolicy } from '../policy/schema.js';
 import type { Draft } from './draft.js';
 import { accessKeyOf, refuseSiteKey } from './known.js';
 import { checkAccessKey, checkSecretKey } from './names.js';
@@ -28,6 +28,8 @@ export interface AccessKeyInfo {
   readonly expires?: { readonly ms: number | undefined } | undefined;
   /** The policy that restricts the key; with an empty document, it inherits all of the user's permissions. */
   readonly policy?: unknown;
+  /** The policy is in effect on a peer site, so the limits for new policies do not apply. */
+  readonly isFromPeer?: boolean;
 }
 
 export interface NewAccessKey extends AccessKeyInfo {
@@ -123,7 +125,7 @@ function changed(before: Document, claims: Claims, conditionValues: AccessKeyInf
     ...before,
     secretKey,
     sessionToken: signToken(
-      conditionValues.policy === undefined ? claims : narrowed(claims, conditionValues.policy),
+      conditionValues.policy === undefined ? claims : narrowed(claims, conditionValues),
       secretKey,
     ),
     ...(isEnabled !== undefined && { status: statusOf(isEnabled) }),
@@ -133,12 +135,12 @@ function changed(before: Document, claims: Claims, conditionValues: AccessKeyInf
   };
 }
 
-function narrowed(before: Claims, policy: unknown): Claims {
+function narrowed(before: Claims, { policy, isFromPeer = false }: AccessKeyInfo): Claims {
   const { sessionPolicy: _, ...claims } = before;
   // Validated first: a document whose only field is misspelt would pass for an empty one.
-  const text = JSON.stringify(validatePolicy(policy ?? {}));
+  const text = JSON.stringify((isFromPeer ? heldPolicy : validatePolicy)(policy ?? {}));
   if (isNoPolicy(policy)) return { ...claims, 'sa-policy': 'inherited-policy' };
-  if (Math.min(text.length, JSON.stringify(policy).length) > POLICY_LENGTH_MAX)
+  if (!isFromPeer && Math.min(text.length, JSON.stringify(policy).length) > POLICY_LENGTH_MAX)
     throw new StorageError(
       'policy-too-large',
       `The policy of an access key must not exceed ${POLICY_LENGTH_MAX} characters`,

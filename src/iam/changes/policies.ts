@@ -23,6 +23,11 @@ export async function putPolicy(draft: Draft, name: string, input: unknown): Pro
   const document = validatePolicy(input);
   if (document.Statement.length === 0) refuse('must have at least one statement', 'Statement');
   requireVersion(document);
+  await writePolicy(draft, name, document);
+}
+
+/** The caller has validated the name and the document. */
+export async function writePolicy(draft: Draft, name: string, document: object): Promise<void> {
   const createdAt = draft.directory.policy(name)?.createdAt ?? draft.updatedAt;
   await draft.write(pathOf.policy(name), {
     Version: 1,

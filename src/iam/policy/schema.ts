@@ -8,7 +8,7 @@ import { COMMON_KEYS } from './action-keys.js';
 import { isDocumentedAction, unknownAction } from './actions.js';
 import { isOfOtherService } from './aws-actions.js';
 import { TAG_KEYS } from './condition-keys.js';
-import { checkBucketStatement, parsePolicy, POLICY_VERSION } from './policy.js';
+import { checkBucketStatement, parseBucketDenials, parsePolicy, parseStoredPolicy, POLICY_VERSION } from './policy.js';
 import { PolicyError, refuse, within } from './refusal.js';
 import { isForServices } from './service-statements.js';
 
@@ -127,6 +127,22 @@ export function validatePolicy(input: unknown, bucket?: string): PolicyDocument 
     return input instanceof Uint8Array ? readJson(schema, input) : validate(schema, input);
   } catch (error) {
     throw error instanceof SchemaError ? new PolicyError(error) : error;
+  }
+}
+
+/**
+ * A policy that is in effect on a peer site. One that would be refused as a new policy stays as it is, and is evaluated
+ * like any stored one. Throws policy-invalid for a document that is no policy at all.
+ */
+export function heldPolicy(input: unknown, bucket?: string): PolicyDocument {
+  try {
+    return validatePolicy(input, bucket);
+  } catch (error) {
+    const { Statement: statements } = (input ?? {}) as { readonly Statement?: unknown };
+    if (!Array.isArray(statements) || statements.length === 0 || JSON.stringify(input).length > INPUT_BYTES_MAX)
+      throw error;
+    (bucket === undefined ? parseStoredPolicy : parseBucketDenials)(input);
+    return input as PolicyDocument;
   }
 }
 

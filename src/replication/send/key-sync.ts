@@ -11,6 +11,7 @@ import {
   changeTimeNs,
   decidingRules,
   isExistingFor,
+  isExpiryMarker,
   isPendingFor,
   isReplica,
   purgeStatusOf,
@@ -18,6 +19,7 @@ import {
   REPLICATED_PROPERTIES,
   replicationRules,
   siteArns,
+  siteOfArn,
   statusOf,
   tagsOf,
   withoutFormerTargets,
@@ -42,8 +44,9 @@ import { pendingVersions, sizeOf, type PendingVersion } from '../pending.js';
 import type { Amount } from '../status.js';
 import { TransferRefusal, type Destination } from '../transfer/destination.js';
 import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
+import { syncPlainCopy } from './plain-sync.js';
 import type { TransferCounts } from './transfer-counts.js';
-import { syncPlainCopy, syncReplica, type SyncOutcome } from './version-sync.js';
+import { syncReplica, type SyncOutcome } from './version-sync.js';
 
 /** A change that has waited this long may have been overtaken by one on the target. */
 const LATE_MS = 2000;
@@ -54,6 +57,8 @@ export interface KeyFailure {
   readonly isRejection: boolean;
   /** The target refused the credentials, or they lack a permission. */
   readonly isDenied?: boolean;
+  /** Nothing was attempted. */
+  readonly isPostponed?: boolean;
 }
 
 export interface KeyResult {
@@ -85,6 +90,8 @@ export interface KeySyncOptions {
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
   /** Called when another target needs a key again. */
   readonly onPending: (arn: string, key: string) => void;
+  /** Throws while this site may hold versions that were deleted on the peer site with this deployment ID. */
+  readonly requireCurrent: (deploymentId: string) => Promise<void>;
 }
 
 export interface KeyRequest {
@@ -100,6 +107,8 @@ export class KeySync {
   /** For a plain target: the IDs of its copies, and whether one was added in this pass. */
   readonly #claimed = new Set<string>();
   #hasAppended = false;
+  /** The target lacked the previous version. */
+  #wasSent = false;
 
   constructor(
     private readonly options: KeySyncOptions,
@@ -133,10 +142,18 @@ export class KeySync {
       ? versions.map((entry) => decodeVersion(entry)).reverse()
       : [...pending.values()].map((one) => one.version);
     if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
-    let isStopped = false;
+    const site = siteOfArn(settings, arn);
+    // After a restore from a backup, the backlog has versions that were sent and deleted long ago.
+    if (site !== undefined && all.some((version) => !this.#isFirstAttempt(version)))
+      await this.options.requireCurrent(site).catch((error: unknown) => {
+        this.#failure = { message: errorMessage(error), isRejection: false, isPostponed: true };
+      });
+    let isStopped = this.#failure !== undefined;
     for (const version of all) {
+      // A site that holds the hidden version applies its own lifecycle rules to it.
+      const isLocal = site !== undefined && isExpiryMarker(version) && !this.#wasSent;
       const isResynced =
-        nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);
+        !isLocal && nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);
       const isExtra = isResynced || this.#isSuperseded(version);
       const work = pending.get(version.versionId) ?? (isExtra ? { version, sinceMs: clock.now() } : undefined);
       if (work === undefined) continue;
@@ -147,6 +164,11 @@ export class KeySync {
       const holdsOrder = this.#isPlain && remoteVersionOf(version, arn) === undefined;
       isStopped ||= failure !== undefined && (!failure.isRejection || holdsOrder);
     }
+  }
+
+  #isFirstAttempt(version: Version): boolean {
+    const { arn, startedMs } = this.options;
+    return !this.request.mayBeSent && statusOf(version, arn) === 'PENDING' && nsToMs(version.modTimeNs) > startedMs;
   }
 
   #isSuperseded(version: Version): boolean {
@@ -170,6 +192,7 @@ export class KeySync {
       if (version.kind === 'object' && !isPurged(version.metaSys))
         object = await openOutgoing(exportVersion(store, bucket, { ...version, key, isLatest: false }), kms);
       outcome = await this.#send(settings, version, object);
+      this.#wasSent = outcome.wasSent;
       if (object !== undefined && outcome.wasSent) counts.uploaded(object.size, clock.monotonicMs() - startedMs);
     } catch (error) {
       // It was deleted or replaced while it was read, and that change has queued the key again.
@@ -194,7 +217,7 @@ export class KeySync {
 
   async #send(settings: BucketSettings, version: Version, object: OutgoingObject | undefined): Promise<SyncOutcome> {
     const { bucket, arn, destination, startedMs } = this.options;
-    const { key, mayBeSent } = this.request;
+    const { key } = this.request;
     const [rule] = decidingRules(settings, key, tagsOf(version), (one) => one.arn === arn);
     const sites = siteArns(settings);
     const isSite = sites.includes(arn);
@@ -214,10 +237,14 @@ export class KeySync {
       // The source of a one-way rule stays as it is.
       adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) =>
         isSite ? this.#adopt(settings, sent, metaUser) : undefined,
-      isFirstAttempt: !mayBeSent && statusOf(version, arn) === 'PENDING' && nsToMs(version.modTimeNs) > startedMs,
+      isFirstAttempt: this.#isFirstAttempt(version),
     };
     if (!this.#isPlain) return syncReplica(task);
-    const outcome = await syncPlainCopy(task, { claimed: this.#claimed, isSuperseded: this.#hasAppended });
+    const outcome = await syncPlainCopy(task, {
+      claimed: this.#claimed,
+      isSuperseded: this.#hasAppended,
+      mayDelete: rule?.deletes === true,
+    });
     this.#hasAppended ||= outcome.wasSent;
     this.#claimed.add(outcome.versionId ?? '');
     return outcome;

@@ -32,7 +32,7 @@ const PARKED_SCAN_MS = 300_000;
 
 export interface TargetSenderOptions extends Pick<
   KeySyncOptions,
-  'store' | 'kms' | 'clock' | 'bucket' | 'onOutcome' | 'onPending'
+  'store' | 'kms' | 'clock' | 'bucket' | 'onOutcome' | 'onPending' | 'requireCurrent'
 > {
   readonly log: Log;
   readonly node: string;
@@ -216,6 +216,7 @@ export class TargetSender {
     const { clock } = this.options;
     const { target, s3 } = this.#connection;
     const { signal } = this.#transfers;
+    const startedMs = clock.monotonicMs();
     const destination = {
       s3,
       bucket: target.targetbucket,
@@ -224,7 +225,8 @@ export class TargetSender {
       signal,
       isThrottled: this.#limit !== undefined,
       onBytes: (bytes: number) => {
-        this.#progressMs = clock.monotonicMs();
+        // The first bytes only fill buffers, also if the target drops all packets.
+        if (clock.monotonicMs() - startedMs > CHECK_SOON_MS) this.#progressMs = clock.monotonicMs();
         this.#counts.sent(bytes, entry.bytes);
         return this.#limit?.take(bytes, signal);
       },
@@ -240,8 +242,12 @@ export class TargetSender {
       this.#failuresLeft = CONCURRENCY;
       // A key that failed for a while has been accepted, so the others may be too.
       if (entry.failures > 2) this.#retryAll();
+    } else if (result.failure.isPostponed === true) {
+      this.#failuresLeft--;
+      this.#isSuspect = true;
+      this.#setError(result.failure.message);
     } else if (!signal.aborted) this.#noteFailure(entry, result);
-    entry.notify(signal.aborted ? undefined : result);
+    entry.notify(signal.aborted || result.failure?.isPostponed === true ? undefined : result);
     this.#pump();
   }
 

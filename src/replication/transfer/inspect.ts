@@ -1,6 +1,6 @@
 /** What a destination has under a version ID. */
 import { randomUUID } from 'node:crypto';
-import { isS3Error, type ObjectHead } from '../../client/index.js';
+import { isS3Error, type Marker, type ObjectHead, type VersionEntry } from '../../client/index.js';
 import type { Destination } from './destination.js';
 
 /**
@@ -8,6 +8,9 @@ import type { Destination } from './destination.js';
  * shows nothing without its key; `sealed-on-mts` where the destination runs mts.
  */
 export type Found = ObjectHead | 'absent' | 'marker' | 'sealed' | 'sealed-on-mts';
+
+/** Most keys have few versions, and other keys with the same prefix follow them. */
+const FIRST_PAGE_KEYS = 10;
 
 /** @param server the `Server` header of a response */
 const namesMts = (server: unknown): boolean => typeof server === 'string' && server.startsWith('mts');
@@ -23,6 +26,29 @@ export async function inspectVersion(destination: Destination, key: string, vers
   if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
   // 400 is also the response to a request that was signed before the client knew the region.
   return found === 'marker' ? found : (await head(destination, key, versionId)).found;
+}
+
+/** True if the version is a delete marker, or a deleted version, on a destination that does not run mts. */
+export async function isMarkerOnMinio(destination: Destination, key: string, versionId: string): Promise<boolean> {
+  const { found, error } = await head(destination, key, versionId);
+  return found === 'marker' && isS3Error(error) && !namesMts(error.fields.Server);
+}
+
+/** The versions of one key; none if the credentials may not list them. Throws S3Error, ConnectionError. */
+export async function* listedVersions(
+  { s3, bucket, signal }: Destination,
+  key: string,
+): AsyncGenerator<VersionEntry, void> {
+  let marker: Marker | undefined;
+  do {
+    const range = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS } : { marker };
+    const page = await s3.listVersions(bucket, { prefix: key, ...range, signal }).catch((error: unknown) => {
+      if (isS3Error(error, 'AccessDenied')) return undefined;
+      throw error;
+    });
+    yield* page?.entries.filter((entry) => entry.key === key) ?? [];
+    marker = page?.entries.every((entry) => entry.key === key) === true ? page.next : undefined;
+  } while (marker !== undefined);
 }
 
 /** With the error whose status suggests that the version exists. */

@@ -40,6 +40,7 @@ import { checksumElement } from './copy.js';
 import { uploadChecksum } from './multipart.js';
 import { versionHeader } from './put-object.js';
 import { authorizeUpload, refuseOlderUpload } from './replica.js';
+import { awaitConditionSubject } from './unarrived.js';
 
 /** 10,000 parts with an etag and a SHA-256 each, generously indented. */
 const COMPLETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
@@ -49,6 +50,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   const { uploadId, claims, origin: claim } = parameters;
   // Not readDocument: checksum headers describe the object here, not the document.
   const parts = parseComplete(await request.body.readAll(COMPLETE_DOCUMENT_BYTES_MAX));
+  await awaitConditionSubject(context, request, parameters.conditions);
   const precondition = writePrecondition(context, bucket, parameters.conditions);
   const origin = originOf(claim, await context.store.bucketSettings(bucket), key);
   let checksum: ObjectChecksum | undefined;

@@ -38,6 +38,7 @@ import { uploadChecksum } from './multipart.js';
 import { refuseForbiddenAcl } from './public-access.js';
 import { versionHeader } from './put-object.js';
 import { authorizeUpload } from './replica.js';
+import { awaitConditionSubject, awaitCopySource } from './unarrived.js';
 
 /** In S3, a copy uses the checksum algorithm of its source, or this one if the source has none. */
 const DEFAULT_CHECKSUM = 'CRC64NVME';
@@ -58,6 +59,7 @@ async function openSource(
 ): Promise<OpenedSource> {
   const { bucket, key, versionId, customer } = parameters.source();
   await permission.require('GetObject', bucket, key, { versionId });
+  await awaitCopySource(context, { bucket, key, versionId }, signal);
   const object = await context.store.open(bucket, key, { ...(versionId === undefined ? {} : { versionId }), signal });
   try {
     await permission.confirm(bucket, object.info, { versionId });
@@ -75,6 +77,7 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
   const { metaUser: requested, lock, replacesMetadata, checksumAlgorithm } = parameters;
   const settings = await context.store.bucketSettings(bucket);
   refuseForbiddenAcl(settings, parameters.acl);
+  await awaitConditionSubject(context, request, parameters.conditions);
   const source = await openSource(context, request, parameters);
   const { object, info: sourceInfo } = source;
   try {

@@ -1,10 +1,10 @@
 /** A deletion of what this server lacks, but a replication target may hold: it is recorded for the targets all the same. */
-import { isStorageError } from '../../base/index.js';
 import { isCatchingUp, keptMarkerMetadata, keyVersioning } from '../../bucket/index.js';
 import { msToNs } from '../../format/index.js';
 import type { DeleteOptions, DeleteResult } from '../../store/index.js';
 import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
+import { unarrivedCopies } from './unarrived.js';
 
 /** Lifecycle rules leave the marker this long, so that the version that it hides can arrive first. */
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000;
@@ -16,15 +16,13 @@ export async function deleteEverywhere(
   key: string,
   options: DeleteOptions,
 ): Promise<DeleteResult> {
-  const { store, proxy, clock } = context;
+  const { store, clock } = context;
   const { versionId } = options;
   let isAbsent = false;
   const result = await store.delete(bucket, key, { ...options, onAbsent: () => (isAbsent = true) });
   if (!isAbsent) return result;
   const settings = await store.bucketSettings(bucket);
-  const copies = (await proxy?.copiesOf(settings, { bucket, key, versionId })) ?? [];
-  const unarrived = [];
-  for (const copy of copies) if (!(await isKnown(context, bucket, key, copy.versionId))) unarrived.push(copy);
+  const unarrived = await unarrivedCopies(context, { bucket, key, versionId });
   const isIncomplete = isCatchingUp(settings);
   if (unarrived.length === 0 && !isIncomplete) return result;
   if (options.precondition !== undefined || (versionId !== undefined && settings.objectLockEnabled))
@@ -42,16 +40,4 @@ export async function deleteEverywhere(
   // While the bucket catches up, lifecycle rules remove nothing anyway.
   const metaSys = isIncomplete ? new Map() : keptMarkerMetadata(msToNs(nowMs + MARKER_KEPT_MS));
   return store.delete(bucket, key, { marker: { modTimeNs, metaSys } });
-}
-
-/** True for a version that is here, or whose deletion is recorded here. */
-async function isKnown({ store }: S3Context, bucket: string, key: string, versionId?: string): Promise<boolean> {
-  if (versionId === undefined) return false;
-  try {
-    await store.stat(bucket, key, { versionId });
-    return true;
-  } catch (error) {
-    if (!isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) throw error;
-    return error.code === 'delete-marker';
-  }
 }

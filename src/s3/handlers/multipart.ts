@@ -22,7 +22,7 @@ import { uploadContent, effectiveEncryption, contentEncodingFor } from '../reque
 import { receiveUpload } from '../request/upload-body.js';
 import { INITIATOR, isoTime, OWNER, prefixEntries, shownKey } from './listing-entries.js';
 import { refuseForbiddenAcl } from './public-access.js';
-import { authorizeUpload, refuseExisting, sealedContent, withReplicaState } from './replica.js';
+import { authorizeUpload, ignoresQuota, refuseExisting, sealedContent, withReplicaState } from './replica.js';
 
 /** MinIO's metadata keys for the checksum requested for a multipart upload. */
 const CHECKSUM_KEY = 'x-minio-multipart-checksum';
@@ -53,7 +53,7 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
     ...withReplicaState(context, claim, { metaUser, metaSys }),
     ...(storageClass === undefined ? {} : { storageClass }),
     ...(lock === undefined ? {} : { lock }),
-    ...(origin === undefined ? {} : { origin }),
+    ...(origin === undefined ? {} : { origin, ignoresQuota: await ignoresQuota(context, request, claim) }),
   });
   const body = element('Bucket', bucket) + element('Key', key) + element('UploadId', upload.uploadId);
   return xmlResponse(xmlDocument('InitiateMultipartUploadResult', body), {
@@ -109,7 +109,11 @@ export const uploadPart: Handler<PartParameters> = async (
     },
     number,
   );
-  const part = await context.store.putPart(bucket, key, uploadId, number, body, { signal: request.signal, finalize });
+  const part = await context.store.putPart(bucket, key, uploadId, number, body, {
+    signal: request.signal,
+    finalize,
+    ignoresQuota: isOfReplica && (await ignoresQuota(context, request, origin)),
+  });
   const etag = (await etagOpener(begun.metaSys, { bucket, key }, context))(part.etag);
   return { status: 200, headers: { ETag: `"${etag}"`, ...encryptionHeaders(begun, encryption), ...answer } };
 };

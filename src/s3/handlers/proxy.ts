@@ -18,9 +18,13 @@ const RETURNED_HEADERS =
 
 export function proxied(operation: ProxiedOperation, local: Operation): Operation {
   return async (context, request) => {
-    if (header(request, 'x-minio-source-proxy-request') === 'true') await refuseOtherBucket(context, request);
+    const proxyHeader = header(request, 'x-minio-source-proxy-request');
+    if (proxyHeader === 'true') await refuseOtherBucket(context, request);
     try {
-      return await local(context, request);
+      const response = await local(context, request);
+      // Without the ID, a MinIO source takes this for another version, and never sends changes of its tags or lock.
+      if (proxyHeader !== 'false' || request.target.query.get('versionId') !== 'null') return response;
+      return { ...response, headers: { ...response.headers, 'x-amz-version-id': 'null' } };
     } catch (error) {
       if (!isMissing(error)) throw error;
       const response = await askTargets(operation, context, request);

@@ -17,7 +17,8 @@ import { withSizeIfSmall, type UploadBody } from '../request/body.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
-import { keptEtag, refuseExisting, sealedContent, withReplicaState } from './replica.js';
+import { ignoresQuota, keptEtag, refuseExisting, sealedContent, withReplicaState } from './replica.js';
+import { awaitConditionSubject } from './unarrived.js';
 
 export async function putObject(
   context: S3Context,
@@ -33,6 +34,7 @@ export async function putObject(
   const etag = keptEtag(claim, encryption);
   await refuseExisting(context, request, claim, origin);
   await authorizeOrigin(context, request, origin, metaUser);
+  if (conditions !== undefined) await awaitConditionSubject(context, request, conditions);
   // The store checks again under its lock; checking now avoids uploading a body that would be rejected.
   await precondition?.(await orUndefined(context.store.stat(bucket, key, {}), 'object-not-found', 'delete-marker'));
   const source = request.body.uploadSize() === undefined ? await withSizeIfSmall(request.body) : request.body;
@@ -58,7 +60,7 @@ export async function putObject(
     ...(storageClass === undefined ? {} : { storageClass }),
     ...(lock === undefined ? {} : { lock }),
     ...(precondition === undefined ? {} : { precondition }),
-    ...(origin === undefined ? {} : { origin }),
+    ...(origin === undefined ? {} : { origin, ignoresQuota: await ignoresQuota(context, request, claim) }),
     signal: request.signal,
     finalize,
   });

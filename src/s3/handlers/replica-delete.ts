@@ -42,7 +42,12 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
   };
   const metaSys = claim.isReplica ? markedAsReplica(new Map(), msToNs(context.clock.now())) : new Map();
   try {
-    await context.store.delete(bucket, key, { marker: { ...origin, metaSys }, precondition, isLocal: claim.isReplica });
+    await context.store.delete(bucket, key, {
+      marker: { ...origin, metaSys },
+      precondition,
+      isLocal: claim.isReplica,
+      replacesExpiryMarker: claim.isFromSite,
+    });
     // MinIO sends a marker several times, and a late copy can arrive after the marker was deleted on all sites.
     const mayBeStale = claim.isFromSite && claim.source === undefined && versionId !== NULL_VERSION_ID;
     if (mayBeStale && (await context.proxy?.isOnNoSite(settings, bucket, key, versionId)) === true)

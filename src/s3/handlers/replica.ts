@@ -12,6 +12,7 @@ import {
 import { encryptionKind, NewContent, type Encryption } from '../../content/index.js';
 import { msToNs } from '../../format/index.js';
 import type { ObjectInfo, Origin, UploadInfo } from '../../store/index.js';
+import { OWNER } from '../access/permission.js';
 import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request } from '../handler.js';
@@ -31,6 +32,16 @@ export function withReplicaState({ clock }: S3Context, claim: OriginClaim | unde
   for (const [property, ns] of Object.entries(claim.changeTimesNs))
     metaSys = withChangeTime(metaSys, property as ReplicatedProperty, ns);
   return { metaUser: withReplicaStatus(metadata.metaUser), metaSys };
+}
+
+/** A quota limits clients. It does not refuse a version that a peer site holds, or that the root user copies from one. */
+export async function ignoresQuota(
+  { store }: S3Context,
+  { bucket, permission }: Pick<S3Request, 'bucket' | 'permission'>,
+  claim: OriginClaim | undefined,
+): Promise<boolean> {
+  if (claim?.isReplication !== true) return false;
+  return claim.isFromSite || (permission === OWNER && siteArns(await store.bucketSettings(bucket)).length > 0);
 }
 
 /** The content of an SSE-C replica, which arrives encrypted; undefined for any other write. @throws S3Error InvalidRequest */

@@ -40,6 +40,10 @@ const CHANGE_TIMES: readonly (readonly [ReplicatedProperty, string])[] = [
 /** An MD5 with an optional part count, the sealed ETag of an SSE-C object, or one that a gateway once stored. */
 const VALID_ETAG = /^[\w-]{1,256}$/;
 
+const SITE_AUTHORIZATION = new RegExp(
+  `^AWS4-HMAC-SHA256 Credential=${SITE_ACCESS_KEY}/\\d{8}/[^/]*/s3/aws4_request,(?!.*Credential)`,
+);
+
 /** What a request claims about the origin of a version. Use it only after `originOf` or `requireSigned` accepted it. */
 export interface OriginClaim {
   readonly versionId: string | undefined;
@@ -115,7 +119,7 @@ export function originClaim(request: RawRequest): OriginClaim | undefined {
     changeTimesNs,
     sealed: sealedReplica(request),
     source: sourceBucket(request),
-    isFromSite: request.message.headers.authorization?.includes(` Credential=${SITE_ACCESS_KEY}/`) === true,
+    isFromSite: SITE_AUTHORIZATION.test(request.message.headers.authorization ?? ''),
     isSigned: request.message.headers.authorization !== undefined,
   };
 }

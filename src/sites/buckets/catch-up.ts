@@ -1,6 +1,6 @@
 /**
  * Finds out when a bucket has received the versions that a peer held when the two were linked. It lists the peer's
- * bucket, and continues at the first key that was missing.
+ * bucket, and continues at the first key that was missing. It waits only for versions that the peer will send.
  */
 import { errorMessage, isStorageError, mapInOrder } from '../../base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../bucket/index.js';
@@ -8,8 +8,10 @@ import type { Marker, VersionEntry } from '../../client/index.js';
 import { isHidden, nsToMs, NULL_VERSION_ID } from '../../format/index.js';
 import type { SiteContext } from '../context.js';
 import type { Peer } from '../peer.js';
-import { SKEW_MS, type SiteState } from '../state.js';
+import { SKEW_MS, type Site, type SiteState } from '../state.js';
+import { removalCommand } from '../waits.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
+import { firstPending } from './pending-versions.js';
 
 /** So that a large bucket does not delay the others. */
 const PAGES_PER_ROUND = 20;
@@ -27,7 +29,7 @@ interface Progress {
 }
 
 export class CatchUp {
-  /** By deployment ID, bucket name and origin. */
+  /** By deployment ID, bucket name, origin and epoch. */
   readonly #progress = new Map<string, Progress>();
   /** The buckets for which a failure was logged. */
   readonly #reported = new Set<string>();
@@ -35,27 +37,55 @@ export class CatchUp {
   constructor(private readonly context: SiteContext) {}
 
   /** Checks one bucket, or all. True if some bucket is still incomplete. */
-  async check({ peers, updatedMs }: SiteState, only?: string): Promise<boolean> {
-    const { store, clients, clock, signal, log } = this.context;
+  async check(state: SiteState, only?: string): Promise<boolean> {
+    const { store, clients, clock, signal, log, problems } = this.context;
+    const { peers, updatedMs, self } = state;
     const names = only === undefined ? (await store.listBuckets()).map(({ name }) => name) : [only];
     const incomplete = await Promise.all(
       peers.map(async (site) => {
-        let peer: Peer | undefined;
+        let peer: Peer | string | undefined;
         let isIncomplete = false;
         for (const name of names) {
           try {
             const settings = await findBucket(store, name);
-            if (settings === undefined || !bucketSiteState(name, settings).awaited.includes(site.deploymentID))
+            if (settings === undefined || !bucketSiteState(name, settings).awaited.includes(site.deploymentID)) {
+              problems.catchUps.delete(`${site.deploymentID}/${name}`);
               continue;
-            peer ??= await clients.connect(site).catch(() => undefined);
-            if (peer === undefined) return true;
+            }
+            peer ??= await clients.connect(site).catch(errorMessage);
+            if (typeof peer === 'string') {
+              this.#note(
+                site,
+                name,
+                `the site is offline (${peer}), and must return or be removed`,
+                removalCommand(state, site),
+              );
+              isIncomplete = true;
+              continue;
+            }
             const linkedMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
             const isJoining = !peer.isMts && settings.createdMs < updatedMs && clock.now() - linkedMs < JOIN_MS;
-            if (isJoining || !(await this.#advance(peer, name, settings))) isIncomplete = true;
+            const reason =
+              isJoining || !peer.isSettled
+                ? 'the sites are exchanging their state'
+                : await this.#advance(state, peer, name, settings);
+            const command =
+              peer.epoch === undefined
+                ? `mts admin replicate resync start ${site.name} ${self.name}`
+                : `mts replicate status ${site.name}/${name}`;
+            this.#note(site, name, reason, command);
+            isIncomplete ||= reason !== undefined;
           } catch (error) {
             signal.throwIfAborted();
             isIncomplete = true;
-            if (isStorageError(error, 'bucket-not-found') || this.#reported.has(name)) continue;
+            if (isStorageError(error, 'bucket-not-found')) continue;
+            this.#note(
+              site,
+              name,
+              `the bucket cannot be listed there (${errorMessage(error)})`,
+              `mts doctor ${site.name}`,
+            );
+            if (this.#reported.has(name)) continue;
             this.#reported.add(name);
             log.warn(`listing the bucket ${name} on site ${site.name} failed; retrying`, {
               reason: errorMessage(error),
@@ -66,28 +96,42 @@ export class CatchUp {
       }),
     );
     if (incomplete.includes(true)) return true;
-    if (only === undefined) for (const memory of [this.#progress, this.#reported]) memory.clear();
+    if (only === undefined) for (const memory of [this.#progress, this.#reported, problems.catchUps]) memory.clear();
     return false;
   }
 
-  /** True once nothing is awaited from this peer. */
-  async #advance(peer: Peer, bucket: string, settings: BucketSettings): Promise<boolean> {
+  #note({ deploymentID }: Site, bucket: string, reason: string | undefined, command: string): void {
+    const { problems, clock } = this.context;
+    const id = `${deploymentID}/${bucket}`;
+    if (reason === undefined) problems.catchUps.delete(id);
+    else if (problems.catchUps.get(id)?.reason !== reason)
+      problems.catchUps.set(id, { sinceMs: clock.monotonicMs(), reason, command });
+  }
+
+  /** What is still awaited from this peer; undefined once nothing is. */
+  async #advance(state: SiteState, peer: Peer, bucket: string, settings: BucketSettings): Promise<string | undefined> {
     const { deploymentID } = peer.site;
     const own = bucketSiteState(bucket, settings);
-    const id = `${deploymentID}/${bucket}/${own.originMs}`;
+    const id = `${deploymentID}/${bucket}/${own.originMs}/${(await this.context.epochs.of(peer.site)).number}`;
     const progress = this.#progress.get(id) ?? { afterKey: '', untilMs: this.context.clock.now() + SKEW_MS };
     this.#progress.set(id, progress);
     const remote = await bucketOn(peer, bucket);
     const hasBucket = isLive(remote) && !replaces(own, remoteIdentity(remote));
-    if (hasBucket && !(await this.#hasAll(peer, bucket, settings, progress))) return false;
+    const reason = hasBucket ? await this.#firstAwaited(state, peer, { bucket, settings }, progress) : undefined;
+    if (reason !== undefined) return reason;
     await changeSiteState(this.context, bucket, ({ awaited, originMs }) =>
       originMs === own.originMs ? { awaited: awaited.filter((one) => one !== deploymentID) } : {},
     );
     this.#progress.delete(id);
-    return true;
+    return undefined;
   }
 
-  async #hasAll({ client }: Peer, bucket: string, settings: BucketSettings, progress: Progress): Promise<boolean> {
+  async #firstAwaited(
+    state: SiteState,
+    peer: Peer,
+    { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+    progress: Progress,
+  ): Promise<string | undefined> {
     const { signal } = this.context;
     // A delete marker that is missing hides nothing that a deletion here could miss.
     const isAwaited = ({ key, isDeleteMarker, modifiedAt }: VersionEntry): boolean =>
@@ -97,19 +141,21 @@ export class CatchUp {
     let lastKey = startAfter;
     for (let pages = 0; pages < PAGES_PER_ROUND || progress.afterKey === startAfter; pages++) {
       const from = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS, ...(startAfter && { startAfter }) } : { marker };
-      const { entries, next } = await client.s3.listVersions(bucket, { ...from, signal });
-      const arrivals = mapInOrder(entries, CONCURRENT_READS, async (one) => ({
-        key: one.key,
-        hasArrived: !isAwaited(one) || (await this.#has(bucket, one)),
-      }));
-      for await (const { key, hasArrived } of arrivals) {
-        if (key !== lastKey) [progress.afterKey, lastKey] = [lastKey, key];
-        if (!hasArrived) return false;
+      const { entries, next } = await peer.client.s3.listVersions(bucket, { ...from, signal });
+      const missing: VersionEntry[] = [];
+      const lookups = mapInOrder(entries.filter(isAwaited), CONCURRENT_READS, async (one) =>
+        (await this.#has(bucket, one)) ? [] : [one],
+      );
+      for await (const some of lookups) missing.push(...some);
+      const pending = await firstPending(state, peer, bucket, missing);
+      for (const one of entries) {
+        if (one.key !== lastKey) [progress.afterKey, lastKey] = [lastKey, one.key];
+        if (one === pending) return `waiting for ${JSON.stringify(one.key)} (version ${one.versionId})`;
       }
-      if (next === undefined) return true;
+      if (next === undefined) return undefined;
       marker = next;
     }
-    return false;
+    return `compared up to ${JSON.stringify(progress.afterKey)}`;
   }
 
   /** Also true for a version that was deleted or replaced here. */

@@ -4,6 +4,7 @@ import { bucketSiteState, siteRuleId } from '../../bucket/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
+import { settingName, skippingRefusal } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { compareSetting, remoteDocument, remoteTimeMs } from './compare.js';
 import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
@@ -52,8 +53,9 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
   const { name, remote, startedMs } = compared;
   const settings = await findBucket(store, name);
   if (settings === undefined) {
+    if (!isLive(remote)) return;
     // Each site sends the buckets that it has, but MinIO only those that it created last.
-    if (!isLive(remote) || peer.isMts) return;
+    if (peer.isMts) return repeatRemoval(context, peer, name, remote);
     const objectLock = remote.members['objectLockConfig'] !== undefined;
     return receiveBucket(context, state, name, { liveMs: timeMs(remote.bucketTimestamp), objectLock });
   }
@@ -89,6 +91,19 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
     if (compare(latest) === 'newer') await outbox.queue([peer.site], change);
     if (latest === undefined || compare(latest) !== 'older') continue;
     const sentMs = Math.max(remoteTimeMs(peer, setting, latest), source.originMs);
-    await applySetting(context, state, name, { setting, bytes: remoteDocument(setting, latest), sentMs, source });
+    const received = { setting, bytes: remoteDocument(setting, latest), sentMs, source };
+    await skippingRefusal(context, settingName(setting.type, name), () => applySetting(context, state, name, received));
   }
+}
+
+/** This site refuses a bucket that it has deleted. The peer deletes it too if it is empty, and otherwise restores it. */
+async function repeatRemoval({ outbox }: SiteContext, peer: Peer, name: string, remote: BucketInfo): Promise<void> {
+  const subject = { kind: 'bucket-removal', name } as const;
+  const { atMs = 0 } = (await outbox.tombstone(subject)) ?? {};
+  if (
+    peer.takesTombstones &&
+    timeMs(remote.bucketTimestamp) <= atMs &&
+    (await outbox.pending(peer.site, subject)) === undefined
+  )
+    await outbox.queue([peer.site], { ...subject, atMs });
 }

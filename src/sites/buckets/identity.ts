@@ -31,6 +31,7 @@ export function changeSiteState(
   return outbox.exclusively(`state/${bucket}`, async () => {
     const before = bucketSiteState(bucket, await store.bucketSettings(bucket));
     const after = { ...before, ...change(before) };
+    if (after.awaited.length === 0) after.restoredMs = undefined;
     if (JSON.stringify(after) !== JSON.stringify(before)) await store.updateBucket(bucket, siteStateDocuments(after));
   });
 }

@@ -12,6 +12,7 @@ import { readMessage, siteInfoSchema, type BucketInfo } from '../messages.js';
 import type { PeerClient } from '../peer.js';
 import { OWN_PREFIX, type Site, type SiteState } from '../state.js';
 import { remoteDocument } from './compare.js';
+import { splitMarkerRules } from './marker-rules.js';
 import { settingDigest, weakens } from './precedence.js';
 import { SETTINGS, sharedDocument, type Setting } from './settings.js';
 
@@ -51,7 +52,17 @@ export async function recordBeforeJoin(context: SiteContext, sites: readonly Sit
       if (!(await isMinio(client))) return;
       const buckets = await client.s3.listBuckets(client.signal);
       await forEachParallel(buckets, CONCURRENT_READS, ({ name }) => record(context, client, name));
+      if (sites.some((one) => one['replicate-ilm-expiry'])) await protectMarkerRules(context, client);
     });
+}
+
+/** Before a site starts to replicate expiration rules. */
+export async function protectMarkerRules({ log }: SiteContext, client: PeerClient): Promise<void> {
+  if (!(await isMinio(client))) return;
+  await forEachParallel(await client.s3.listBuckets(client.signal), CONCURRENT_READS, async ({ name: bucket }) => {
+    if (await splitMarkerRules(client, bucket))
+      log.info(`DelMarkerExpiration has a lifecycle rule of its own on site ${client.s3.alias.name} now`, { bucket });
+  });
 }
 
 async function isMinio(client: PeerClient): Promise<boolean> {

@@ -1,19 +1,22 @@
 /** Applies the bucket changes that a peer sends. */
+import { isDeepStrictEqual } from 'node:util';
 import { isRecord, isStorageError } from '../../base/index.js';
 import {
   bucketLifecycle,
   bucketQuota,
   bucketSiteState,
-  siteStateDocuments,
-  replaces,
-  type BucketIdentity,
+  OBJECT_LOCK_DOCUMENT,
   parseLifecycle,
   parseVersioning,
+  publicAccessBlock,
+  replaces,
+  siteStateDocuments,
   storedLifecycle,
-  OBJECT_LOCK_DOCUMENT,
+  type BucketIdentity,
   type BucketSettings,
   type LifecycleRule,
 } from '../../bucket/index.js';
+import { heldPolicy } from '../../iam/index.js';
 import { APPLY_DOCUMENT, type SettingsContext } from '../../s3/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
@@ -83,7 +86,9 @@ export async function receiveBucket(
 }
 
 export async function receiveSetting(context: SiteContext, state: SiteState, item: BucketItem): Promise<void> {
-  const setting = sharedSettings(state, true).find((shared) => wireType(shared) === item.type);
+  const setting = sharedSettings(state, item.mts !== undefined || item.type !== 'lc-config').find(
+    (shared) => wireType(shared) === item.type,
+  );
   if (setting === undefined) throw new SiteError('Replication of lifecycle expiration rules is disabled on this site');
   const { member, type } = setting;
   // MinIO's initial sync and its healing put the object lock configuration into the member for tags.
@@ -128,6 +133,8 @@ export function applySetting(
     const own = ownSetting(setting, name, settings);
     const sent = { bytes, atMs: sentMs > (source ?? identity).originMs ? sentMs : 0 };
     const isSame = canonicalSetting(setting, own.bytes) === canonicalSetting(setting, bytes);
+    // Its time says nothing about the actions that MinIO does not see.
+    if (isSame && setting.isMinioView === true) return;
     const isStored =
       isSame && (setting.type === 'lc-config' || Buffer.from(own.bytes ?? []).equals(bytes ?? Buffer.alloc(0)));
     if (
@@ -171,19 +178,23 @@ async function storeSetting(
   { store, kms, region }: SiteContext,
   bucket: string,
   settings: BucketSettings,
-  { setting: { type, document }, bytes, write }: SettingWrite,
+  { setting: { type, document, isMinioView }, bytes, write }: SettingWrite,
 ): Promise<void> {
-  if (document === 'LifecycleConfigXML') bytes = mergedLifecycle(settings, bytes);
+  if (document === 'LifecycleConfigXML') bytes = mergedLifecycle(settings, bytes, isMinioView === true);
   if (bytes === undefined) {
     if (isRemovable(type)) await write(undefined);
     return;
   }
   if (document === 'QuotaConfigJSON') return write(checkedQuota(bytes));
+  // These two are in effect on the peer, so they are stored as if they had been found on its drives.
+  if (type === 'lc-config') return write(bytes);
+  if (type === 'policy-config' && !publicAccessBlock(settings).has('BlockPublicPolicy'))
+    return write(Buffer.from(JSON.stringify(heldPolicy(JSON.parse(Buffer.from(bytes).toString()), bucket))));
   if (type === 'version-config' && parseVersioning(bytes).status !== 'Enabled')
     throw new SiteError(`Versioning of the bucket ${bucket} cannot be suspended while site replication is enabled`);
   const sent = bytes;
   // MinIO compares these documents byte by byte, so the validated original is stored instead of its normal form.
-  const keepsOriginal = type !== 'policy-config' && type !== 'lc-config';
+  const keepsOriginal = type !== 'policy-config';
   const target: SettingsContext['store'] = {
     bucketSettings: (name) => store.bucketSettings(name),
     updateBucket: (_, documents) => write(keepsOriginal ? sent : documents.get(document)),
@@ -205,14 +216,27 @@ function checkedQuota(bytes: Uint8Array): Uint8Array | undefined {
 }
 
 /** The peer's expiration rules with this site's own transitions and rules for incomplete uploads. */
-function mergedLifecycle(settings: BucketSettings, bytes: Uint8Array | undefined): Uint8Array | undefined {
+function mergedLifecycle(
+  settings: BucketSettings,
+  bytes: Uint8Array | undefined,
+  isMinioView: boolean,
+): Uint8Array | undefined {
   const sent = bytes === undefined ? [] : expiryRules(parseLifecycle(bytes, 'stored').rules);
   const rules = new Map<string, LifecycleRule>(sent.map((rule) => [rule.id, rule]));
   for (const own of bucketLifecycle(settings)?.rules ?? []) {
-    const { transitions, noncurrentTransitions } = own;
+    const { transitions, noncurrentTransitions, deleteMarkerDays, abortUploadDays } = own;
     const shared = rules.get(own.id);
-    if (shared !== undefined) rules.set(own.id, { ...shared, transitions, noncurrentTransitions });
-    else if (transitions.length + noncurrentTransitions.length > 0 || expiryRules([own]).length === 0)
+    if (shared !== undefined) {
+      // A deletion must not spread to the objects of another filter.
+      const keepsActions = isMinioView && isDeepStrictEqual(own.filter, shared.filter);
+      rules.set(own.id, {
+        ...shared,
+        transitions,
+        noncurrentTransitions,
+        ...(keepsActions && { deleteMarkerDays, abortUploadDays }),
+      });
+    } else if (expiryRules([own], isMinioView).length === 0) rules.set(own.id, own);
+    else if (transitions.length + noncurrentTransitions.length > 0)
       rules.set(own.id, { ...own, expiration: undefined, noncurrent: undefined, deleteMarkerDays: undefined });
   }
   return rules.size === 0 ? undefined : Buffer.from(storedLifecycle({ rules: [...rules.values()] }));

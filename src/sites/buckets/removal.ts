@@ -9,9 +9,11 @@ import {
   isReplica,
   pendingSinceMs,
   replaces,
+  sentTimeNs,
   siteStateDocuments,
+  statusOf,
 } from '../../bucket/index.js';
-import { decodeVersion, isHidden, type Version } from '../../format/index.js';
+import { decodeVersion, isHidden, nsToMs, type Version } from '../../format/index.js';
 import { keyPages } from '../../replication/index.js';
 import type { VersionInfo } from '../../store/index.js';
 import type { SiteContext } from '../context.js';
@@ -21,7 +23,7 @@ import type { BucketRemoval } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type Site, type SiteState } from '../state.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
-import { siteArn, withoutReplication } from './rules.js';
+import { defaultArn, siteArn, withoutReplication } from './rules.js';
 import { SETTINGS, type Setting } from './settings.js';
 
 const CONCURRENT_DELETES = 32;
@@ -52,7 +54,7 @@ export function receiveRemoval(
       if (!isStorageError(error, 'bucket-not-empty')) throw error;
       reason = error.message;
     }
-    await outbox.noteTombstone(subject);
+    await outbox.noteTombstone({ ...subject, removals: [removal] });
     // A third site that is offline now would otherwise send the bucket back.
     const others = state.peers.length > 1 ? state.peers.filter(({ deploymentID }) => deploymentID !== by) : [];
     if (isCovered) await outbox.add(others, { ...subject, removals: [removal] });
@@ -134,13 +136,18 @@ async function deleteReplicated(
 ): Promise<void> {
   const settings = await store.bucketSettings(bucket);
   const deleter = peers.find(({ deploymentID }) => deploymentID === by);
-  const arns = (deleter === undefined ? peers : [deleter]).map((peer) => siteArn(settings, peer));
+  const holders = deleter === undefined ? peers : [deleter];
+  const { restoredMs = 0 } = bucketSiteState(bucket, settings);
   // The site that wrote a replica decides for it.
   const wasSent = (key: string, version: Version): boolean =>
     !hasExcludedPrefix(settings, key) &&
-    arns.every((arn) =>
-      arn === undefined ? isReplica(version) : pendingSinceMs(settings, key, version, arn) === undefined,
-    );
+    holders.every((peer) => {
+      // The status in a backup is outdated.
+      if (nsToMs(sentTimeNs(version) ?? version.modTimeNs) < restoredMs) return true;
+      const arn = siteArn(settings, peer);
+      if (arn !== undefined) return pendingSinceMs(settings, key, version, arn) === undefined;
+      return isReplica(version) || statusOf(version, defaultArn(bucket, peer)) === 'COMPLETED';
+    });
   const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
     // Markers stay with the objects that they may hide.
     const keepsObjects = versions.some((version) => version.kind === 'object' && !wasSent(key, version));

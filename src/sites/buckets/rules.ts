@@ -15,6 +15,9 @@ import { changeSiteState } from './identity.js';
 
 const PRIORITY_STEP = 10;
 
+export const defaultArn = (bucket: string, peer: Site): string =>
+  `arn:minio:replication::${peer.deploymentID}:${bucket}`;
+
 export const siteArn = (settings: BucketSettings, peer: Site): string | undefined =>
   replicationRules(settings).find(({ id }) => id === siteRuleId(peer.deploymentID))?.arn;
 
@@ -78,7 +81,7 @@ function linked(
     const id = siteRuleId(peer.deploymentID);
     const rule = rules.find((one) => one.id === id);
     // Releases of MinIO before 2023 chose random ARNs.
-    const arn = rule?.arn ?? `arn:minio:replication::${peer.deploymentID}:${bucket}`;
+    const arn = rule?.arn ?? defaultArn(bucket, peer);
     const priority = rule?.priority ?? Math.max(0, ...rules.map((one) => one.priority)) + PRIORITY_STEP;
     const target = targets.find((one) => one.arn === arn);
     put(rules, rule, { ...rule, ...siteRule(id, arn, priority) });

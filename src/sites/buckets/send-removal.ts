@@ -11,6 +11,7 @@ import { remoteDocument } from './compare.js';
 import { bucketOn, isLive, remoteIdentity } from './identity.js';
 import { receiveBucket } from './receive.js';
 import { NOT_INHERITED } from './removal.js';
+import { defaultArn } from './rules.js';
 import { makeOnPeer, putSetting } from './send.js';
 import { SETTINGS, sharedSettings } from './settings.js';
 
@@ -124,8 +125,8 @@ async function restoreFromMinio(context: SiteContext, state: SiteState, peer: Pe
   const [versioning] = SETTINGS;
   if (!isReplaced) await putSetting(peer, name, versioning, remoteDocument(versioning, remote));
   await outbox.queue(state.peers, { kind: 'bucket', name, atMs: clock.now(), detail: 'resync' });
-  for (const { deploymentID } of state.sites.filter((site) => site !== peer.site)) {
-    const query = { 'replication-reset': '', arn: `arn:minio:replication::${deploymentID}:${name}` };
+  for (const site of state.sites.filter(({ deploymentID }) => deploymentID !== peer.site.deploymentID)) {
+    const query = { 'replication-reset': '', arn: defaultArn(name, site) };
     try {
       (await peer.client.s3.request({ method: 'PUT', bucket: name, query, signal: context.signal })).body.resume();
     } catch (error) {

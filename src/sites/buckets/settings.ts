@@ -28,7 +28,7 @@ import { replicatesExpiry, wireTime, type SiteState } from '../state.js';
 
 const row = <const Row extends { readonly type: string; readonly canonical: (bytes: Uint8Array) => string }>(
   fields: Row,
-): Row & { readonly isMtsOnly?: true } => fields;
+): Row & { readonly isMtsOnly?: true; readonly isMinioView?: true } => fields;
 
 /**
  * In the order in which they are sent. `member` is the name in a change; `listed` and `time` are those in `metainfo`.
@@ -98,10 +98,7 @@ export const SETTINGS = [
     member: 'expLCConfig',
     listed: 'expLCConfig',
     time: 'expLCTimestamp',
-    canonical: (bytes) => {
-      const rules = expiryRules(parseLifecycle(bytes, 'stored').rules).sort((a, b) => (a.id < b.id ? -1 : 1));
-      return rules.length === 0 ? '' : storedLifecycle({ rules: rules.map((rule) => ({ ...rule, isOldForm: false })) });
-    },
+    canonical: (bytes) => canonicalRules(bytes, false),
   }),
   row({
     type: 'cors-config',
@@ -122,23 +119,40 @@ export const wireType = ({ type }: Setting): string => (type === 'policy-config'
 export const sharedSettings = (state: SiteState, isMts: boolean): readonly Setting[] =>
   SETTINGS.filter(
     ({ type, isMtsOnly }) => (isMts || isMtsOnly !== true) && (type !== 'lc-config' || replicatesExpiry(state)),
+  ).map((setting) =>
+    isMts || setting.type !== 'lc-config'
+      ? setting
+      : { ...setting, isMinioView: true, canonical: (bytes: Uint8Array) => canonicalRules(bytes, true) },
   );
+
+function canonicalRules(bytes: Uint8Array, isMinioView: boolean): string {
+  const rules = expiryRules(parseLifecycle(bytes, 'stored').rules, isMinioView).sort((a, b) => (a.id < b.id ? -1 : 1));
+  return rules.length === 0 ? '' : storedLifecycle({ rules: rules.map((rule) => ({ ...rule, isOldForm: false })) });
+}
 
 const jsonOf = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString());
 
-/** Transitions name tiers, which each site has for itself. */
-export function expiryRules(rules: readonly LifecycleRule[]): LifecycleRule[] {
-  return rules
-    .filter((rule) => (rule.expiration ?? rule.noncurrent ?? rule.deleteMarkerDays) !== undefined)
-    .map((rule) => ({ ...rule, transitions: [], noncurrentTransitions: [] }));
+/**
+ * The parts of lifecycle rules that sites share. Transitions name tiers, which each site has for itself.
+ * @param isMinioView MinIO neither shows nor keeps a peer's actions for delete markers and incomplete uploads
+ */
+export function expiryRules(rules: readonly LifecycleRule[], isMinioView = false): LifecycleRule[] {
+  const isShared = ({ expiration, noncurrent, deleteMarkerDays }: LifecycleRule): boolean =>
+    (noncurrent ?? (isMinioView ? (expiration?.days ?? expiration?.dateMs) : (expiration ?? deleteMarkerDays))) !==
+    undefined;
+  const omitted = isMinioView && { deleteMarkerDays: undefined, abortUploadDays: undefined };
+  return rules.filter(isShared).map((rule) => ({ ...rule, transitions: [], noncurrentTransitions: [], ...omitted }));
 }
 
 /** The document as other sites get it; undefined where it is not set. */
-export function sharedDocument({ type, document }: Setting, settings: BucketSettings): Uint8Array | undefined {
+export function sharedDocument(
+  { type, document, isMinioView }: Setting,
+  settings: BucketSettings,
+): Uint8Array | undefined {
   const stored = settings.documents.get(document);
   const updatedMs = settings.updatedMs.get(document) ?? 0;
   if (type === 'lc-config' && (stored !== undefined || updatedMs > settings.createdMs)) {
-    const rules = expiryRules(bucketLifecycle(settings)?.rules ?? []);
+    const rules = expiryRules(bucketLifecycle(settings)?.rules ?? [], isMinioView);
     return Buffer.from(storedLifecycle({ rules, expiryUpdatedAt: wireTime(updatedMs) }));
   }
   if (type === 'quota-config' && stored !== undefined) return Buffer.from(JSON.stringify(bucketQuota(stored)));

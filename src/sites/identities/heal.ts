@@ -1,17 +1,20 @@
 /**
  * Compares the identities of this site with those of a peer, and repairs what no outbox entry covers: changes that a MinIO
- * peer could not deliver, and differences that MinIO left on these drives.
+ * peer could not deliver, and the differences after a join or a restore.
  */
+import { createHmac } from 'node:crypto';
 import { errorMessage } from '../../base/index.js';
 import { setUserStatus, SITE_ACCESS_KEY, updateAccessKey, type Directory, type IdentityKind } from '../../iam/index.js';
-import { namesIn, tokenClaims } from '../../iam/index.js';
+import { namesIn, parseDocument, pathOf, sessionPolicyOf, tokenClaims, type Account } from '../../iam/index.js';
 import { canonicalJson } from '../canonical.js';
 import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
+import { FORWARDED } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { hasAccessKey } from './confirm.js';
 import { keyOf } from './known.js';
+import { documentTimeMs, isCredential, prevails } from './precedence.js';
 import { applyIdentity, groupChange, isOrphan, mappingChange, policyChange, removal } from './receive.js';
 import type { IdentityChange, IdentitySubject } from './receive.js';
 
@@ -22,7 +25,7 @@ interface OwnIdentity extends IdentitySubject {
 }
 
 interface PeerIdentity {
-  /** Undefined for users and access keys, whose times `metainfo` omits. */
+  /** Undefined for users and access keys, whose times MinIO omits. */
   readonly atMs: number | undefined;
   readonly content: string;
   /** Makes this site's identity equal to the peer's; undefined where that would grant access without proof. */
@@ -31,8 +34,27 @@ interface PeerIdentity {
 
 const groupContent = (isEnabled: boolean, members: readonly string[]): string => canonicalJson({ isEnabled, members });
 
-/** All identities that sites share, in the order in which they depend on each other. */
-export function* ownIdentities(directory: Directory, root: string, nowMs: number): Generator<OwnIdentity, void> {
+/** Keyed, because the permission to compare sites must not allow guessing secret keys. */
+function accountContent(
+  { accessKey, secretKey, isEnabled, parent, expiresMs, sessionToken }: Account,
+  siteSecret?: string,
+): string {
+  if (siteSecret === undefined) return String(isEnabled);
+  const policy = canonicalJson(sessionPolicyOf(sessionToken));
+  const text = JSON.stringify([accessKey, secretKey, parent, Math.floor((expiresMs ?? 0) / 1000), policy]);
+  return `${Number(isEnabled)}${createHmac('sha256', siteSecret).update(text).digest('base64url').slice(0, 22)}`;
+}
+
+/**
+ * All identities that sites share, in the order in which they depend on each other.
+ * @param siteSecret with it, the content of users and access keys covers more than their status
+ */
+export function* ownIdentities(
+  directory: Directory,
+  root: string,
+  nowMs: number,
+  siteSecret?: string,
+): Generator<OwnIdentity, void> {
   const one = (kind: IdentityKind, name: string, updatedAt: string, content: string): OwnIdentity => ({
     kind,
     name,
@@ -41,7 +63,7 @@ export function* ownIdentities(directory: Directory, root: string, nowMs: number
   });
   for (const [name, { document, updatedAt = '' }] of directory.storedPolicies)
     yield one('policy', name, updatedAt, canonicalJson(document));
-  for (const [name, user] of directory.users) yield one('user', name, user.updatedAt, String(user.isEnabled));
+  for (const [name, user] of directory.users) yield one('user', name, user.updatedAt, accountContent(user, siteSecret));
   for (const [name, group] of directory.groups)
     yield one('group', name, group.updatedAt, groupContent(group.isEnabled, group.members));
   const mappings = [
@@ -53,10 +75,11 @@ export function* ownIdentities(directory: Directory, root: string, nowMs: number
     for (const [name, { policies, updatedAt }] of all)
       if (policies.length > 0 && (kind !== 'attachedToUser' || directory.users.has(name)))
         yield one(kind, name, updatedAt, canonicalJson(policies));
-  for (const [name, { parent, updatedAt, isEnabled, sessionToken, expiresMs = Infinity }] of directory.accessKeys) {
+  for (const [name, account] of directory.accessKeys) {
+    const { parent, updatedAt, sessionToken, expiresMs = Infinity } = account;
     if (name === SITE_ACCESS_KEY || parent === root || expiresMs <= nowMs) continue;
     if (directory.users.has(parent) || !isOrphan(directory, parent, tokenClaims(sessionToken)))
-      yield one('accessKey', name, updatedAt, String(isEnabled));
+      yield one('accessKey', name, updatedAt, accountContent(account, siteSecret));
   }
 }
 
@@ -79,7 +102,9 @@ function peerIdentity(info: SiteInfo, { kind, name }: IdentitySubject): PeerIden
       kind === 'user' ? setUserStatus(draft, name, false) : updateAccessKey(draft, name, { isEnabled: false });
     const adoption = (): IdentityChange | undefined =>
       found?.status === false ? { kind, name, apply: disable } : undefined;
-    return found && { atMs: undefined, content: String(found.status !== false), adoption };
+    return (
+      found && { atMs: undefined, content: String(found.status !== false), ...info.mtsAccounts.get(name), adoption }
+    );
   }
   const isGroup = kind === 'attachedToGroup';
   const found = info[isGroup ? 'GroupPolicies' : 'UserPolicies'].get(name);
@@ -101,7 +126,8 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
   const others = isMts ? [] : state.peers.filter(({ deploymentID }) => deploymentID !== site.deploymentID);
   const received = await Promise.all(others.map((other) => known.of(other)));
   const startedMs = clock.now();
-  const own = [...ownIdentities(await changes.directory(), changes.root, startedMs)];
+  const siteSecret = peer.epoch && (await context.recorder.secretKey());
+  const own = [...ownIdentities(await changes.directory(), changes.root, startedMs, siteSecret)];
   const pending = await outbox.pendingTest(site, 'identities');
   const info = await client.info(site, IDENTITY_QUERY);
   if (!hasLoadedIdentities(info)) return false;
@@ -116,9 +142,16 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
     if (remote === undefined && !wasKnown && received.some((keys) => keys.has(keyOf(identity)))) continue;
     try {
       // A change on a clock that was behind is dated by its tombstone.
-      const ownMs = Math.max(atMs, (await outbox.tombstone(identity))?.atMs ?? 0);
+      const tombstone = await outbox.tombstone(identity);
+      const ownMs = Math.max(atMs, tombstone?.atMs ?? 0);
       const peerMs = remote?.atMs === undefined ? undefined : peer.clock.earliest(remote.atMs);
-      if (remote === undefined && wasKnown && !isMts) {
+      if (peer.epoch !== undefined) {
+        // The peer decides. A removal can prevail there over a later change.
+        const removedMs = isCredential(kind) ? tombstone?.removedMs : undefined;
+        const isLater = remote === undefined || prevails({ atMs: ownMs, content }, { ...remote, atMs: peerMs ?? 0 });
+        if (isLater || (removedMs !== undefined && ownMs !== peerMs))
+          await outbox.queue([site], { kind, name, atMs: ownMs, removedMs, detail: FORWARDED });
+      } else if (remote === undefined && wasKnown && !isMts) {
         if (kind === 'accessKey' && (await hasAccessKey(peer, name))) continue;
         log.info(`${name} was removed on site ${site.name}; it is removed here too`, { kind });
         await applyIdentity(context, state, removal(identity), ownMs + 1);
@@ -134,7 +167,26 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
       log.warn(`comparing ${name} with site ${site.name} failed; retrying`, { kind, reason: errorMessage(error) });
     }
   }
+  const held = new Set(own.map(keyOf));
+  for (const subject of peer.epoch === undefined ? [] : listedIdentities(info)) {
+    if (held.has(keyOf(subject)) || pending(subject)) continue;
+    const { removedMs } = (await outbox.tombstone(subject)) ?? {};
+    // An attachment can remain as a document without policies.
+    const bytes = await context.identityDocuments.read(pathOf[subject.kind](subject.name));
+    const atMs = Math.max(removedMs ?? 0, documentTimeMs(bytes && parseDocument(bytes)));
+    if (atMs > 0) await outbox.queue([site], { ...subject, atMs, removedMs, detail: FORWARDED });
+  }
   return true;
+}
+
+/** The identities of an mts peer. */
+function* listedIdentities(info: SiteInfo): Generator<IdentitySubject, void> {
+  for (const [name, { updatedAt }] of info.Policies) if (timeMs(updatedAt) > 0) yield { kind: 'policy', name };
+  for (const [name, { kind }] of info.mtsAccounts) yield { kind, name };
+  for (const [name, { status }] of info.GroupDescMap) if (status !== undefined) yield { kind: 'group', name };
+  for (const [name, { policy }] of info.GroupPolicies) if (policy !== '') yield { kind: 'attachedToGroup', name };
+  for (const [name, { policy, userType }] of info.UserPolicies)
+    if (policy !== '') yield { kind: userType === 1 ? 'attachedToOutsider' : 'attachedToUser', name };
 }
 
 const BUILT_IN_POLICIES = ['consoleAdmin', 'diagnostics', 'readonly', 'readwrite', 'writeonly'];
@@ -144,4 +196,4 @@ const hasLoadedIdentities = ({ Policies }: SiteInfo): boolean =>
   BUILT_IN_POLICIES.filter((name) => Policies.has(name)).length > BUILT_IN_POLICIES.length / 2;
 
 /** Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds. */
-const IDENTITY_QUERY = { users: 'true', groups: 'true', policies: 'true', buckets: 'true' };
+const IDENTITY_QUERY = { users: 'true', groups: 'true', policies: 'true', buckets: 'true', 'mts-accounts': 'true' };

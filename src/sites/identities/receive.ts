@@ -2,6 +2,7 @@
 import {
   checkName,
   groupOf,
+  heldPolicy,
   importAccessKey,
   isExternal,
   isExternalGroup,
@@ -9,7 +10,6 @@ import {
   namesIn,
   openToken,
   pathOf,
-  putPolicy,
   putUser,
   removeUser,
   replaceGroup,
@@ -17,7 +17,7 @@ import {
   SITE_ACCESS_KEY,
   temporaryDocument,
   tokenClaims,
-  validatePolicy,
+  writePolicy,
   type Claims,
   type Directory,
   type Draft,
@@ -27,8 +27,9 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
-import { documentTimeMs } from '../recorder.js';
+import { skippingRefusal } from '../refusals.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
+import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
 
 export interface IdentitySubject {
@@ -51,7 +52,7 @@ export async function receiveIdentity(
   item: IdentityItem,
   isSiteKey: boolean,
 ): Promise<void> {
-  const { from, removedMs } = item.mts;
+  const { from, removedMs, createdMs } = item.mts;
   const shownMs = timeMs(item.updatedAt);
   // A later time would override every change until then.
   if (shownMs > context.clock.now() + SKEW_MS)
@@ -59,31 +60,39 @@ export async function receiveIdentity(
   const sentMs = from === '' ? await context.clients.minioTime(state.peers, shownMs) : shownMs;
   // A user's temporary credentials are removed too, and other processes do not announce those that they issue.
   if (item.iamUser?.isDeleteReq === true) await context.changes.latest();
-  try {
-    await applyIdentity(
-      context,
-      state,
-      await changeIn(context, item),
-      sentMs,
-      from === '' ? undefined : { from, removedMs },
-    );
-  } catch (error) {
-    // MinIO never repeats a change, and ends its first synchronization at the first refusal.
-    if (!(error instanceof ForeignIdentity) || from !== '' || !isSiteKey) throw error;
-    context.log.warn(
-      'an identity change from MinIO was skipped; `mts replicate verify` shows if healing made up for it',
-      {
-        type: item.type,
-        reason: error.message,
-      },
-    );
-  }
+  const sender = from === '' ? undefined : { from, removedMs, createdMs };
+  const apply = async (): Promise<void> => applyIdentity(context, state, await changeIn(context, item), sentMs, sender);
+  if (sender !== undefined || !isSiteKey) return apply();
+  await skippingRefusal(context, itemName(item), () =>
+    apply().catch((error: unknown) => {
+      if (!(error instanceof ForeignIdentity)) throw error;
+      context.log.warn(
+        'an identity change from MinIO was skipped; `mts replicate verify` shows if healing made up for it',
+        {
+          type: item.type,
+          reason: error.message,
+        },
+      );
+    }),
+  );
 }
 
-interface Sender {
+function itemName({
+  type,
+  name,
+  iamUser,
+  groupInfo,
+  policyMapping,
+  serviceAccountChange: key,
+  stsCredential,
+}: IdentityItem): string {
+  const account = iamUser ?? key?.crSvcAccCreate ?? key?.crSvcAccUpdate ?? key?.crSvcAccDelete ?? stsCredential;
+  const subject = account?.accessKey ?? groupInfo?.updateReq.group ?? policyMapping?.userOrGroup ?? name;
+  return `the ${type} ${JSON.stringify(subject.slice(0, 255))}`;
+}
+
+interface Sender extends Lineage {
   readonly from: string;
-  /** The last removal of the identity that the sender knows. */
-  readonly removedMs: number;
 }
 
 /**
@@ -104,23 +113,31 @@ export async function applyIdentity(
   const source = peers.find(({ deploymentID }) => deploymentID === sender?.from);
   await changes.make(async (draft) => {
     const before = await draft.read(path);
-    const isTracked = sender !== undefined && source !== undefined && (kind === 'user' || kind === 'accessKey');
+    const isTracked = sender !== undefined && source !== undefined && isCredential(kind);
     const removedMs = isTracked ? ((await outbox.tombstone(subject))?.removedMs ?? 0) : 0;
-    const isUnseenRemoval = isTracked && isRemoval && sender.removedMs > removedMs && sender.removedMs >= sentMs;
-    if (isTracked && !isRemoval && sender.removedMs < removedMs && (await outbox.pending(source, subject))?.removedMs)
-      throw new SiteError(`${JSON.stringify(name)} was removed on this site, and that removal is still on its way`);
+    const own = { removedMs, createdMs: before && creationTimeMs(before) };
+    const isUnseenRemoval = isTracked && isRemoval && revokes(sender, own) && sender.removedMs >= sentMs;
+    if (isTracked && !isRemoval && revokes(own, sender)) {
+      if ((await outbox.pending(source, subject))?.removedMs)
+        throw new SiteError(`${JSON.stringify(name)} was removed on this site, and that removal is still on its way`);
+      // Earlier releases send no creation time.
+      if (sender.createdMs !== undefined) return;
+    }
     if (!isUnseenRemoval && sentMs > 0 && documentTimeMs(before) > sentMs) return;
     if (!isUnseenRemoval && (await outbox.overrides(peers, subject, sentMs))) return;
     const atMs = sentMs || draft.nowMs;
-    await apply({ ...draft, updatedAt: new Date(atMs).toISOString() });
+    const createdMs = sender?.createdMs ?? own.createdMs ?? atMs;
+    const write: Draft['write'] = (at, document) =>
+      draft.write(at, at === path && isCredential(kind) ? withCreationTime(document, createdMs) : document);
+    await apply({ ...draft, write, updatedAt: new Date(atMs).toISOString() });
     const isPresent = (await draft.read(path)) !== undefined;
     const holder = source ?? clients.soleMinio(peers);
     for (const peer of peers) if (!isPresent || peer === holder) known.note(peer, subject, isPresent);
-    if (isPresent || (before === undefined && !isUnseenRemoval)) return;
+    if (isPresent || (before === undefined && source === undefined)) return;
     const removed = { ...subject, atMs, removedMs: atMs, detail: FORWARDED };
     await outbox.locked(subject, async () => {
       await outbox.noteTombstone(removed, { replaces: isUnseenRemoval });
-      if (kind === 'temporary') return;
+      if (kind === 'temporary' || (before === undefined && !isUnseenRemoval)) return;
       if (isUnseenRemoval) await outbox.discard(peers, subject);
       // The sender may be offline, or as MinIO forget the removal, before a third site has it.
       if (peers.length > 1)
@@ -197,8 +214,9 @@ function requireUser({ directory }: Draft, name: string): void {
 
 export function policyChange(name: string, policy: unknown): IdentityChange {
   // Validated first: a document whose only field is misspelt must not pass for an empty one.
-  if (validatePolicy(policy ?? {}).Statement.length === 0) return removal({ kind: 'policy', name });
-  return { kind: 'policy', name, apply: (draft) => putPolicy(draft, name, policy) };
+  const document = heldPolicy(policy ?? {});
+  if (document.Statement.length === 0) return removal({ kind: 'policy', name });
+  return { kind: 'policy', name, apply: (draft) => writePolicy(draft, name, document) };
 }
 
 function userChange({ accessKey: name, isDeleteReq, userReq }: NonNullable<IdentityItem['iamUser']>): IdentityChange {
@@ -272,6 +290,7 @@ function accessKeyChange(change: NonNullable<IdentityItem['serviceAccountChange'
       name: sent.name || before?.name,
       description: sent.description || before?.description,
       policy: sent.sessionPolicy ?? ownPolicy ?? null,
+      isFromPeer: true,
       expires: {
         ms: expiration === undefined || expiration === null ? before?.expiresMs : timeMs(expiration) || undefined,
       },

@@ -21,6 +21,7 @@ import { readMessage, userInfoSchema } from '../messages.js';
 import { FORWARDED, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, wireTime } from '../state.js';
+import { creationTimeMs, isCredential } from './precedence.js';
 
 /** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
 export const REVOKED_CLAIM = 'mtsRevoked';
@@ -55,21 +56,22 @@ export async function sendIdentity(
       peer.client.put('peer/iam-item', {
         ...item,
         updatedAt: wireTime(isFollowUp ? 0 : peer.clock.toPeer(atMs)),
-        mts: { ...item.mts, from: context.deploymentId, removedMs },
+        mts: { ...item.mts, from: context.deploymentId, removedMs, createdMs: state && creationTimeMs(state) },
       });
     const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });
     return state === undefined ? sent.catch(ignoreMissing) : sent;
   };
   // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
   const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
-  if (kind === 'user' && document !== undefined && wasRemoved) await deliver(undefined, removedMs);
-  const isCredential = kind === 'user' || kind === 'accessKey';
-  const isRevocation = isCredential && (document === undefined || accountOf(document, name)?.isEnabled === false);
+  // MinIO would also remove the new user, which the site that made the change may have sent there already.
+  const mayRemove = peer.epoch === undefined ? kind === 'user' && detail !== FORWARDED : isCredential(kind);
+  if (document !== undefined && wasRemoved && mayRemove) await deliver(undefined, removedMs);
+  const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
   // Without a time, MinIO applies it whatever it has.
   const isUndated = !peer.isMts && isRevocation && detail !== FORWARDED;
   await deliver(
     document,
-    isUndated ? 0 : isCredential && document === undefined && wasRemoved ? removedMs : entry.atMs,
+    isUndated ? 0 : isCredential(kind) && document === undefined && wasRemoved ? removedMs : entry.atMs,
   );
 }
 

@@ -57,6 +57,7 @@ export class Admission {
       ledger.added(info.size);
       return info;
     };
+    if (options.ignoresQuota === true) return counted(body);
     const size = body.clientSize ?? body.size;
     const replaced = await this.#replacedBytes(bucket, key, options.origin);
     if (size !== undefined)
@@ -88,7 +89,7 @@ export class Admission {
     const metaUser = newMetadata(bucket, settings, options, context.lockTime);
     const admitted = { ...options, metaUser, versioning: keyVersioning(settings, key) };
     const ledger = await this.quotas.ledger(bucket, settings);
-    if (ledger === undefined) return createUpload(context, bucket, key, admitted);
+    if (ledger === undefined || options.ignoresQuota === true) return createUpload(context, bucket, key, admitted);
     const credit = await this.#replacedBytes(bucket, key, options.origin);
     return ledger.reserve(0, credit, () => createUpload(context, bucket, key, admitted));
   };
@@ -99,12 +100,14 @@ export class Admission {
     const write = (): Promise<PartInfo> => putPart(this.context, bucket, key, uploadId, number, body, admitted);
     const ledger = await this.quotas.ledger(bucket, await this.settings.read(bucket));
     if (ledger === undefined) return write();
-    const credit = (await this.#replacedBytes(bucket, key, undefined)) + (await ledger.partSize(uploadId, number));
-    return ledger.reserve(body.clientSize ?? body.size ?? 0, credit, async (): Promise<PartInfo> => {
+    const counted = async (): Promise<PartInfo> => {
       const part = await write();
       ledger.partAdded(uploadId, number, part.size);
       return part;
-    });
+    };
+    if (options.ignoresQuota === true) return counted();
+    const credit = (await this.#replacedBytes(bucket, key, undefined)) + (await ledger.partSize(uploadId, number));
+    return ledger.reserve(body.clientSize ?? body.size ?? 0, credit, counted);
   };
 
   readonly completeUpload: ObjectStore['completeUpload'] = async (bucket, key, uploadId, parts, options) => {

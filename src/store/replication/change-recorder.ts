@@ -9,12 +9,13 @@ import {
   awaitsDeletion,
   isPendingFor,
   isReplica,
+  logsDeletions,
   notForwarded,
   replicationRules,
   tagsOf,
   type BucketSettings,
 } from '../../bucket/index.js';
-import { isPurged, msToNs, type DeleteMarker, type ObjectVersion, type Version } from '../../format/index.js';
+import { isPurged, msToNs, nsToMs, type DeleteMarker, type ObjectVersion, type Version } from '../../format/index.js';
 import type { DeleteOptions } from '../types.js';
 
 /** A committed change that concerns replication. */
@@ -25,6 +26,8 @@ export interface RecordedChange {
   readonly targets: readonly { readonly arn: string; readonly count: number; readonly bytes: number }[];
   /** The size of the version, where it is a replica from another server. */
   readonly receivedBytes?: number;
+  /** The version that a client has permanently deleted, on this site or on another. */
+  readonly deleted?: { readonly versionId: string; readonly modifiedMs: number };
 }
 
 export interface RecorderOptions {
@@ -37,6 +40,7 @@ export interface RecorderOptions {
 /** For one operation on one key. Its methods are called under the object's lock, with the bucket's current rules. */
 export class ChangeRecorder {
   #change: RecordedChange | undefined;
+  #deleted: RecordedChange['deleted'];
 
   constructor(
     private readonly options: RecorderOptions,
@@ -47,14 +51,18 @@ export class ChangeRecorder {
   /** Reports the change also if the operation fails, because a failed commit may still become visible. */
   async reporting<T>(operation: Promise<T>): Promise<T> {
     try {
-      return await operation;
+      const result = await operation;
+      if (this.#deleted !== undefined)
+        this.#change = { bucket: this.bucket, key: this.key, targets: [], ...this.#change, deleted: this.#deleted };
+      return result;
     } finally {
       if (this.#change !== undefined) await this.options.onRecorded?.(this.#change);
     }
   }
 
-  async hasRules(): Promise<boolean> {
-    return (await this.#settings()) !== undefined;
+  async recordsDeletions(): Promise<boolean> {
+    const settings = await this.options.settings.read(this.bucket);
+    return replicationRules(settings).length > 0 || logsDeletions(settings);
   }
 
   async created(version: ObjectVersion): Promise<ObjectVersion> {
@@ -96,10 +104,12 @@ export class ChangeRecorder {
     version: Version,
     { isLocal, isReplicated }: Pick<DeleteOptions, 'isLocal' | 'isReplicated'>,
   ): Promise<DeleteMarker | 'remove' | 'keep'> {
-    const settings = await this.#settings();
-    if (settings === undefined) return 'remove';
+    const settings = await this.options.settings.read(this.bucket);
     if (isPurged(version.metaSys)) return awaitsDeletion(settings, version) ? 'keep' : 'remove';
     if (isLocal === true && isReplicated !== true) return 'remove';
+    if (logsDeletions(settings))
+      this.#deleted = { versionId: version.versionId, modifiedMs: nsToMs(version.modTimeNs || this.#nowNs) };
+    if (replicationRules(settings).length === 0) return 'remove';
     const tombstone =
       isLocal === true
         ? afterSiteDeletion(settings, version, this.#nowNs)

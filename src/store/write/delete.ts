@@ -1,7 +1,15 @@
 /** DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning. */
+import { isExpiryMarker } from '../../bucket/index.js';
 import type { LockHandle } from '../../cluster/index.js';
 import type { StageResult, VersionChange } from '../../drive/index.js';
-import { NULL_VERSION_ID, encodeVersion, isPurged, type DeleteMarker, type Version } from '../../format/index.js';
+import {
+  decodeVersion,
+  encodeVersion,
+  isPurged,
+  NULL_VERSION_ID,
+  type DeleteMarker,
+  type Version,
+} from '../../format/index.js';
 import {
   locate,
   lockName,
@@ -56,7 +64,9 @@ export async function deleteObject(
     if (marker !== undefined) {
       const { versionId = context.random.uuid() } = marker;
       await refuseReplacing(context, ref, versionId);
-      return removing(versionId, () => putMarker(context, ref, versionId, lock, options));
+      const result = await removing(versionId, () => putMarker(context, ref, versionId, lock, options));
+      if (options.replacesExpiryMarker === true) await removeExpiryMarkers(context, ref, versionId, lock);
+      return result;
     }
     const { versionId } = ref;
     if (versionId !== undefined)
@@ -68,7 +78,7 @@ export async function deleteObject(
     const needsMarker = versioning === 'suspended' && ((await options.isLeftOut?.()) !== true || (await hasOlder()));
     return removing(NULL_VERSION_ID, async () => {
       if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
-      if (versioning === 'unversioned' || (await options.recorder?.hasRules()) !== true)
+      if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
         return removeUnversioned(context, ref, lock);
       // A folder object has no versions, but its deletion is replicated.
       const nullRef = { ...ref, versionId: NULL_VERSION_ID };
@@ -76,6 +86,22 @@ export async function deleteObject(
       return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
     });
   });
+}
+
+/** Only those next to the given marker, which hides the same version. */
+async function removeExpiryMarkers(
+  context: StoreContext,
+  ref: ObjectRef,
+  markerId: string,
+  lock: LockHandle,
+): Promise<void> {
+  const versions = await keyVersions(context, ref);
+  const index = versions.findIndex(({ header }) => header.versionId === markerId);
+  for (const neighbor of index < 0 ? [] : [versions[index - 1], versions[index + 1]]) {
+    if (neighbor === undefined || !isExpiryMarker(decodeVersion(neighbor))) continue;
+    const { versionId } = neighbor.header;
+    await removeVersion(context, { ...ref, versionId }, versionId, lock, { versioning: 'enabled' });
+  }
 }
 
 /** From every pool: a copy that lost a race long ago must not come back. */

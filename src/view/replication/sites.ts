@@ -85,9 +85,11 @@ export function sitesStatusText(status: SitesStatus, query: Readonly<Record<stri
   ]);
   const uncompared = uncomparedSites(status);
   if (status.mts === undefined) peers.push(...uncompared.map((name) => `Site ${name}: offline, not compared`));
-  const incomplete = (status.mts?.incomplete ?? []).map(
-    ({ bucket, site, awaited }) => `Bucket ${bucket} on ${site}: catching up with ${awaited.join(', ')}`,
-  );
+  peers.push(...(status.mts?.waits ?? []).map((wait) => `Unfinished: ${wait}`));
+  const incomplete = (status.mts?.incomplete ?? []).flatMap(({ bucket, site, awaited, waits = [] }) => [
+    `Bucket ${bucket} on ${site}: catching up with ${awaited.join(', ')}`,
+    ...waits.map((wait) => `  ${wait}`),
+  ]);
   const sections = SITE_SECTIONS.filter(
     ({ flag, entity }) => query[flag] === 'true' || query['entity'] === entity,
   ).flatMap(({ title, max, stats, has }) => {

@@ -67,6 +67,7 @@ const TABLE = `
   SiteReplicationResync: PUT site-replication/resync/op
   SiteReplicationOperation: PUT site-replication/state/edit, PUT site-replication/peer/iam-item
   SiteReplicationOperation: PUT site-replication/peer/bucket-meta, PUT site-replication/peer/bucket-ops
+  SiteReplicationOperation: PUT site-replication/peer/checkpoint, PUT site-replication/peer/missing
   ServerInfo Decommission: GET pools/list, GET pools/status
   Decommission: POST pools/decommission, POST pools/cancel, GET mts/decommission-plan
   Rebalance: POST rebalance/start, GET rebalance/status, POST rebalance/stop, GET mts/rebalance-plan

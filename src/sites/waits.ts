@@ -1,0 +1,43 @@
+/** Describes each wait of site replication, with the command that ends it. Site names stand for aliases. */
+import type { SiteContext } from './context.js';
+import type { Site, SiteState } from './state.js';
+
+/** A catch-up that has waited this long for the same thing is a warning. */
+const STALLED_MS = 10_000;
+
+export const removalCommand = ({ self }: SiteState, site: Site): string =>
+  `mts admin replicate remove ${self.name} ${site.name} --force`;
+
+/** Undefined if the peer has all of this epoch's exchange. */
+export async function exchangeWait(
+  { epochs, problems }: SiteContext,
+  state: SiteState,
+  site: Site,
+): Promise<string | undefined> {
+  const { steps, cursor } = await epochs.of(site);
+  if (steps.length === 0) return undefined;
+  const failure = problems.exchanges.get(site.deploymentID);
+  const position = steps[0] === 'versions' && cursor !== '' ? `, at ${JSON.stringify(cursor)}` : '';
+  const text = `site ${site.name} has yet to get the ${steps.join(', ')} of this site${position}`;
+  return failure === undefined ? text : `${text} (${failure}); if it is lost, run "${removalCommand(state, site)}"`;
+}
+
+export async function waitWarnings(context: SiteContext, state: SiteState): Promise<string[]> {
+  const { problems, clock } = context;
+  const warnings = problems.refusals();
+  for (const site of state.peers) {
+    const prefix = `${site.deploymentID}/`;
+    const exchange = problems.exchanges.has(site.deploymentID) ? await exchangeWait(context, state, site) : undefined;
+    if (exchange !== undefined) warnings.push(exchange);
+    const [first, ...others] = [...problems.catchUps].filter(
+      ([id, { sinceMs }]) => id.startsWith(prefix) && clock.monotonicMs() - sinceMs >= STALLED_MS,
+    );
+    if (first === undefined) continue;
+    const [id, { reason, command }] = first;
+    const buckets = `${id.slice(prefix.length)} ${others.length === 0 ? 'is' : `and ${others.length} more are`}`;
+    warnings.push(
+      `the bucket ${buckets} catching up with site ${site.name}, which pauses lifecycle expiration: ${reason}; run "${command}"`,
+    );
+  }
+  return warnings;
+}
