@@ -1,12 +1,11 @@
 /** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads without a pause. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
 import { readText, type S3 } from '../../src/client/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import { TestSite, WAIT } from '../sites/site.js';
+import { STEPS } from './migration-guide.js';
 import { MINIO } from './servers.js';
 
 const BUCKET = 'photos';
@@ -17,15 +16,6 @@ const LIFECYCLE =
   '<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter><Prefix></Prefix></Filter>' +
   '<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration></Rule>' +
   '</LifecycleConfiguration>';
-const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/live-migration.md'), 'utf8');
-
-/** The commands under each heading. */
-const STEPS = new Map(
-  GUIDE.split(/^## /m).flatMap((section) => {
-    const commands = (section.match(/^mts .*$/gm) ?? []).map((line) => line.split(' ').slice(1));
-    return commands.length === 0 ? [] : [[section.slice(0, section.indexOf('\n')), commands] as const];
-  }),
-);
 
 /** An application behind a load balancer. Any failed request fails the test. */
 class Application {

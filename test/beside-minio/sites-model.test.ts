@@ -2,7 +2,7 @@
 import { it } from 'vitest';
 
 import { runHistory } from '../sites/model/run.js';
-import { scaled } from '../soak.js';
+import { IS_SOAK, scaled } from '../soak.js';
 import { MINIO } from './servers.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
@@ -10,6 +10,6 @@ const SEEDS = Array.from({ length: scaled(1, 10) }, (_, index) => FIRST_SEED + i
 
 it.each(SEEDS)(
   'two mts sites and MinIO lose nothing, restore nothing deleted and weaken no protection (seed %i)',
-  { tags: ['exhaustive'], timeout: 600_000 },
-  (seed) => runHistory({ seed, rounds: 2, minio: MINIO }),
+  { timeout: 600_000 },
+  (seed) => runHistory({ seed, minio: MINIO, ...(!IS_SOAK && { events: ['add'] }) }),
 );

@@ -1,16 +1,19 @@
 /** A site that a test can stop and start: mts in this process with a clock of its own, or a MinIO process. */
+import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 
-import { silentLog, SystemClock } from '../../../src/base/index.js';
+import { silentLog, SystemClock, type Log, type Schedule } from '../../../src/base/index.js';
 import { Identities } from '../../../src/client/identities/index.js';
 import { isS3Error, type VersionEntry } from '../../../src/client/index.js';
 import { ReplicationAdmin } from '../../../src/client/replication/index.js';
+import { PeriodicTask } from '../../../src/jobs/index.js';
 import { openServer } from '../../../src/server/server.js';
 import { ServerProcess, temporaryFolder } from '../../e2e/server-process.js';
 import { reservePort } from '../../ports.js';
 import { Site } from '../../replication/site.js';
 import type { Key } from '../site.js';
+import { Gateway } from './network.js';
 
 export const ROOT: Key = { accessKey: 'operator', secretKey: 'operator-secret' };
 export const UNPROXIED = { 'x-minio-source-proxy-request': 'false' };
@@ -44,6 +47,24 @@ export function skewClocks(): void {
   });
 }
 
+/** Makes the background loops of replication, and its retries, run faster until the test ends. */
+export function shortenTimers(): void {
+  const start = Object.getOwnPropertyDescriptor(PeriodicTask.prototype, 'start')!.value as PeriodicTask['start'];
+  const monotonic = Object.getOwnPropertyDescriptor(SystemClock.prototype, 'monotonicMs')!;
+  PeriodicTask.prototype.start = function (options) {
+    const task = this as unknown as { schedule: Schedule };
+    const { schedule } = task;
+    if (/SiteService|TargetSender/.test(new Error('caller').stack!.split('\n')[2]!))
+      task.schedule = (callback, ms) => schedule(callback, Math.min(ms / 5, 2000));
+    start.call(this, options);
+  };
+  SystemClock.prototype.monotonicMs = () => performance.now() * 3;
+  onTestFinished(() => {
+    PeriodicTask.prototype.start = start;
+    Object.defineProperty(SystemClock.prototype, 'monotonicMs', monotonic);
+  });
+}
+
 interface MemberOptions {
   /** The path of MinIO; mts where it is left out. */
   readonly program?: string | undefined;
@@ -52,6 +73,7 @@ interface MemberOptions {
 
 export class Member extends Site implements AsyncDisposable {
   skewMs = 0;
+  onWarning: (text: string) => void = () => undefined;
   readonly iam = new Identities(this.s3);
   readonly sites = new ReplicationAdmin(this.s3);
   readonly #folder = temporaryFolder('member');
@@ -60,13 +82,15 @@ export class Member extends Site implements AsyncDisposable {
   private constructor(
     readonly name: string,
     private readonly port: number,
+    readonly gateway: Gateway,
     private readonly options: MemberOptions,
   ) {
     super({ url: `http://127.0.0.1:${port}`, ...ROOT });
   }
 
   static async start(name: string, options: MemberOptions = {}): Promise<Member> {
-    const member = new Member(name, await reservePort(), options);
+    const port = await reservePort();
+    const member = new Member(name, port, await Gateway.to(port), options);
     await member.start();
     return member;
   }
@@ -90,7 +114,14 @@ export class Member extends Site implements AsyncDisposable {
       this.#stop = () => server.end();
       return;
     }
-    const config = { ...ROOT, drives, address: `127.0.0.1:${this.port}`, allowRootDrive: true, log: silentLog };
+    const warn: Log['warn'] = (message, fields) => this.onWarning(`${message} ${JSON.stringify(fields ?? '')}`);
+    const config = {
+      ...ROOT,
+      drives,
+      address: `127.0.0.1:${this.port}`,
+      allowRootDrive: true,
+      log: { ...silentLog, warn, error: warn },
+    };
     const opening = starts.then(() => {
       // eslint-disable-next-line @typescript-eslint/no-this-alias
       starting = this;
@@ -107,9 +138,30 @@ export class Member extends Site implements AsyncDisposable {
     await stop?.();
   }
 
+  backUp(): Promise<void> {
+    return this.#copy('drive', 'backup');
+  }
+
+  restore(): Promise<void> {
+    return this.#copy('backup', 'drive');
+  }
+
+  async #copy(from: string, to: string): Promise<void> {
+    const folder = this.#folder.toString();
+    await this.stop();
+    rmSync(join(folder, to), { recursive: true, force: true });
+    cpSync(join(folder, from), join(folder, to), { recursive: true });
+    await this.start();
+  }
+
+  /** The variable that makes this site an alias of mts. */
+  get alias(): Record<string, string> {
+    return { [`MC_HOST_${this.name}`]: this.address.url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`) };
+  }
+
   /** Gives the failures of the first synchronization. */
   async join(others: readonly Member[], force = false): Promise<string | undefined> {
-    const sites = [this, ...others].map(({ name, address }) => ({ name, endpoints: address.url, ...ROOT }));
+    const sites = [this, ...others].map(({ name, gateway }) => ({ name, endpoints: gateway.url, ...ROOT }));
     return (
       (await this.sites.addSites(sites, { replicateILMExpiry: false, force })).initialSyncErrorMessage || undefined
     );
@@ -148,6 +200,7 @@ export class Member extends Site implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
+    this.gateway.close();
     await this.stop();
     this.#folder[Symbol.dispose]();
   }

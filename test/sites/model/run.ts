@@ -1,22 +1,33 @@
-/** One seeded history of three sites, checked against `expected.ts` whenever all sites are online. */
+/** One seeded history of three sites. Whenever the faults end, all work must end too, in a state of `expected.ts`. */
 import { createHash } from 'node:crypto';
 import { expect, vi } from 'vitest';
 
+import { Admin } from '../../../src/client/admin/admin.js';
 import { isS3Error } from '../../../src/client/index.js';
+import { compareSites } from '../../../src/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
-import { Member, ROOT, skewClocks, UNPROXIED } from './member.js';
+import { Member, ROOT, shortenTimers, skewClocks, UNPROXIED } from './member.js';
+import { ModelUser, USER_CHANGES } from './users.js';
 
 const BUCKETS = ['docs', 'share', 'vault'] as const;
 const KEYS = ['one', 'two', 'deep/three'];
 const SKEWS_MS = [0, 0, -20_000, 20_000];
-const STEPS_PER_ROUND = 16;
-const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 300 };
+const STEPS_PER_ROUND = 12;
+const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
 
 const EXPIRE_MARKERS =
   '<LifecycleConfiguration><Rule><ID>markers</ID><Status>Enabled</Status><Filter></Filter><Expiration>' +
   '<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration></Rule></LifecycleConfiguration>';
+
+const EXPIRE_NONCURRENT =
+  '<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter></Filter><NoncurrentVersionExpiration>' +
+  '<NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>';
+
+/** Each is one round of a history. */
+const EVENTS = ['add', 'restore', 'rejoin', 'rejoinEmpty'] as const;
+type Event = (typeof EVENTS)[number];
 
 export const retentionOf = (days: number | string): string =>
   '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>' +
@@ -29,24 +40,21 @@ export function publicPolicy(bucket: string, Sid = 'public'): string {
 
 interface HistoryOptions {
   readonly seed: number;
-  readonly rounds: number;
+  /** The default is all of them. The seed decides their order. */
+  readonly events?: readonly Event[];
   /** The path of MinIO, which then runs the first site. */
   readonly minio?: string;
 }
 
-export async function runHistory({ seed, rounds, minio }: HistoryOptions): Promise<void> {
+export async function runHistory({ seed, events = EVENTS, minio }: HistoryOptions): Promise<void> {
   skewClocks();
+  shortenTimers();
   const env = { MTS_LIFECYCLE_DAY: '1s' };
   await using a = await Member.start('a', minio === undefined ? { env } : { program: minio });
-  await using b = await Member.start('b', { env });
+  await using b = await Member.start('b', { env: { ...env, MINIO_SCANNER_CYCLE: '3s' } });
   await using c = await Member.start('c', { env });
   const history = new History(seed, [a, b]);
-  await history.begin(a, b, c);
-  for (let round = 0; round < rounds; round++) {
-    if (round === 1) await history.add(c);
-    for (let step = 0; step < STEPS_PER_ROUND; step++) await history.step();
-    await history.settle();
-  }
+  await history.run(c, events);
 }
 
 /** MinIO treats a peer that has returned as offline until its next health check. */
@@ -64,6 +72,12 @@ class History {
   readonly #registers = new Map<string, Register>();
   /** Whether each access key must work. */
   readonly #keys = new Map<string, boolean>();
+  readonly #users = ['bert', 'cleo'].map((name) => new ModelUser(name));
+  /** The only site that changes a subject in this round, so that its last change must win. */
+  readonly #owners = new Map<string, Member>();
+  readonly #backups = new Set<Member>();
+  /** The versions of `logs/app.log` that each site must keep. Only site b expires them. */
+  readonly #archived = new Map<Member, string[]>();
   #counter = 100;
 
   constructor(
@@ -71,6 +85,129 @@ class History {
     private readonly members: Member[],
   ) {
     this.#random = generator(seed);
+  }
+
+  async run(third: Member, events: readonly Event[]): Promise<void> {
+    const [a, b] = this.members as [Member, Member];
+    const order = events.map((event) => ({ event, rank: this.#random() })).sort((x, y) => x.rank - y.rank);
+    if (process.env['MTS_TEST_WARNINGS'] === '1')
+      for (const site of [a, b, third]) site.onWarning = (text) => this.#log.push(`    ${site.name} warns: ${text}`);
+    try {
+      await this.begin(a, b, third);
+      await this.#steps();
+      await this.settle();
+      for (const { event } of order) {
+        if (event === 'add') await this.add(third).then(() => this.#steps());
+        else await (event === 'restore' ? this.#restore() : this.#rejoin(event === 'rejoinEmpty'));
+        await this.settle();
+      }
+    } catch (cause) {
+      throw new Error([`seed ${this.seed}`, String(cause), '', ...this.#log].join('\n'), { cause });
+    }
+  }
+
+  get #hasSkew(): boolean {
+    return this.seed % 2 === 0;
+  }
+
+  async #steps(count = STEPS_PER_ROUND): Promise<void> {
+    for (let step = 0; step < count; step++) await this.step();
+  }
+
+  /** The backup has undelivered changes, which later ones undo. Since the peers hold everything, nothing may change. */
+  async #restore(): Promise<void> {
+    const candidates = this.members.filter(({ isMts }) => isMts);
+    // MinIO cannot tell a site that it was restored.
+    if (candidates.length < 2) return;
+    const site = this.#pick(candidates);
+    const user = this.#pick(this.#users);
+    if (!this.#backups.has(site) || this.#random() < 0.5) {
+      for (const other of this.members) other.gateway.isCut = other !== site;
+      await this.#changeUser(site, user, 'remove');
+      for (const action of ['folder', 'delete', 'hide'] as const) await this.#attempt(site, action);
+      await this.#put(site, 'docs', 'brief');
+      await this.#attempt(site, 'backUp');
+      await this.settle();
+    }
+    await this.#changeUser(this.#pick(candidates), user, 'recreate');
+    await this.#deleteSettled(this.#pick(candidates));
+    await this.#steps();
+    await this.settle();
+    this.#log.push(`${site.name} is restored`);
+    this.#archived.delete(site);
+    await site.restore();
+    await this.#attempt(site, 'putDocs');
+  }
+
+  /** A site is removed, both sides go on, and it joins again: with its data, or after its buckets were emptied. */
+  async #rejoin(isEmptied: boolean): Promise<void> {
+    const site = this.#pick(this.members.filter(({ isMts }) => isMts));
+    const adder = this.members.find((one) => one !== site && one.isMts);
+    if (adder === undefined) return;
+    this.#log.push(`${site.name} is removed${isEmptied ? ' and emptied' : ''}`);
+    await adder.sites.removeSites([site.name], false);
+    this.members.splice(this.members.indexOf(site), 1);
+    // The sites get a new key.
+    if (this.members.length === 1) this.#backups.clear();
+    const [inside, outside] = this.#users as [ModelUser, ModelUser];
+    const wasThere = inside.exists;
+    await this.#changeUser(adder, inside, this.#pick(['remove', 'recreate']));
+    if (wasThere) await inside.changeRemoved(site);
+    await this.#changeUser(site, outside, this.#pick(USER_CHANGES));
+    await this.#deleteSettled(adder);
+    if (isEmptied) {
+      this.#archived.delete(site);
+      for (const { key, versionId } of await site.versions('docs')) await site.s3.delete('docs', key, { versionId });
+      for (const bucket of ['share', 'full']) await site.s3.deleteBucket(bucket, { force: true });
+    }
+    await this.#steps(STEPS_PER_ROUND / 2);
+    await this.#attempt(site, 'putDocs');
+    await this.#endFaults();
+    this.#log.push(`${site.name} joins again`);
+    this.members.push(site);
+    await adder.join(
+      this.members.filter((one) => one !== adder),
+      true,
+    );
+  }
+
+  async #deleteSettled(site: Member): Promise<void> {
+    const version = this.#written.findLast((one) => one.bucket === 'docs' && one.disposition === 'kept');
+    if (version === undefined) return;
+    await site.s3.delete('docs', version.key, { versionId: version.versionId });
+    version.disposition = 'deleted';
+    this.#log.push(`${site.name}: delete docs/${version.key} ${version.versionId}`);
+  }
+
+  #owns(site: Member, subject: string): boolean {
+    if (!this.#owners.has(subject)) this.#owners.set(subject, site);
+    return this.#owners.get(subject) === site;
+  }
+
+  /** MinIO loses the changes of users that it makes during an outage. */
+  async #changeUser(site: Member, user: ModelUser, change: (typeof USER_CHANGES)[number]): Promise<undefined> {
+    if (site.isMts && this.#owns(site, user.name)) this.#log.push(`${site.name}: ${await user.change(site, change)}`);
+  }
+
+  /** A full bucket with a null version, a folder object, and a log that only site b expires. */
+  async #prepare(a: Member): Promise<void> {
+    const header = async (site: Member, bucket: string, key: string, name: string): Promise<string | undefined> => {
+      const headers = { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' };
+      const head = await site.s3.head(bucket, key, { headers }).catch((error: unknown) => {
+        if (!isS3Error(error) || error.status !== 404) throw error;
+      });
+      return head?.headers[name]?.toString().replace('state=', '');
+    };
+    await a.s3.createBucket('full');
+    await a.put('full', 'old', 'x'.repeat(2000), { 'x-amz-tagging': 'state=first' });
+    await new Admin(a.s3).setQuota('full', 1000);
+    this.#watch('tag of full/old', 'first', (site) => header(site, 'full', 'old', 'x-amz-tagging'));
+    await a.put('docs', 'dir/', '', { 'x-amz-meta-state': 'first' });
+    this.#watch('folder', 'first', (site) => header(site, 'docs', 'dir/', 'x-amz-meta-state'));
+    await a.makeBucket('logs');
+    this.#archived.set(a, [await a.put('logs', 'app.log'), await a.put('logs', 'app.log')]);
+    for (const user of this.#users) await user.create(a);
+    for (const subject of ['folder', 'null tag', ...this.#users.map(({ name }) => name)]) this.#owners.set(subject, a);
   }
 
   /** The first site has data when it adds the second. Between mts sites, the second has objects with the same keys. */
@@ -85,6 +222,7 @@ class History {
         await this.#put(site, 'docs', key);
       }
     }
+    await this.#prepare(a);
     await a.makeBucket('share');
     await this.#put(a, 'share', 'one');
     await a.putDocument('share', '', { policy: '' }, publicPolicy('share', 'first'));
@@ -96,9 +234,10 @@ class History {
     await a.iam.users.add('anna', keyOf('anna').secretKey);
     await a.iam.policies.attach(['readwrite'], { user: 'anna' });
     if (this.#random() < 0.5) await a.iam.accessKeys.create({ ...keyOf('backup'), targetUser: ROOT.accessKey });
-    for (const one of [a, b, c]) one.skewMs = one.isMts ? this.#pick(SKEWS_MS) : 0;
+    for (const one of [a, b, c]) one.skewMs = one.isMts && this.#hasSkew ? this.#pick(SKEWS_MS) : 0;
     this.#log.push(`skews: ${[a, b, c].map(({ skewMs }) => skewMs).join()}`);
     expect(await a.join([b], a.isMts), `seed ${this.seed}: the join`).toBeUndefined();
+    await b.putDocument('logs', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
     await this.#afterJoin(b);
   }
 
@@ -106,6 +245,7 @@ class History {
     const [first, ...others] = this.members;
     expect(await first!.join([...others, site]), `seed ${this.seed}: the second join`).toBeUndefined();
     this.members.push(site);
+    for (const subject of ['folder', 'null tag']) this.#owners.set(subject, first!);
     await this.#afterJoin(site);
   }
 
@@ -120,6 +260,10 @@ class History {
     const site = this.#pick(online);
     if (this.#random() >= 0.25) return this.#attempt(site, this.#pick(ACTIONS));
     const next = this.#pick(this.members);
+    if (this.#random() < 0.5) {
+      next.gateway.isCut = !next.gateway.isCut;
+      return void this.#log.push(`${next.name} is ${next.gateway.isCut ? 'unreachable' : 'reachable'}`);
+    }
     const stopped = next.isOnline ? next : this.#random() < 0.5 ? site : undefined;
     if (stopped === next && online.length === 1) return;
     this.#log.push(...(stopped ? [`${stopped.name} stops`] : []), ...(next.isOnline ? [] : [`${next.name} starts`]));
@@ -138,6 +282,28 @@ class History {
 
   readonly #actions: Readonly<Record<Action, (site: Member) => Promise<string | undefined>>> = {
     put: (site) => this.#put(site, this.#pick(BUCKETS), this.#pick(KEYS)),
+    putDocs: (site) => this.#put(site, 'docs', 'late'),
+    user: (site) => this.#changeUser(site, this.#pick(this.#users), this.#pick(USER_CHANGES)),
+    backUp: async (site) => {
+      if (!site.isMts || this.members.length === 1) return undefined;
+      await site.backUp();
+      this.#backups.add(site);
+      return 'of its drives';
+    },
+    folder: async (site) => {
+      if (!this.#owns(site, 'folder')) return undefined;
+      // Only the clocks order a null version against one that was deleted.
+      const value = !this.#hasSkew && site.isMts && this.#random() < 0.4 ? NONE : `f${this.#counter++}`;
+      return this.#write(site, 'folder', value, () =>
+        value === NONE ? site.s3.delete('docs', 'dir/') : site.put('docs', 'dir/', '', { 'x-amz-meta-state': value }),
+      );
+    },
+    nullTag: async (site) =>
+      this.#owns(site, 'null tag')
+        ? this.#write(site, 'tag of full/old', `t${this.#counter++}`, (state) =>
+            site.tag('full', 'old', 'null', { state }),
+          )
+        : undefined,
     hide: async (site) => {
       const [bucket, key] = [this.#pick(['docs', 'docs', 'share']), this.#pick(KEYS)];
       const atMs = Date.now() + site.skewMs;
@@ -152,7 +318,9 @@ class History {
     },
     delete: async (site) => {
       const bucket = this.#pick(['docs', 'share']);
-      const objects = (await site.versions(bucket)).filter(({ isDeleteMarker }) => !isDeleteMarker);
+      const objects = (await site.versions(bucket)).filter(
+        ({ key, isDeleteMarker }) => !isDeleteMarker && key !== 'dir/',
+      );
       if (objects.length === 0) return undefined;
       const { key, versionId } = this.#pick(objects);
       await site.s3.delete(bucket, key, { versionId });
@@ -168,7 +336,7 @@ class History {
         if (force && one.bucket === 'share' && one.disposition !== 'deleted')
           one.disposition = one.isSettled ? 'deleted' : 'either';
       this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
-      await site.s3.createBucket('share');
+      await (this.members.length === 1 ? site.makeBucket('share') : site.s3.createBucket('share'));
       this.#registers.get('policy')!.write(site.name, NONE, seen);
       return this.#put(site, 'share', this.#pick(KEYS));
     },
@@ -205,7 +373,7 @@ class History {
     },
     grant: async (site) => {
       // MinIO sends a key to a site that missed it only by chance, in one of its later healing rounds.
-      if (!site.isMts && this.members.some(({ isOnline }) => !isOnline)) return undefined;
+      if (!site.isMts && this.members.some(({ isOnline, gateway }) => !isOnline || gateway.isCut)) return undefined;
       if (!site.isMts) await untilPeersAreSeenOnline(site);
       const key = keyOf(`key-${this.#counter++}`);
       await site.iam.accessKeys.create({ ...key, targetUser: 'anna' });
@@ -265,20 +433,31 @@ class History {
     return this.#write(site, `${property} ${version.versionId}`, value, () => put(version, value));
   }
 
-  /** Ends all outages, and waits until the sites agree on a permitted state and have nothing left to send. */
-  async settle(): Promise<void> {
+  async #endFaults(): Promise<void> {
+    for (const { gateway } of this.members) gateway.isCut = false;
     for (const site of this.members.toSorted(() => this.#random() - 0.5)) await site.start();
     this.#log.push('all sites are online');
+  }
+
+  /** Ends all faults, and waits until the sites agree on a permitted state and have nothing left to do. */
+  async settle(): Promise<void> {
+    await this.#endFaults();
     // MinIO sends objects from before the join only with a resync.
     for (const site of this.members.filter(({ isMts }) => !isMts))
       for (const peer of (await site.sites.sites()).sites ?? []) {
         const body = Buffer.from(JSON.stringify(peer));
         await site.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, body).catch(() => undefined);
       }
-    await vi.waitFor(async () => {
-      const violations = [...(await this.#pending()), ...(await this.#violations())];
-      if (violations.length > 0) throw new Error([`seed ${this.seed}`, ...violations, '', ...this.#log].join('\n'));
-    }, SETTLED);
+    const checks = [() => this.#pending(), () => this.#violations(), () => this.#losses()];
+    await vi
+      .waitFor(async () => {
+        for (const check of checks) expect(await check()).toEqual([]);
+      }, SETTLED)
+      .catch(async () => {
+        const found = await Promise.all(checks.map((check) => check().catch(String)));
+        throw new Error(['the sites did not settle', ...found.flat()].join('\n'));
+      });
+    this.#owners.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
   }
@@ -286,11 +465,27 @@ class History {
   async #pending(): Promise<string[]> {
     const found: string[] = [];
     for (const site of this.members.filter(({ isMts }) => isMts)) {
-      for (const { name, pendingChanges, errors } of (await site.sites.sitesStatus({ groups: 'true' })).mts!.peers)
+      const { peers, incomplete = [], waits = [] } = (await site.sites.sitesStatus({ buckets: 'true' })).mts!;
+      found.push(...[...waits, ...incomplete].map((wait) => `${site.name} waits: ${JSON.stringify(wait)}`));
+      if (peers.length !== this.members.length - 1) found.push(`${site.name} has ${peers.length} peers`);
+      for (const { name, pendingChanges, errors } of peers)
         if (pendingChanges > 0) found.push(`${site.name} has changes for ${name}: ${errors.join()}`);
       for (const { bucket, backlog, scanning, lastError } of await site.targets(''))
         if (backlog.count > 0 || scanning) found.push(`${site.name} has a backlog in ${bucket}: ${lastError?.message}`);
     }
+    return found;
+  }
+
+  /** What `verify` reports, apart from the lifecycle rules that each site has for itself and from the root user's key. */
+  async #losses(): Promise<string[]> {
+    const found: string[] = [];
+    const options = { withBytes: false, signal: new AbortController().signal };
+    const [first, ...others] = this.members;
+    for (const other of others)
+      for await (const line of compareSites(first!.s3, other.s3, options)) {
+        if (!('isLoss' in line) || !line.isLoss || line.bucket === 'logs' || 'isNotReplicated' in line) continue;
+        found.push(`verify ${first!.name} ${other.name}: ${JSON.stringify(line)}`);
+      }
     return found;
   }
 
@@ -317,10 +512,19 @@ class History {
       if (new Set(values).size > 1 || !register.values.includes(values[0]!))
         found.push(`${name} is ${values.join()}; permitted: ${register.values.join()}`);
     }
-    for (const [name, works] of [['anna', true] as const, ...this.#keys])
+    for (const site of this.members) {
+      const ids = (await site.versions('logs')).map(({ versionId }) => versionId);
+      if (ids.length === 0 || this.#archived.get(site)?.some((id) => !ids.includes(id)))
+        found.push(`${site.name}: lost a version of logs/app.log`);
+      if (site.name === 'b' && !this.#hasSkew && ids.length > 1) found.push('b: logs/app.log does not expire');
+    }
+    const keys = [['anna', true] as const, ...this.#keys].map(([name, works]) => [keyOf(name), works] as const);
+    for (const [key, works] of [...keys, ...this.#users.flatMap(({ expected }) => expected)])
       for (const site of this.members)
-        if ((await site.accepts(keyOf(name))) !== works)
-          found.push(`${site.name}: ${name} ${works ? 'is refused' : 'was revoked, but works'}`);
+        if ((await site.accepts(key)) !== works)
+          found.push(
+            `${site.name}: ${key.accessKey} (${key.secretKey}) ${works ? 'is refused' : 'was revoked, but works'}`,
+          );
     return found;
   }
 
@@ -333,5 +537,6 @@ class History {
 const ACTIONS = [
   ...(['put', 'put', 'put', 'hide', 'hide', 'delete', 'delete', 'recreate', 'policy', 'policy'] as const),
   ...(['retention', 'hold', 'tag', 'lifecycle', 'resync', 'grant', 'grant', 'revoke', 'revoke'] as const),
+  ...(['putDocs', 'user', 'user', 'user', 'folder', 'folder', 'nullTag', 'nullTag', 'backUp'] as const),
 ];
 type Action = (typeof ACTIONS)[number];

@@ -1,0 +1,112 @@
+/** Follows docs/live-migration.md, and the remedies that it refers to, on generated deployments while clients write. */
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, it, vi } from 'vitest';
+
+import { runMts, spawnMts, type Ended } from '../../test/commands/mts.js';
+import { Member } from '../sites/model/member.js';
+import { WAIT } from '../sites/site.js';
+import { scaled } from '../soak.js';
+import { MessyDeployment } from './messy-deployment.js';
+import { GUIDE, STEPS } from './migration-guide.js';
+import { MINIO } from './servers.js';
+
+const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
+const SEEDS = Array.from({ length: scaled(1, 20) }, (_, index) => FIRST_SEED + index);
+const COMPARISONS_MAX = 6;
+const WRITES_PER_STEP = 15;
+
+class Operator {
+  constructor(
+    private readonly aliases: Record<string, string>,
+    private readonly log: string[],
+  ) {}
+
+  async follow(heading: string): Promise<void> {
+    for (const words of STEPS.get(heading)!) {
+      if (words.includes('verify')) await this.#compare(words);
+      else if (words.join(' ').includes('resync status'))
+        await vi.waitFor(async () => expect((await this.#run(words)).stdout).toMatch(/Status: (Completed|Failed)/), {
+          ...WAIT,
+          interval: 2000,
+        });
+      else expect(await this.#run(words)).toMatchObject({ code: 0 });
+    }
+  }
+
+  async #compare(words: readonly string[]): Promise<void> {
+    const repair = ['replicate', 'verify', '--repair', ...words.slice(-2)];
+    expect(GUIDE).toContain(`mts ${repair.join(' ')}`);
+    for (let count = 1; ; count++) {
+      const { code, stdout } = await this.#run(words);
+      if (code === 0) return;
+      expect(count, stdout).toBeLessThan(COMPARISONS_MAX);
+      for (const [, from, to] of stdout.matchAll(/Remedy: run "mts (.+) \| mts (.+)"/g)) await this.#pipe(from!, to!);
+      if (count > 1) await this.#run(repair);
+      await sleep(count * 2000);
+    }
+  }
+
+  async #pipe(from: string, to: string): Promise<void> {
+    const { stdout } = await this.#run(from.split(' '));
+    const child = spawnMts(to.split(' '), this.aliases, 'pipe');
+    child.stdin!.end(stdout);
+    expect(await once(child, 'exit'), to).toEqual([0, null]);
+  }
+
+  async #run(words: readonly string[]): Promise<Ended> {
+    const ended = await runMts(words, this.aliases);
+    const differences = ended.stdout.split('\n').filter((line) => !/^ |compared|not a loss/.test(line));
+    this.log.push(`$ mts ${words.join(' ')}`, ...(ended.code === 0 ? [] : [...differences, ended.stderr]));
+    return ended;
+  }
+}
+
+it.concurrent.each(SEEDS)(
+  'migrates, rolls back and migrates again (seed %i)',
+  { tags: ['exhaustive'], timeout: 600_000 },
+  async (seed) => {
+    const env = { MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 7).toString('base64')}` };
+    await using old = await Member.start('old', { program: MINIO, env: { ...env, MINIO_SCANNER_SPEED: 'default' } });
+    await using next = await Member.start('new', { env });
+    const deployment = new MessyDeployment(seed);
+    const operator = new Operator({ ...old.alias, ...next.alias }, deployment.log);
+    const underWrites = async (site: Member, heading: string): Promise<void> => {
+      const write = async (): Promise<void> => {
+        for (let count = 0; count < WRITES_PER_STEP; count++) await deployment.use(site).then(() => sleep(150));
+      };
+      await Promise.all([write(), operator.follow(heading)]);
+    };
+    const expectEverything = async (site: Member): Promise<void> => {
+      await deployment.adoptTags(old);
+      await vi.waitFor(async () => expect(await deployment.read(site)).toEqual(deployment.expected), {
+        ...WAIT,
+        interval: 3000,
+      });
+      for (const [key, works] of deployment.users.flatMap(({ expected }) => expected))
+        expect(await site.accepts(key), `${key.accessKey} on ${site.name}`).toBe(works);
+    };
+    try {
+      await deployment.build(old);
+      for (const heading of ['1. Join the sites', '2. Copy the existing objects', '4. Compare'])
+        await underWrites(old, heading);
+      await expectEverything(next);
+      await deployment.changeUser(next);
+      for (const heading of ['5. Switch the clients', 'Rollback']) await underWrites(next, heading);
+      await expectEverything(old);
+      await deployment.changeUser(old);
+      await underWrites(old, '4. Compare');
+      await expectEverything(next);
+      await vi.waitFor(
+        async () =>
+          expect((await next.sites.sitesStatus({ buckets: 'true' })).mts).toMatchObject({ incomplete: [], waits: [] }),
+        { ...WAIT, interval: 2000 },
+      );
+      await underWrites(next, '6. Remove MinIO');
+      await old.stop();
+      await expectEverything(next);
+    } catch (cause) {
+      throw new Error([`seed ${seed}`, ...deployment.log].join('\n'), { cause });
+    }
+  },
+);
