@@ -13,10 +13,11 @@ beforeAll(() => {
   for (const thread of readdirSync('/proc/self/task')) setPriority(Number(thread), constants.priority.PRIORITY_LOW);
 });
 
+const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = [33, 83, 93, 124, 149, 170, 554];
+const FIXED = [33, 83, 93, 124, 149, 170, 554, 654];
 const SEEDS = [
-  ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => index + 1), ...FIXED]),
+  ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index), ...FIXED]),
 ];
 
 it.each(SEEDS)(
@@ -30,7 +31,7 @@ it.each(SEEDS)(
   },
 );
 
-it.each(Array.from({ length: scaled(1, 10) * DRILL_SEEDS }, (_, index) => index + 1))(
+it.each(Array.from({ length: scaled(1, 10) * DRILL_SEEDS }, (_, index) => FIRST_SEED + index))(
   'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await drill(seed)).toEqual([]),

@@ -42,8 +42,10 @@ export class StagedFiles {
         ? { file: this.#writeLinked(transaction, link, plan, change), metaMember: 'xl.meta', hasLink: true }
         : { file: createFile(area.path(transaction, named), plan.bytes), metaMember: named, hasLink: false };
     } catch (error) {
-      if (!isFull(error) || spareUse === undefined) throw error;
-      const spare = this.#writeSpare(transaction, link, plan, spareUse);
+      if (!isFull(error)) throw error;
+      // The change may be staged again once there is space.
+      area.unlink(transaction, [...STAGED, named ?? 'xl.meta']);
+      const spare = spareUse === undefined ? undefined : this.#writeSpare(transaction, link, plan, spareUse);
       if (spare === undefined) throw error;
       return { ...spare, usesSpareFile: true };
     }
@@ -59,7 +61,6 @@ export class StagedFiles {
     const { area, spares } = this;
     const named = namedMeta(link);
     const metaMember = named ?? 'xl.meta';
-    area.unlink(transaction, [...STAGED, metaMember]);
     let file: number | undefined;
     try {
       file = spares.take(use, area.path(transaction, metaMember), plan.bytes);
