@@ -17,17 +17,27 @@ import { World } from './world.js';
 const LAYOUTS: readonly (ClusterShape & { readonly writeQuorum: number })[] = [
   { nodes: 3, drivesPerNode: 2, writeQuorum: 4 },
   { nodes: 4, drivesPerNode: 1, writeQuorum: 3 },
-  { nodes: 3, drivesPerNode: 2, writeQuorum: 4 },
+  { nodes: 3, drivesPerNode: 2, pools: 2, writeQuorum: 4 },
   { nodes: 5, drivesPerNode: 1, writeQuorum: 3 },
   { nodes: 5, drivesPerNode: 3, writeQuorum: 11 },
 ];
-const DISTURBANCES = ['outage', 'replacement', 'read-only', 'cut', 'hindered replacement', 'failing', 'stop'] as const;
+const DISTURBANCES = [
+  'outage',
+  'replacement',
+  'read-only',
+  'cut',
+  'hindered replacement',
+  'failing',
+  'stop',
+  'crash',
+] as const;
 const ROUNDS = 2;
 /** Consecutive seeds combine each layout with each disturbance. */
 export const DRILL_SEEDS = Math.ceil((LAYOUTS.length * DISTURBANCES.length) / ROUNDS);
 
 /** A node notices a broken link within this time. */
 const DETECTION_MS = 12_000;
+const CRASH_RECOVERY_MS = 25_000;
 const RECOVERY_LIMIT_MS = 180_000;
 const COMPARED =
   /^\/(?:plain|versioned|made-\d+)\/|^\/\.minio\.sys\/(?:multipart\/|.*drill|buckets\/.*\.metadata\.bin)/;
@@ -66,7 +76,8 @@ function contentsOf(disk: Disk): Map<string, string> {
 
 class Drill {
   readonly #clients: Clients;
-  #expected = new Map<string, string>();
+  /** By pool, each of which has one set. */
+  #expected: Map<string, string>[] = [];
   #situation = '';
   #count = 0;
 
@@ -84,7 +95,7 @@ class Drill {
     await this.#ask(names[0]!, (store) => this.#prepare(store));
     clockJumpsMs.clear();
     for (let round = 0; round < ROUNDS; round++) {
-      const kind = DISTURBANCES[(world.seed * ROUNDS + round) % DISTURBANCES.length]!;
+      const kind = DISTURBANCES[(world.seed + (round * DISTURBANCES.length) / ROUNDS) % DISTURBANCES.length]!;
       const victim = world.chance.pick(names);
       const other = world.chance.pick(names.filter((name) => name !== victim));
       this.#situation = `${kind} of ${victim}`;
@@ -138,7 +149,11 @@ class Drill {
 
   async #remember(node: string): Promise<void> {
     await this.#clients.sleep(300);
-    this.#expected = contentsOf(this.cluster.disksOf(node)[0]!);
+    for (const disk of this.cluster.disksOf(node)) this.#expected[this.#poolOf(disk)] = contentsOf(disk);
+  }
+
+  #poolOf({ path }: Disk): number {
+    return this.cluster.poolPaths.findIndex((paths) => paths.includes(path));
   }
 
   async #disturb(kind: (typeof DISTURBANCES)[number], victim: string, other: string): Promise<void> {
@@ -148,11 +163,16 @@ class Drill {
     const disks = chance.is(0.5) ? own : [chance.pick(own)];
     if (kind === 'read-only' || kind === 'failing') for (const disk of disks) disk.fault = kind;
     else if (kind === 'cut') cluster.network.isolate(victim, [other]);
-    else if (kind === 'stop') cluster.process(victim)?.stop({ staysDown: true });
+    else if (kind === 'stop') cluster.process(victim)?.drain();
     else cluster.kill(victim);
-    if (kind === 'stop') await this.#probe();
+    if (kind === 'stop') {
+      await this.#probe();
+      cluster.process(victim)?.stop({ staysDown: true });
+    }
     if (kind === 'cut') await this.#clients.sleep(DETECTION_MS);
-    if (kind === 'outage' || kind === 'read-only' || kind === 'failing' || chance.is(0.4)) await this.#change(other);
+    if (kind === 'crash') await this.#crashDuringWrite(other);
+    else if (kind === 'outage' || kind === 'read-only' || kind === 'failing' || chance.is(0.4))
+      await this.#change(other);
     await this.#probe();
     while (kind === 'stop' && cluster.process(victim) !== undefined) await this.#clients.sleep(100);
     cluster.network.heal();
@@ -166,6 +186,20 @@ class Drill {
     if (kind === 'hindered replacement') await this.#hinder(victim, disks[0]!);
   }
 
+  /** Kills a writer between its commit and its journal entry, and waits for recovery. */
+  async #crashDuringWrite(node: string): Promise<void> {
+    const { cluster } = this;
+    const key = `crash-${++this.#count}`;
+    const hasKey = ({ root }: Disk): boolean =>
+      root.entries?.get('plain')?.entries?.get(key)?.entries?.has('xl.meta') === true;
+    void this.#clients.ask(cluster.process(node)!, (store) => this.#put(store, 'plain', key));
+    while (!cluster.disks.some(hasKey)) await this.#clients.sleep(0.5);
+    cluster.kill(node);
+    cluster.start(node);
+    await this.#clients.sleep(CRASH_RECOVERY_MS);
+    await this.#remember(node);
+  }
+
   /** Interrupts a rebuild, or makes one of its objects unreadable for a while. */
   async #hinder(victim: string, replaced: Disk): Promise<void> {
     const { cluster } = this;
@@ -176,7 +210,8 @@ class Drill {
     const [damaged] = shards.length > 0 && chance.is(0.6) ? chance.pick(shards) : [];
     const flip = (): void => shards.forEach(([path, { data }]) => void (path === damaged && (data[40]! ^= 1)));
     flip();
-    const count = damaged === undefined ? chance.integer(1, this.#expected.size) : this.#expected.size - 4;
+    const { size } = this.#expected[this.#poolOf(replaced)]!;
+    const count = damaged === undefined ? chance.integer(1, size) : size - 4;
     for (let polls = 0; polls < 200 && contentsOf(replaced).size < count; polls++) await this.#clients.sleep(100);
     if (damaged === undefined) cluster.kill(victim, { losesPower: chance.is(0.5) });
     await this.#clients.sleep(3000);
@@ -213,11 +248,14 @@ class Drill {
 
   #requireQuorumWithout(stopped: string): void {
     const { cluster } = this;
-    const others = cluster.serving.flatMap(({ name }) => (name === stopped ? [] : name));
+    const others = cluster.serving.flatMap(({ name, isDraining }) => (name === stopped || isDraining ? [] : name));
     const fit = new Set(cluster.disks.filter((disk) => !disk.fault && this.#difference(disk) === undefined));
     for (const node of others) {
       const reached = others.filter((name) => !cluster.network.cuts.has(`${node} ${name}`));
-      const count = reached.flatMap((name) => cluster.disksOf(name)).filter((disk) => fit.has(disk)).length;
+      const disks = reached.flatMap((name) => cluster.disksOf(name)).filter((disk) => fit.has(disk));
+      const count = Math.min(
+        ...this.#expected.map((_, pool) => disks.filter((disk) => this.#poolOf(disk) === pool).length),
+      );
       if (count < this.writeQuorum)
         this.#fail(`${stopped} may stop, which leaves ${node} with ${count} current drives`);
     }
@@ -225,9 +263,9 @@ class Drill {
 
   /** A file that the disk lacks or has in another state, or an object that it should not have. */
   #difference(disk: Disk): string | undefined {
-    const held = contentsOf(disk);
-    const paths = [...this.#expected.keys(), ...[...held.keys()].filter((path) => path.endsWith('/xl.meta'))];
-    return paths.find((path) => held.get(path) !== this.#expected.get(path));
+    const [held, expected] = [contentsOf(disk), this.#expected[this.#poolOf(disk)]!];
+    const paths = [...expected.keys(), ...[...held.keys()].filter((path) => path.endsWith('/xl.meta'))];
+    return paths.find((path) => held.get(path) !== expected.get(path));
   }
 
   #ask<T>(node: string, work: (store: Store) => Promise<T>): Promise<T> {

@@ -51,6 +51,7 @@ export class NodeProcess {
   locks: LockGroup | undefined;
   table: LockTable | undefined;
   identities: NodeIdentities | undefined;
+  isDraining = false;
   #health: NodeHealth | undefined;
   #stopHousekeeping: (() => Promise<void>) | undefined;
   readonly #peers = new Map<string, SimulatedPeer>();
@@ -168,6 +169,12 @@ export class NodeProcess {
   /** The verdict of `mts cluster status`. Runs in this process. */
   async isHealthy(): Promise<boolean> {
     return clusterHealth(await this.#health!.gather()).health === 'healthy';
+  }
+
+  /** The time after SIGTERM in which a node finishes its requests, and still serves its drives to the others. */
+  drain(): void {
+    this.isDraining = true;
+    this.#health?.leave();
   }
 
   /** As SIGTERM does, with nothing in flight to wait for. */

@@ -13,6 +13,12 @@ import { updateMetadata } from '../../src/store/write/update-metadata.js';
 import { scaled } from '../soak.js';
 import { BUCKET, TestSet, content } from './test-set.js';
 
+/** A legal hold goes with each tag, because records whose order is unknown are merged to the strongest lock. */
+const withValue = (metadata: ReadonlyMap<string, string>, tag: string): Map<string, string> =>
+  new Map(metadata)
+    .set('tag', tag)
+    .set('x-amz-object-lock-legal-hold', ['first', '3', '6'].includes(tag) ? 'ON' : 'OFF');
+
 function stepsOf(driveCount: number) {
   const slots = [...Array(driveCount).keys()];
   const some = (minLength: number, maxLength: number) => fc.shuffledSubarray(slots, { minLength, maxLength });
@@ -43,14 +49,19 @@ it.each([4, 6])('no acknowledged change is undone on %i drives', async (driveCou
   const property = fc.asyncProperty(stepsOf(driveCount), async (steps) => {
     const key = `key${++count}`;
     const writes = {
-      overwrite: (tag: string) => testSet.put(key, content(100), { metaUser: new Map([['tag', tag]]) }),
+      overwrite: (tag: string) => testSet.put(key, content(100), { metaUser: withValue(new Map(), tag) }),
       change: (tag: string) =>
         updateMetadata(context, BUCKET, key, {}, ({ metaUser, metaSys }) => ({
-          metaUser: new Map(metaUser).set('tag', tag),
+          metaUser: withValue(metaUser, tag),
           metaSys,
         })),
     };
-    const read = async (): Promise<string> => (await statObject(context, BUCKET, key, {})).metaUser.get('tag') ?? '';
+    const read = async (): Promise<string> => {
+      const { metaUser } = await statObject(context, BUCKET, key, {});
+      const tag = metaUser.get('tag') ?? '';
+      expect(metaUser).toEqual(withValue(metaUser, tag));
+      return tag;
+    };
     setOffline([]);
     await writes.overwrite('first');
     let possible = ['first'];
