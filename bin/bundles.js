@@ -1,5 +1,5 @@
 'use strict';
-// Loads the scripts in dist/bundles (see esbuild.config.js), which hold all code of mts and of the packages that it uses.
+// Loads the scripts in dist/bundles (see packaging/build.ts), which hold all code of mts and of the packages that it uses.
 // V8's code caches are written when mts is built or installed and lie beside the code, so they are as trustworthy as the
 // code. Without them, a command is only slower.
 const fs = require('node:fs');
@@ -71,17 +71,18 @@ async function importPackage(specifier) {
   return { __proto__: exports, default: exports };
 }
 
-/** Writes the caches for the running version of Node.js. */
-function writeCaches() {
+/** The cache of a bundle for the running Node.js. */
+function createCache(name) {
   const { setFlagsFromString } = require('node:v8');
-  for (const name of CACHED) {
-    const file = fileOf(name);
-    // Compiles every function of a small bundle. The flag is reset, because a cache is valid only for the flags that it records.
-    if (name in COMMANDS) setFlagsFromString('--no-lazy');
-    const script = compile(file);
-    setFlagsFromString('--lazy');
-    fs.writeFileSync(`${file}.v8`, script.createCachedData());
-  }
+  // Compiles every function of a small bundle. The flag is reset, because a cache is valid only for the flags that it records.
+  if (name in COMMANDS) setFlagsFromString('--no-lazy');
+  const script = compile(fileOf(name));
+  setFlagsFromString('--lazy');
+  return script.createCachedData();
 }
 
-module.exports = { COMMANDS, NATIVE, load, packageBundle, writeCaches };
+function writeCaches() {
+  for (const name of CACHED) fs.writeFileSync(`${fileOf(name)}.v8`, createCache(name));
+}
+
+module.exports = { CACHED, COMMANDS, NATIVE, createCache, load, packageBundle, writeCaches };

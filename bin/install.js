@@ -17,4 +17,4 @@ for (const commands of [join(__dirname, '../../.bin'), join(project, 'node_modul
 // Code caches depend on the version of Node.js, so the package has none. In a checkout, whose bundles may be those of
 // another commit, the build follows and writes them.
 const has = (path) => existsSync(join(__dirname, '..', path));
-if (has('dist/bundles') && !has('esbuild.config.js')) require('./bundles.js').writeCaches();
+if (has('dist/bundles') && !has('packaging')) require('./bundles.js').writeCaches();

@@ -136,7 +136,7 @@ export default class Server extends Command {
       drives: argv as string[],
       address: flags.address?.at(-1),
       certsDir: flags['certs-dir']?.at(-1),
-      isMinioCommand: /(^|\/)minio(\.js)?$/.test(process.argv[1] ?? ''),
+      isMinioCommand: /(^|[\\/])minio(\.js)?$/.test(process.argv[1] ?? ''),
       configDir: flags['config-dir']?.at(-1),
       isJson: flags.json,
       isQuiet: flags.quiet,

@@ -7,7 +7,7 @@ RUN npm ci --ignore-scripts
 COPY . .
 RUN npm run release \
  && install -D release/mts-linux-* /opt/mts/mts \
- && cp LICENSE release/THIRD-PARTY-LICENSES /opt/mts
+ && cp LICENSE release/THIRD-PARTY-LICENSES release/sbom-* /opt/mts
 
 FROM debian:bookworm-slim
 LABEL org.opencontainers.image.title="mts" \

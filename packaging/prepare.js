@@ -1,5 +1,8 @@
-/** npm runs this in a checkout: after `npm ci`, before `npm pack`, and in its clone for an installation from a git URL. */
-import { execFileSync } from 'node:child_process';
+/**
+ * npm runs this in a checkout: after `npm ci`, before `npm pack`, and in its clone for an installation from a git URL.
+ * It is JavaScript, because that clone may have no packages yet that could run TypeScript.
+ */
+import { execSync } from 'node:child_process';
 import { cpSync, existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
@@ -9,14 +12,19 @@ const { env } = process;
 const localEnv = Object.fromEntries(
   Object.entries(env).filter(([name]) => !/^npm_config_(?:global|location)$/i.test(name)),
 );
-const npm = (...args) => execFileSync('npm', args, { env: localEnv, stdio: ['ignore', 2, 2] });
+// On Windows, npm is a batch file, which needs a shell.
+const npm = (...args) => execSync(`npm ${args.join(' ')}`, { env: localEnv, stdio: ['ignore', 2, 2] });
 
 /**
  * To install the clone's dependencies, npm runs `npm install` in it with the user's settings. With `--global`, that
  * installs nothing there, and replaces the package's future directory with a link to the clone, which npm then deletes.
  */
 function undoGlobalLink() {
-  const target = join(env.npm_config_global_prefix ?? '', 'lib/node_modules/mts');
+  const target = join(
+    env.npm_config_global_prefix ?? '',
+    process.platform === 'win32' ? '' : 'lib',
+    'node_modules/mts',
+  );
   if (!lstatSync(target, { throwIfNoEntry: false })?.isSymbolicLink()) return;
   if (!existsSync(target) || realpathSync(target) !== realpathSync('.')) return;
   unlinkSync(target);

@@ -1,4 +1,4 @@
-# Tests every change. A tag vX.Y.Z also builds the release as a draft; see CONTRIBUTING.md.
+# Tests every change. A tag vX.Y.Z also creates a draft release; see CONTRIBUTING.md.
 name: CI
 
 on:
@@ -36,8 +36,6 @@ jobs:
       - run: .ci/run
 
   build:
-    if: github.ref_type == 'tag'
-    needs: test
     strategy:
       matrix:
         include:
@@ -50,19 +48,33 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
+      - name: Download Node.js 24 from nodejs.org
+        shell: bash
+        working-directory: ${{ runner.temp }}
+        run: |
+          url=https://nodejs.org/dist/latest-v24.x
+          curl -fsS "$url/SHASUMS256.txt" | grep -E -- "-(linux-$ARCH.tar.xz|win-x64.zip)$" > node.sha256
+          while read -r _ file; do curl -fsSO "$url/$file"; done < node.sha256
+          sha256sum --check node.sha256
+          tar -xf node-*.tar.xz && mv node-*-linux-"$ARCH" node-linux
+          unzip -q node-*.zip && mv node-*-win-x64 node-windows
+          echo "$PWD/node-linux/bin" >> "$GITHUB_PATH"
       - name: Check that the tag names the package's version
+        if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci
-      - run: npm run release
+      - if: matrix.arch == 'x64'
+        run: npm run release -- --windows "$RUNNER_TEMP/node-windows/node.exe"
+      - if: matrix.arch != 'x64'
+        run: npm run release
       - name: Build the image
+        if: github.ref_type == 'tag'
         run: |
           version=${GITHUB_REF_NAME#v}
           docker build --file deploy/Dockerfile --tag "mts:$version" .
           docker save "mts:$version" | gzip > "release/mts-image-$version-$ARCH.tar.gz"
       - name: Copy a file with the executable to a server in the image
+        if: github.ref_type == 'tag'
         timeout-minutes: 5
         env:
           MC_HOST_image: http://minioadmin:minioadmin@127.0.0.1:9000
@@ -78,9 +90,65 @@ jobs:
           name: release-${{ matrix.arch }}
           path: release/
           if-no-files-found: error
+          retention-days: 7
+
+  platforms:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [windows-2025, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run test:platform
+      - if: runner.os == 'Windows'
+        uses: actions/download-artifact@v4
+        with:
+          name: release-x64
+          path: release
+      - name: Test the executable
+        if: runner.os == 'Windows'
+        env:
+          MTS_EXECUTABLE: ${{ github.workspace }}/release/mts-windows-x64.exe
+        run: npm run test:platform
+
+  # Exceptions are in .grype.yaml.
+  vulnerabilities:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { system: linux, arch: x64 }
+          - { system: linux, arch: arm64 }
+          - { system: windows, arch: x64 }
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: release-${{ matrix.arch }}
+          path: release
+      - uses: anchore/scan-action@v6
+        with:
+          sbom: release/sbom-${{ matrix.system }}-${{ matrix.arch }}.cdx.json
+          fail-build: true
+          severity-cutoff: medium
+          output-format: table
 
   draft:
-    needs: build
+    if: github.ref_type == 'tag'
+    needs: [test, platforms, vulnerabilities]
     runs-on: ubuntu-24.04
     permissions:
       contents: write

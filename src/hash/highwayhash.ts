@@ -36,7 +36,7 @@ async function loadNative(): Promise<Hasher | undefined> {
   }
 }
 
-/** The package's own file for this platform needs glibc 2.34; see packaging/old-glibc.js. */
+/** The package's own file for this platform needs glibc 2.34; see packaging/bundle/old-glibc.ts. */
 function loadOwnCopy(): Hasher {
   const module = { exports: {} as Addon };
   process.dlopen(module, fileURLToPath(new URL('../../bundles/highwayhasher-linux-x64.node', import.meta.url)));

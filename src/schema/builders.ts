@@ -6,10 +6,10 @@ import { createRequire } from 'node:module';
 import type * as Valibot from 'valibot';
 import { isRecord, shortened, suggestion } from '../base/index.js';
 
-const load = createRequire(import.meta.url);
+let loaded: typeof Valibot | undefined;
 
 export function valibot(): typeof Valibot {
-  return load('valibot') as typeof Valibot;
+  return (loaded ??= createRequire(import.meta.url)('valibot') as typeof Valibot);
 }
 
 export type Schema<Output> = Valibot.GenericSchema<unknown, Output>;

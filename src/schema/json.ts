@@ -4,8 +4,8 @@ import type * as Jsonc from 'jsonc-parser';
 import { decodeText, shortened } from '../base/index.js';
 import { SchemaError, type Path } from './error.js';
 
-const load = createRequire(import.meta.url);
-const jsonc = (): typeof Jsonc => load('jsonc-parser') as typeof Jsonc;
+let loaded: typeof Jsonc | undefined;
+const jsonc = (): typeof Jsonc => (loaded ??= createRequire(import.meta.url)('jsonc-parser') as typeof Jsonc);
 
 /** The deepest document, a policy inside an IAM export, has eight levels. */
 const DEPTH_MAX = 32;

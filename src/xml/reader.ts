@@ -6,8 +6,8 @@ import { createRequire } from 'node:module';
 import type * as Saxes from 'saxes';
 import { shortened, StorageError } from '../base/index.js';
 
-/** Loads the parser for the first document, so that commands that parse no XML start faster. */
-const load = createRequire(import.meta.url);
+/** Loaded for the first document, so that commands that parse no XML start faster. */
+let saxes: typeof Saxes | undefined;
 
 /** S3's documents are at most five levels deep. */
 const DEPTH_MAX = 12;
@@ -57,7 +57,7 @@ export function fromDeclaration(bytes: Uint8Array): Buffer {
 /** Throws document-malformed. */
 export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
   const builder = new TreeBuilder(limits);
-  const { SaxesParser } = load('saxes') as typeof Saxes;
+  const { SaxesParser } = (saxes ??= createRequire(import.meta.url)('saxes') as typeof Saxes);
   const parser = new SaxesParser();
   parser.on('error', ({ message }) => {
     const problem = shortened(message.replace(/^\d+:\d+: |\.$/g, ''));

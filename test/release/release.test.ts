@@ -8,13 +8,24 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { Host } from '../platform/host.js';
+import { testPlatform } from '../platform/scenario.js';
 import { inBareRoot, inOverlay } from './private-root.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
 const folder = temporaryFolder('release');
 const at = (...path: string[]): string => join(String(folder), ...path);
-const EXECUTABLE = at(`release/mts-linux-${process.arch}`);
+const EXECUTABLE = at('release/mts-linux-x64');
+const NODE = join(ROOT, 'node_modules/.cache/test-node-linux/bin/node');
+const NODE_EXE = join(ROOT, 'node_modules/.cache/test-node-windows/node.exe');
+const wine = {
+  WINEPREFIX: at('wine'),
+  WINEDEBUG: '-all',
+  // Wine would offer to download .NET and a browser, and wait in its debugger after a crash.
+  WINEDLLOVERRIDES: 'mscoree,mshtml,winedbg.exe,winemenubuilder.exe=',
+  LC_ALL: 'C.UTF-8',
+};
 
 /** Without the variables that describe this checkout to npm. */
 const environment = Object.fromEntries(
@@ -43,20 +54,45 @@ async function expectRoundTrip(
   expect(readFileSync(join(directory, 'out.bin')).equals(content)).toBe(true);
 }
 
-beforeAll(() => run(process.execPath, [join(ROOT, 'packaging/release.js'), at('release')]));
-afterAll(() => folder[Symbol.dispose]());
-
-it('has checksums and the licences of what it contains', async () => {
-  const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], at('release'));
-  expect(checked.match(/: OK$/gm)).toHaveLength(4);
-  const licenses = readFileSync(at('release/THIRD-PARTY-LICENSES'), 'utf8');
-  for (const name of ['Node.js', 'highwayhasher', '@oclif/core', '@aws-sdk/client-s3', 'ssh2', 'ink', 'preact'])
-    expect(licenses.includes(`${name} `), name).toBe(true);
+beforeAll(async () => {
+  await run('bash', ['test/release/install-tools.sh'], ROOT);
+  await run('wine', ['winecfg', '-v', 'win10'], at(), wine);
+  await run(NODE, ['--import', 'tsx', 'packaging/release.ts', '--windows', NODE_EXE, at('release')], ROOT, wine);
+}, 900_000);
+afterAll(async () => {
+  await run('wineserver', ['--wait'], at(), wine).finally(() => folder[Symbol.dispose]());
 });
 
+it('has checksums', async () => {
+  const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], at('release'));
+  expect(checked.match(/: OK$/gm)).toHaveLength(readdirSync(at('release')).length - 1);
+});
+
+it.each(['linux-x64', 'windows-x64.exe'])('lists what mts-%s contains, with the text of every licence', (name) => {
+  const sbom = readFileSync(at(`release/sbom-${name.replace('.exe', '')}.cdx.json`), 'utf8');
+  const { components } = JSON.parse(sbom) as { components: { name: string; purl: string }[] };
+  // esbuild names each CommonJS or lazily loaded module after its file.
+  const modules = readFileSync(at(`release/mts-${name}`), 'latin1').matchAll(
+    /\(\{"node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\//g,
+  );
+  const packages = [...new Set([...modules].map(([, found]) => found))];
+  expect(packages.length).toBeGreaterThan(100);
+  const expected = [...packages, 'Node.js', 'preact', 'snappy', 'snap', 'highway', 'lz4_flex', 'smallvec'];
+  expect(expected.filter((one) => !components.some((component) => component.name === one))).toEqual([]);
+
+  const sections = readFileSync(at('release/THIRD-PARTY-LICENSES'), 'utf8').split(/^(?=pkg:)/m);
+  const hasTerms = (purl: string): boolean =>
+    sections.some((text) => text.startsWith(`${purl}\n`) && /warrant/i.test(text));
+  expect(components.filter(({ purl }) => !hasTerms(purl))).toEqual([]);
+});
+
+describe('the Windows executable under Wine', () =>
+  testPlatform(new Host({ platform: 'win32', mts: [at('release/mts-windows-x64.exe')], node: NODE_EXE, wine })));
+
 describe('the executable', () => {
-  it('is at most 35 MB larger than Node.js', () => {
-    expect(statSync(EXECUTABLE).size - statSync(process.execPath).size).toBeLessThan(35e6);
+  it('is Node.js 24 and at most 35 MB more', async () => {
+    expect(await run(EXECUTABLE, ['--version'])).toContain('(node v24.');
+    expect(statSync(EXECUTABLE).size - statSync(NODE).size).toBeLessThan(35e6);
   });
 
   it('works for a non-root user in a read-only root file system without Node.js', async () => {

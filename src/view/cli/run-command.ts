@@ -1,7 +1,12 @@
 /** Runs a command as the framework does, but without loading its configuration and the table of all commands. */
 import { Config, type Command } from '@oclif/core';
 
-export type CommandClass = Omit<typeof Command, 'prototype'> & (new (argv: string[], config: Config) => Command);
+interface ConcreteCommand extends Command {
+  run(): Promise<unknown>;
+}
+
+export type CommandClass = Omit<typeof Command, 'prototype'> &
+  (new (argv: string[], config: Config) => ConcreteCommand);
 
 /** Help needs the table of all commands. */
 export function requestsHelp(args: readonly string[]): boolean {
@@ -19,5 +24,19 @@ export async function runCommand(root: string, id: string, Found: CommandClass, 
     runHook: () => Promise.resolve({ successes: [], failures: [] }),
   });
   Found.id = id;
-  await new Found(args, config)['_run']();
+  // `Command.run` would load the configuration, so this calls the documented lifecycle methods itself.
+  class Runnable extends Found {
+    async execute(): Promise<void> {
+      let failure: Error | undefined;
+      try {
+        await this.init();
+        await this.run();
+      } catch (error) {
+        await this.catch((failure = error as Error));
+      } finally {
+        await this.finally(failure);
+      }
+    }
+  }
+  await new Runnable(args, config).execute();
 }

@@ -2,17 +2,21 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { completionScripts } from '../dist/src/view/cli/completion-scripts.js';
+import { completionScripts } from '../src/view/cli/completion-scripts.js';
+import { replaceExactly } from './bundle/rewrites.js';
+import type { Component } from './inventory/components.js';
+import { licenseFile, sbomFile } from './inventory/documents.js';
+import { manifestIn, ROOT } from './project.js';
 
-const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
+const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 
 /** Writes the package to `folder`. @param work a directory that does not exist yet */
-export function buildDeb(folder, executable, licenses, work) {
-  const { version, description } = JSON.parse(readFileSync('package.json', 'utf8'));
+export function buildDeb(folder: string, executable: string, components: readonly Component[], work: string): void {
+  const { version, description } = manifestIn(ROOT);
   const architecture = ARCHITECTURES[process.arch];
   if (architecture === undefined) throw new Error(`There is no Debian package for ${process.arch}.`);
   let size = 0;
-  const add = (path, contents, mode = 0o644) => {
+  const add = (path: string, contents: string | Buffer, mode = 0o644): void => {
     mkdirSync(dirname(join(work, path)), { recursive: true });
     writeFileSync(join(work, path), contents);
     chmodSync(join(work, path), mode);
@@ -21,14 +25,19 @@ export function buildDeb(folder, executable, licenses, work) {
   add('usr/bin/mts', readFileSync(executable), 0o755);
   add(
     'usr/lib/systemd/system/mts.service',
-    readFileSync('deploy/mts.service', 'utf8').replaceAll('/usr/local/bin/', '/usr/bin/'),
+    replaceExactly(readFileSync('deploy/mts.service', 'utf8'), '/usr/local/bin/', '/usr/bin/'),
   );
   add('etc/default/mts', readFileSync('deploy/mts.default'), 0o600);
   add('usr/share/bash-completion/completions/mts', completionScripts.bash);
   // zsh runs this file as the completion function, which then replaces itself.
-  const zshFunction = /^_mts\(\) \{$.*?^\}$/ms.exec(completionScripts.zsh)[0];
+  const zshFunction = /^_mts\(\) \{$.*?^\}$/ms.exec(completionScripts.zsh)?.[0];
+  if (zshFunction === undefined) throw new Error('The zsh completion script no longer defines _mts.');
   add('usr/share/zsh/vendor-completions/_mts', `#compdef mts\n${zshFunction}\n_mts "$@"\n`);
-  add('usr/share/doc/mts/copyright', `${readFileSync('LICENSE', 'utf8')}\nThird-party software:\n\n${licenses}`);
+  add(
+    'usr/share/doc/mts/copyright',
+    `${readFileSync('LICENSE', 'utf8')}\nThird-party software:\n\n${licenseFile(components)}`,
+  );
+  add('usr/share/doc/mts/sbom.cdx.json', sbomFile(components));
   add('usr/share/doc/mts/CHANGELOG.md', readFileSync('CHANGELOG.md'));
   for (const script of ['postinst', 'prerm', 'postrm'])
     add(`DEBIAN/${script}`, readFileSync(`packaging/debian/${script}`), 0o755);
@@ -38,7 +47,7 @@ export function buildDeb(folder, executable, licenses, work) {
     `Package: mts
 Version: ${version.replace('-', '~')}
 Architecture: ${architecture}
-Maintainer: ${process.env.DEBEMAIL ?? 'The mts project'}
+Maintainer: ${process.env['DEBEMAIL'] ?? 'The mts project'}
 Installed-Size: ${Math.ceil(size / 1024)}
 Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, passwd
 Recommends: ca-certificates

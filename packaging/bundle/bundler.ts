@@ -2,13 +2,35 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { isBuiltin } from 'node:module';
-import { basename, join, relative } from 'node:path';
+import { relative } from 'node:path';
 import { Script } from 'node:vm';
-import { build } from 'esbuild';
-import bundles from '../bin/bundles.js';
-import * as transforms from './source-transforms.js';
+import * as esbuild from 'esbuild';
+import bundles from '../../bin/bundles.js';
+import { getOrInsert } from '../../src/base/values.js';
+import { join, withSlashes } from '../../src/platform/paths.js';
+import { ROOT } from '../project.js';
+import { mustApply } from './applied.js';
+import { packagePatches } from './package-patches.js';
+import * as rewrites from './rewrites.js';
 
-export const ROOT = join(import.meta.dirname, '..');
+/** An `import()` or `require` call that is left in a bundle. */
+export interface External {
+  readonly path: string;
+  readonly kind: string;
+}
+
+export interface Bundle {
+  readonly text: string;
+  readonly inputs: readonly string[];
+  readonly externals: readonly External[];
+}
+
+const awaitAsyncModules = mustApply(rewrites.awaitAsyncModules);
+const escapeNonAscii = mustApply(rewrites.escapeNonAscii);
+const locateFiles = mustApply(rewrites.locateFiles);
+const redirectImports = mustApply(rewrites.redirectImports);
+const requireBuiltins = mustApply(rewrites.requireBuiltins);
+const revealRequires = mustApply(rewrites.revealRequires);
 
 /**
  * Packages that stay in the bundle of the code that loads them on first use: they are small and nearly always needed,
@@ -23,33 +45,24 @@ const SEPARATE = /^(?:@aws-sdk\/|yaml$)/;
 const FRAMEWORK_INLINE = /^(?:@oclif\/|debug$|supports-color$)/;
 
 /** Files of packages that mts reads at run time. They are copied to dist/bundles. */
-export const packageFiles = new Set();
+export const packageFiles = new Set<string>();
 
-const ownSources = new Map();
+const ownSources = new Map<string, Promise<esbuild.OnLoadResult>>();
 
-/** Paths relative to a module resolve in dist/src, as they do for the compiler's output. */
-async function readOwnModule(path) {
-  const text = transforms.shareHiddenClasses(await readFile(path, 'utf8'), path);
-  const contents = transforms
-    .requireBuiltins(transforms.revealRequires(text))
-    .replaceAll('import.meta.url', `$fileUrl("dist/${relative(ROOT, path).replace(/\.tsx?$/, '.js')}")`)
-    .replace(/import\.meta\.resolve\('([^']+)'\)/g, (_, file) => {
-      packageFiles.add(`node_modules/${file}`);
-      return `$fileUrl("dist/bundles/${basename(file)}")`;
-    });
+async function readOwnModule(path: string): Promise<esbuild.OnLoadResult> {
+  const compiled = join('dist', relative(ROOT, path)).replace(/\.tsx?$/, '.js');
+  const text = requireBuiltins(revealRequires(await readFile(path, 'utf8')));
+  const contents = locateFiles(text, compiled, (file) => packageFiles.add(file));
   return { contents, loader: path.endsWith('x') ? 'tsx' : 'ts' };
 }
 
-const ownModules = {
+const ownModules: esbuild.Plugin = {
   name: 'own-modules',
-  setup({ onLoad, onResolve }) {
-    onLoad({ filter: /\.tsx?$/ }, ({ path }) => {
-      if (!ownSources.has(path)) ownSources.set(path, readOwnModule(path));
-      return ownSources.get(path);
-    });
+  setup(build) {
+    build.onLoad({ filter: /\.tsx?$/ }, ({ path }) => getOrInsert(ownSources, path, () => readOwnModule(path)));
     // A package that is loaded on first use gets a bundle of its own.
-    onResolve({ filter: /^[^./]/ }, ({ path, importer, kind }) => {
-      if (importer.includes('/@oclif/core/lib/') && !isBuiltin(path) && !FRAMEWORK_INLINE.test(path))
+    build.onResolve({ filter: /^[^./]/ }, ({ path, importer, kind }) => {
+      if (withSlashes(importer).includes('/@oclif/core/lib/') && !isBuiltin(path) && !FRAMEWORK_INLINE.test(path))
         return { path: `oclif/${path}`, external: true };
       if (!/\.tsx?$/.test(importer) || INLINE.test(path)) return undefined;
       if (kind !== 'import-statement') return { path, external: true };
@@ -59,10 +72,10 @@ const ownModules = {
 };
 
 /** Leaves out the modules below `folder` whose exports are unused, although evaluating them may do work. */
-const withoutUnused = (folder) => ({
+const withoutUnused = (folder: string): esbuild.Plugin => ({
   name: 'without-unused',
-  setup({ onResolve }) {
-    onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
+  setup(build) {
+    build.onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) => {
       const file = join(resolveDir, path).replace(/\.js$/, '.ts');
       const isPure = file.startsWith(join(ROOT, folder)) && !file.endsWith('-thread.ts') && existsSync(file);
       return isPure ? { path: file, sideEffects: false } : undefined;
@@ -71,71 +84,55 @@ const withoutUnused = (folder) => ({
 });
 
 /** Transfers need only these hashes. The others load an add-on and compile more WebAssembly. */
-const onlyDigests = {
+const onlyDigests: esbuild.Plugin = {
   name: 'only-digests',
-  setup({ onLoad, onResolve }) {
-    onResolve({ filter: /\/hash\/index\.js$/ }, ({ importer }) =>
-      importer.includes('/src/operations/') ? { path: 'digests', namespace: 'digests' } : undefined,
+  setup(build) {
+    build.onResolve({ filter: /\/hash\/index\.js$/ }, ({ importer }) =>
+      withSlashes(importer).includes('/src/operations/') ? { path: 'digests', namespace: 'digests' } : undefined,
     );
-    onLoad({ filter: /./, namespace: 'digests' }, () => ({
+    build.onLoad({ filter: /./, namespace: 'digests' }, () => ({
       resolveDir: join(ROOT, 'src/hash'),
       contents: "export * from './crc.js'; export * from './digest.js';",
     }));
   },
 };
 
-/** oclif would import commands and hooks from their files; the `main` bundle has them under the same paths. */
-const FRAMEWORK_LOADER = `const { relative, sep } = require('node:path');
-async function load(path) {
-  return { filePath: $root + '/' + path, isESM: true, module: await $bundle('main').modules[path]() };
-}
-exports.loadWithData = (plugin, file) => load(relative($root, file).replaceAll(sep, '/'));
-exports.loadWithDataFromManifest = ({ relativePath }) => load(relativePath.join('/'));`;
-
 /** Optional parts of packages: add-ons that need a compiler or have a fallback, and development tools. */
 const OMITTED = /^(?:bufferutil|cpu-features|pg-native|typescript|utf-8-validate)$|\.node$/;
 
-const packages = {
+const packages: esbuild.Plugin = {
   name: 'packages',
-  setup({ onLoad, onResolve, resolve }) {
-    onResolve({ filter: /./, namespace: 'required' }, ({ path }) => ({ path, external: true }));
-    onResolve({ filter: /^oclif\// }, ({ path, kind }) =>
-      resolve(path.slice('oclif/'.length), { kind, resolveDir: join(ROOT, 'node_modules/@oclif/core') }),
+  setup(build) {
+    build.onResolve({ filter: /./, namespace: 'required' }, ({ path }) => ({ path, external: true }));
+    build.onResolve({ filter: /^oclif\// }, ({ path, kind }) =>
+      build.resolve(path.slice('oclif/'.length), { kind, resolveDir: join(ROOT, 'node_modules/@oclif/core') }),
     );
-    onResolve({ filter: OMITTED }, ({ path }) => ({ path, external: true }));
-    onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {
+    build.onResolve({ filter: OMITTED }, ({ path }) => ({ path, external: true }));
+    build.onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {
       if (!isBuiltin(path) && !bundles.NATIVE.includes(path)) return undefined;
       return kind === 'import-statement'
         ? { path, namespace: 'required', sideEffects: false }
         : { path, external: true };
     });
-    onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+    build.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
       contents: `module.exports = require('${path}');`,
-    }));
-    onLoad({ filter: /@oclif\/core\/lib\/.*\.js$/ }, async ({ path }) => ({
-      contents: path.endsWith('/module-loader.js')
-        ? FRAMEWORK_LOADER
-        : transforms.requireLazily(await readFile(path, 'utf8')),
-    }));
-    // The AWS CLI ignores the case of the setting names in its files.
-    onLoad({ filter: /@smithy\/core\/dist-es\/.*\/parseIni\.js$/ }, async ({ path }) => {
-      const [before, after] = (await readFile(path, 'utf8')).split('map[currentSection][key] = value');
-      if (after === undefined) throw new Error(`The parser of AWS configuration files has changed in ${path}.`);
-      return { contents: `${before}map[currentSection][key.toLowerCase()] = value${after}` };
-    });
-    // Ink would connect to React's developer tools if the variable DEV is set.
-    onLoad({ filter: /\/ink\/build\/reconciler\.js$/ }, async ({ path }) => ({
-      contents: (await readFile(path, 'utf8')).replaceAll('isDev()', 'false'),
-    }));
-    onLoad({ filter: /@platformatic\/kafka\/dist\/protocol\/(?:compression|crc32c)\.js$/ }, async ({ path }) => ({
-      contents: (await readFile(path, 'utf8')).replaceAll('createRequire(import.meta.url)', '$require'),
     }));
   },
 };
 
+interface BundleOptions {
+  readonly prefix?: string;
+  readonly directive?: string;
+  readonly plugins: readonly esbuild.Plugin[];
+  readonly supported?: Record<string, boolean>;
+}
+
 /** A function instead of a module, because only scripts have a code cache in Node.js 20. */
-async function bundle(entry, { prefix = '', directive = '', plugins, ...options }) {
-  const { outputFiles, metafile } = await build({
+async function bundle(
+  entry: string,
+  { prefix = '', directive = '', plugins, supported = {} }: BundleOptions,
+): Promise<Bundle> {
+  const { outputFiles, metafile } = await esbuild.build({
     stdin: { contents: entry, resolveDir: ROOT },
     absWorkingDir: ROOT,
     bundle: true,
@@ -158,13 +155,13 @@ const $require = require, __dirname = $root + '/dist/bundles', __filename = __di
 const $fileUrl = (file) => require('node:url').pathToFileURL($root + '/' + file).href, $url = $fileUrl('package.json');`,
     },
     footer: { js: 'return $exports;})' },
-    plugins: [...plugins, packages],
-    ...options,
+    plugins: [...plugins, packages, packagePatches],
+    supported,
   });
   return {
-    text: transforms.escapeNonAscii(outputFiles[0].text),
+    text: escapeNonAscii(outputFiles.map(({ text }) => text).join('')),
     inputs: Object.keys(metafile.inputs),
-    externals: Object.values(metafile.outputs)[0].imports,
+    externals: Object.values(metafile.outputs).flatMap(({ imports }) => imports),
   };
 }
 
@@ -172,21 +169,24 @@ const $fileUrl = (file) => require('node:url').pathToFileURL($root + '/' + file)
  * Bundles code of mts. The modules of src/hash compile WebAssembly and load an add-on when they are imported, so unused
  * ones are always left out; `isMinimal` does that for all modules. With `isSync`, the entry cannot have a top-level await.
  */
-export async function bundleProgram(entry, { isMinimal = false, isSync = false } = {}) {
+export async function bundleProgram(entry: string, { isMinimal = false, isSync = false } = {}): Promise<Bundle> {
   const result = await bundle(entry, {
     prefix: isSync ? '' : 'async ',
     directive: "'use strict';",
     plugins: [...(isMinimal ? [onlyDigests, withoutUnused('src/')] : [withoutUnused('src/hash/')]), ownModules],
   });
-  const text = transforms.awaitAsyncModules(result.text).replace(/(?<![\w$.])import\((?=\s*["'])/g, '$$import(');
+  if (isMinimal && result.externals.some(({ path }) => bundles.NATIVE.includes(path)))
+    throw new Error('The bundle of a small command loads a native add-on; see `onlyDigests`.');
+  const imports = result.externals.filter(({ kind }) => kind === 'dynamic-import');
+  const text = redirectImports(awaitAsyncModules(result.text), imports.length);
   // Reports a syntax error now, not when a feature is first used.
   new Script(text);
   return { ...result, text };
 }
 
 /** Bundles packages for `uses`, which are esbuild's records of `import()` and `require` calls. */
-export function bundlePackages(uses, plugins = []) {
-  const table = (call, kind) =>
+export function bundlePackages(uses: readonly External[], plugins: readonly esbuild.Plugin[] = []): Promise<Bundle> {
+  const table = (call: string, kind: string): string =>
     [...new Set(uses.filter((use) => use.kind === kind).map(({ path }) => path))]
       .map((path) => `'${path}': () => ${call}('${path}')`)
       .join();

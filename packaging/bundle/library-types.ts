@@ -8,13 +8,15 @@ const DECLARATIONS = {
   'src/server/start-server.ts': ['StartServerOptions', 'RunningServer', 'startServer'],
 };
 
-export function libraryTypes() {
+export function libraryTypes(): string {
   const statements = Object.entries(DECLARATIONS).flatMap(([fileName, names]) => {
     const { outputText } = ts.transpileDeclaration(readFileSync(fileName, 'utf8'), { fileName });
-    return ts
-      .createSourceFile(fileName, outputText, ts.ScriptTarget.Latest)
-      .statements.filter(({ name }) => names.includes(name?.text))
-      .map(({ pos, end }) => outputText.slice(pos, end).trim());
+    const { statements } = ts.createSourceFile(fileName, outputText, ts.ScriptTarget.Latest);
+    return names.map((name) => {
+      const found = statements.find((statement) => (statement as ts.DeclarationStatement).name?.text === name);
+      if (found === undefined) throw new Error(`${fileName} no longer declares ${name}.`);
+      return outputText.slice(found.pos, found.end).trim();
+    });
   });
   return `${statements.join('\n')}\n`;
 }

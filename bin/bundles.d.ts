@@ -1,0 +1,11 @@
+/** Types of bundles.js, for the build. */
+declare const bundles: {
+  readonly CACHED: readonly string[];
+  readonly COMMANDS: Readonly<Record<string, readonly string[]>>;
+  readonly NATIVE: readonly string[];
+  createCache(name: string): Buffer;
+  load(name: string): unknown;
+  packageBundle(specifier: string): string;
+  writeCaches(): void;
+};
+export = bundles;

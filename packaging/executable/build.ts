@@ -1,0 +1,66 @@
+/** Builds a single executable application: a copy of Node.js with the npm package's files as assets. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { basename, join } from 'node:path';
+import { build } from 'esbuild';
+import { inject } from 'postject';
+import bundles from '../../bin/bundles.js';
+import { binaryComponents, type Component } from '../inventory/components.js';
+import { addonBundle, addonFile } from './addons.js';
+import type { Runtime } from './runtime.js';
+
+/**
+ * Resolves to the components that the executable has in addition to those of the npm package.
+ * @param files the files of the npm package
+ * @param work an empty directory
+ */
+export async function buildExecutable(
+  target: string,
+  runtime: Runtime,
+  files: readonly string[],
+  work: string,
+): Promise<Component[]> {
+  const isForThisMachine = runtime.target !== 'windows-x64';
+  const components = [runtime.component];
+  const main = join(work, 'start.js');
+  const assets: Record<string, string> = { 'start.js': main };
+  const generate = (name: string, content: string | Buffer): void =>
+    writeFileSync((assets[`dist/bundles/${name}`] = join(work, name)), content);
+  for (const file of files) if (/^dist\/|^[^/]+\.json$/.test(file)) assets[file] = file;
+  // A code cache is valid only for the binary that created it.
+  if (isForThisMachine) for (const name of bundles.CACHED) generate(`${name}.js.v8`, bundles.createCache(name));
+  for (const name of bundles.NATIVE) {
+    const addon = (assets[`${name}.node`] = addonFile(name, runtime.target, work));
+    generate(`${bundles.packageBundle(name)}.js`, await addonBundle(name));
+    components.push(...binaryComponents(`node_modules/${name}`, addon));
+  }
+  for (const kind of ['sisd', 'simd']) {
+    const file = createRequire(import.meta.url).resolve(`highwayhasher/${kind}.wasm`);
+    assets[`dist/${basename(file)}`] = file;
+  }
+
+  await build({
+    entryPoints: [join(import.meta.dirname, 'main.ts')],
+    outfile: main,
+    bundle: true,
+    platform: 'node',
+    define: { $ASSETS: JSON.stringify(Object.keys(assets)), __dirname: '$bin' },
+    banner: { js: "const $bin = process.execPath + '/bin';" },
+    logLevel: 'warning',
+  });
+  const [config, output] = [join(work, 'sea.json'), join(work, 'sea.blob')];
+  writeFileSync(config, JSON.stringify({ main, output, assets, disableExperimentalSEAWarning: true }));
+  runtime.run(['--experimental-sea-config', config]);
+  writeFileSync(target, runtime.binary, { mode: 0o755 });
+  await inject(target, 'NODE_SEA_BLOB', readFileSync(output), {
+    sentinelFuse: 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2',
+  });
+
+  if (isForThisMachine) {
+    // The injection rewrites the ELF file, and a fault in that shows when an add-on is loaded, as this command does.
+    const { signal, stdout, stderr } = spawnSync(target, ['format', 'inspect', '--json', work], { encoding: 'utf8' });
+    if (signal !== null || !stdout.startsWith('{')) throw new Error(`${target} does not run: ${signal ?? stderr}`);
+  }
+  return components;
+}
