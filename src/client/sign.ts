@@ -88,7 +88,7 @@ function signatureV4(
   context: SigningContext,
   payloadHash: string,
 ): { signature: string; signedHeaders: string } {
-  const headers: Record<string, string> = { ...request.headers, host: request.host };
+  const headers: Record<string, string> = Object.assign({}, request.headers, { host: request.host });
   const names = Object.keys(headers).sort();
   const signedHeaders = names.join(';');
   let canonical = `${request.method}\n${request.path}\n${canonicalQuery(request.query)}\n`;
@@ -105,12 +105,11 @@ export function signHeaders(
   payloadHash: string,
 ): { headers: Record<string, string>; signature: string } {
   const { credentials } = context;
-  const headers: Record<string, string> = {
-    ...request.headers,
+  const headers: Record<string, string> = Object.assign({}, request.headers, {
     'x-amz-date': amzDate(context.date),
     'x-amz-content-sha256': payloadHash,
     ...(credentials.sessionToken === undefined ? {} : { 'x-amz-security-token': credentials.sessionToken }),
-  };
+  });
   const { signature, signedHeaders } = signatureV4({ ...request, headers }, context, payloadHash);
   headers['authorization'] =
     `AWS4-HMAC-SHA256 Credential=${credentials.accessKey}/${scopeOf(context)}, SignedHeaders=${signedHeaders}, Signature=${signature}`;

@@ -88,7 +88,7 @@ export class Transport {
    */
   async send(request: HttpRequest): Promise<HttpResponse> {
     const { customHeaders, trace } = this.#options;
-    const headers = { ...DEFAULT_HEADERS, ...request.headers, ...customHeaders };
+    const headers = Object.assign({}, DEFAULT_HEADERS, request.headers, customHeaders);
     if (trace === undefined) return this.#exchange(request, headers);
     const startedMs = performance.now();
     trace(describeRequest(request, headers));

@@ -8,7 +8,7 @@ import type { ObjectInfo, VersionInfo } from './types.js';
 
 export function versionInfo(ref: ObjectRef, found: FoundVersion): VersionInfo {
   const { version, isLatest } = found;
-  return { ...version, key: ref.key, isLatest, ...(!isLatest && { replacedNs: replacedNs(found) }) };
+  return { key: ref.key, isLatest, ...version, ...(!isLatest && { replacedNs: replacedNs(found) }) };
 }
 
 function replacedNs({ version, metas }: FoundVersion): bigint {

@@ -50,7 +50,7 @@ export function decodeVersion({ record }: Pick<XlVersionEntry, 'record'>): Versi
   const kind = typeOfNumber(type);
   if (version?.kind !== (kind === 'legacy' ? 'object' : kind))
     throw corrupt(`a version record of type ${kind} is empty`);
-  return writtenBy === undefined ? version : { ...version, writtenBy };
+  return writtenBy === undefined ? version : Object.assign(version, { writtenBy });
 }
 
 /** The per-part arrays of V2Obj, before they are combined into parts. */

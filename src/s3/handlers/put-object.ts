@@ -56,12 +56,12 @@ export async function putObject(
     return { etag: etag ?? received.etag, isEtagForeign: etag !== undefined, metaSys: checksumMetadata(checksum) };
   });
   const info = await context.store.put(bucket, key, body, {
+    signal: request.signal,
     ...withReplicaState(context, claim, { metaUser, metaSys: new Map() }),
     ...(storageClass === undefined ? {} : { storageClass }),
     ...(lock === undefined ? {} : { lock }),
     ...(precondition === undefined ? {} : { precondition }),
     ...(origin === undefined ? {} : { origin, ignoresQuota: await ignoresQuota(context, request, claim) }),
-    signal: request.signal,
     finalize,
   });
   // As with MinIO, only the source of a replicated change sends notifications.

@@ -31,12 +31,11 @@ export interface WriteParameters extends RequestMetadata {
 
 /** @throws S3Error of the metadata; what depends on the bucket or the body is checked with them */
 export function writeParameters(request: RawRequest): WriteParameters {
-  return {
-    ...requestMetadata(request),
+  return Object.assign(requestMetadata(request), {
     conditions: writeConditions(request),
     origin: originClaim(request),
     claims: bodyClaims(request),
-  };
+  });
 }
 
 const ARCHIVE_HEADER = /^x-amz-meta-(?:minio-)?snowball-/;
@@ -44,7 +43,7 @@ const ARCHIVE_HEADER = /^x-amz-meta-(?:minio-)?snowball-/;
 /** Like writeParameters, but the archive headers do not become metadata of the extracted files. */
 export function putParameters(request: RawRequest): PutParameters {
   if (header(request, 'x-amz-meta-snowball-auto-extract') !== 'true')
-    return { ...writeParameters(request), archive: undefined };
+    return { archive: undefined, ...writeParameters(request) };
   const isSet = (name: string): boolean => header(request, `x-amz-meta-minio-snowball-${name}`) === 'true';
   const archive = {
     prefix: decodeHeaderText(header(request, 'x-amz-meta-minio-snowball-prefix') ?? '').replace(/^\/+|\/+$/g, ''),

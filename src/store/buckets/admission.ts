@@ -45,11 +45,11 @@ export class Admission {
       return putObject(context, bucket, key, body, { ...options, versioning: 'unversioned' });
     const settings = await this.settings.read(bucket);
     const metaUser = newMetadata(bucket, settings, options, context.lockTime);
-    const admitted = { ...options, metaUser, versioning: () => this.versioningOf(bucket, key) };
+    const admitted = Object.assign({}, options, { metaUser, versioning: () => this.versioningOf(bucket, key) });
     const ledger = await this.quotas.ledger(bucket, settings);
     const write = (source: Body, onRemoved?: (bytes: number) => void): Promise<ObjectInfo> =>
       this.#recording(bucket, key, (recorder) =>
-        putObject(context, bucket, key, source, { ...admitted, onRemoved, recorder }),
+        putObject(context, bucket, key, source, Object.assign({}, admitted, { onRemoved, recorder })),
       );
     if (ledger === undefined) return write(body);
     const counted = async (source: Body): Promise<ObjectInfo> => {

@@ -289,8 +289,8 @@ class Poll {
 
   #found(agreed: AgreedVersion, isLatest: boolean): FoundVersion {
     return {
-      ...agreed,
       set: this.query.set,
+      ...agreed,
       isLatest,
       asked: this.#asked,
       metas: this.#answers.map((answer) => (isMeta(answer) ? answer : undefined)),

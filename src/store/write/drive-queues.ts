@@ -70,7 +70,7 @@ export class DriveQueues {
     quorum: number,
   ): Promise<(Outcome<T> | undefined)[]> {
     const isWaitedFor = (slot: number): boolean => drives[slot] !== undefined && !this.isOverdue(drives[slot]);
-    const outcomes = await gather(votes, quorum, { ...LONG_GRACE, isWaitedFor });
+    const outcomes = await gather(votes, quorum, { isWaitedFor, ...LONG_GRACE });
     outcomes.forEach((outcome, slot) => {
       const [drive, vote] = [drives[slot], votes[slot]];
       if (outcome === undefined && drive !== undefined && vote !== undefined) this.#markOverdue(drive, vote);

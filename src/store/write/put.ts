@@ -197,7 +197,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     };
     const copy = { ref, set, lock, versionId: isNew ? undefined : versionId };
     const result = await reportingRemoval(context, copy, options, () => writeOnlyCopy(context, copy, write));
-    return [{ ...version, key, isLatest: true }, result];
+    return [{ key, ...version, isLatest: true }, result];
   };
   const [info, { missed, unreachable }] = await withLock(context, lockName(ref), work, options.signal);
   const version = { set, ref, erasure: put.shape.erasure, lacking: missed };

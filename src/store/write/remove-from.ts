@@ -61,10 +61,10 @@ export async function changeOnAll(
   more: Pick<TransactionRequest, 'modTimeNs' | 'isNeeded' | 'isInPlace' | 'keepsTierData'> = {},
 ): Promise<TransactionResult> {
   const request = {
+    volume: ref.bucket,
     ...ref,
     id: context.random.uuid(),
     drives: set.drives,
-    volume: ref.bucket,
     changes: (newestModTimeNs: bigint | undefined) => {
       const same = change(newestModTimeNs);
       return set.drives.map((drive) =>

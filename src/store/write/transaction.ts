@@ -187,7 +187,9 @@ function enter(
   driveQueues.run(drive, `${volume}/${path}`, async () => {
     const freeing = request.keepsTierData === true ? {} : { freeVersionId: id };
     const stage = (next: VersionChange): Promise<Outcome<StageResult>> =>
-      outcomeOf(stageOver(drive, id, volume, path, { ...next, ...freeing }, () => signals.finished.isResolved));
+      outcomeOf(
+        stageOver(drive, id, volume, path, Object.assign({}, next, freeing), () => signals.finished.isResolved),
+      );
     let outcome = await stage(change);
     first.resolve(outcome);
     const changed = (await signals.restage)?.[signals.slot];

@@ -83,9 +83,9 @@ export class Transactions {
     const current = readCurrent(root, volume, objectFolder, change, action);
     const { isNew, newest, plan } = planChange(current, change);
     const result = {
+      changed: plan !== undefined,
       ...(newest && { newestModTimeNs: newest.modTimeNs }),
       ...(newest?.type === 'delete-marker' && !newest.isFreeVersion && { newestMarker: newest.versionId }),
-      changed: plan !== undefined,
     };
     await this.#guarded(SYSTEM_VOLUME, action, async () => {
       this.#unstage(transaction);
@@ -113,14 +113,14 @@ export class Transactions {
         const metaMember = area.create(transaction, () =>
           this.#files.writeRemoval(transaction, link, objectFolder, replaced),
         );
-        this.#states.set(transaction, { ...common, metaMember, hasLink: false });
+        this.#states.set(transaction, { metaMember, hasLink: false, ...common });
         return;
       }
       const { file, ...form } = area.create(transaction, () =>
         this.#files.writeMeta(transaction, link, plan, change, spareUse),
       );
       if (plan.bytes.length >= LARGE_BUFFER_BYTES) freeMemory(new Uint8Array(plan.bytes.buffer));
-      this.#states.set(transaction, { ...common, ...form });
+      this.#states.set(transaction, Object.assign(common, form));
       await Promise.all([syncAndClose(file, this.tools.syncs), writers.sync(transaction)]);
     });
     return result;
