@@ -1,9 +1,9 @@
 /** Loads a native add-on that is embedded in the executable. The dynamic linker needs a file. */
-const { createHash, randomUUID } = process.getBuiltinModule('node:crypto');
-const fs = process.getBuiltinModule('node:fs');
-const { homedir, tmpdir } = process.getBuiltinModule('node:os');
-const { join, toNamespacedPath } = process.getBuiltinModule('node:path');
-const { getEnvironmentData, isMainThread, setEnvironmentData } = process.getBuiltinModule('node:worker_threads');
+import { createHash, randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { join, toNamespacedPath } from 'node:path';
+import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
 
 type Open = (path: string) => void;
 

@@ -146,6 +146,15 @@ export function testPlatform(host: Host): void {
     expect(await mts('admin', 'user', '--help')).toContain('USAGE');
   });
 
+  it('starts and closes a server with startServer', async () => {
+    const library = JSON.stringify(host.typed(join(import.meta.dirname, '../../bin/require.js')));
+    const output = await host.script(`require(${library}).startServer().then((server) =>
+      http.get(server.url + '/minio/health/cluster', { agent: false }, (response) =>
+        server.close().then(() => console.log('closed after ' + response.resume().statusCode))));`);
+    expect(output).toContain('closed after 200');
+    expect(output.includes('MTS_WINDOWS')).toBe(platform === 'win32');
+  });
+
   if (platform === 'win32') {
     it('says that the server is for development, and refuses keys that NTFS cannot store', async () => {
       expect(server.output()).toContain('development and tests only');
