@@ -80,7 +80,7 @@ let hasWarned = false;
 
 function warnOfWindows(log: Log | undefined): void {
   if (log !== undefined) return log.warn(WINDOWS_NOTICE);
-  if (!hasWarned) process.emitWarning(WINDOWS_NOTICE, { code: 'MTS_WINDOWS' });
+  if (!hasWarned) process.emitWarning(WINDOWS_NOTICE);
   hasWarned = true;
 }
 

@@ -152,7 +152,7 @@ export function testPlatform(host: Host): void {
       http.get(server.url + '/minio/health/cluster', { agent: false }, (response) =>
         server.close().then(() => console.log('closed after ' + response.resume().statusCode))));`);
     expect(output).toContain('closed after 200');
-    expect(output.includes('MTS_WINDOWS')).toBe(platform === 'win32');
+    expect(output.includes('development and tests only')).toBe(platform === 'win32');
   });
 
   if (platform === 'win32') {
