@@ -1,4 +1,4 @@
-# Tests every change. A tag vX.Y.Z also creates a draft release; see CONTRIBUTING.md.
+# Tests every change, and fresh seeds every night. A tag vX.Y.Z also creates a draft release; see CONTRIBUTING.md.
 name: CI
 
 on:
@@ -6,6 +6,8 @@ on:
     branches: [main]
     tags: ['v*']
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
@@ -13,7 +15,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 150
     # The system tests install Debian packages, and create namespaces and mounts as root. Their overlay mounts need a /tmp
     # that is not itself on an overlay.
     container:
@@ -34,6 +36,8 @@ jobs:
       - run: chmod 1777 /tmp && apt-get update && apt-get install -y --no-install-recommends maven
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+      - if: github.event_name == 'schedule'
+        run: npm run test:soak -- --minutes 60
 
   build:
     strategy:
