@@ -33,6 +33,8 @@ export default class Cp extends TransferCommand<typeof Cp> {
     ...linkFlags,
   };
 
+  protected override readonly filterUse = 'copy';
+
   async run(): Promise<void> {
     const texts = await this.given();
     const { CopyRun } = await loadTransfers();

@@ -82,6 +82,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     ...linkFlags,
   };
 
+  protected override readonly filterUse = 'copy';
+
   protected override encryption(paths: readonly string[]): Encryption | undefined {
     return super.encryption(paths.concat(this.flags['backup-dir'] ?? []));
   }

@@ -21,6 +21,8 @@ export default class Mv extends TransferCommand<typeof Mv> {
     dangerous: Flags.boolean({ description: 'with -r, allow an entire server as the source' }),
   };
 
+  protected override readonly filterUse = 'remove';
+
   async run(): Promise<void> {
     const texts = await this.given();
     const { locationName, CopyRun, sourceName } = await loadTransfers();

@@ -56,6 +56,8 @@ export default class Rm extends TransferCommand<typeof Rm> {
     bypass: Flags.boolean({ description: 'bypass governance retention' }),
   };
 
+  protected override readonly filterUse = 'remove';
+
   async run(): Promise<void> {
     const { flags } = this;
     const texts = await this.given(flags.stdin ? 0 : 1);

@@ -10,6 +10,7 @@ export { kindOf, list, type Listed, type ListingOptions } from './objects/list.j
 export { chooseVersion } from './objects/choose-version.js';
 export type { LocationUse } from './session/location-guard.js';
 export { Session } from './session/session.js';
+export { saveRetryFile } from './input/retry-file.js';
 export { readSettings } from './input/settings-file.js';
 export { parseCutoff, parseEnd, parseRewind, zoneName } from './input/time-arguments.js';
 export type { LocalLocation, Location, RemoteLocation } from './transfer/location.js';

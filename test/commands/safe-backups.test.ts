@@ -47,13 +47,26 @@ test.each([
   ['rm -r --force --exclude-from missing dst', /does not exist/],
   ['rm -r --force --exclude-from - --filter-from - dst', /Only one flag/],
   ['rm -r --force --files-from - --exclude b dst', /cannot be combined/],
+  ['rm -r --force --filter-from rules dst', /only `\+` select everything/],
+  ['cp -r --files-from rules src/ dst', /matched no file/],
   ['cp --timeout soon src/a dst/a', /Invalid --timeout/],
   ['cp --dry-run src/a loc/missing/', /does not exist/],
 ])('%s is refused', async (line, reason) => {
   link('alias', 'dst');
+  h.file('rules', '+ *.tmp');
   const { code, stderr } = await run(line);
   expect(stderr).toMatch(reason);
   expect([code, read('dst/a')]).toEqual([1, 'old']);
+});
+
+test('the retry command has the filters that came from a pipe', async () => {
+  h.file('src/secret', 'secret');
+  rule = ({ kind }) => kind === 'put' && { respond: errorResponse(403, 'AccessDenied') };
+  const child = h.spawn('mirror --exclude-from - src loc/bkt/piped'.split(' '), { MC_HOST_loc: host }, 'pipe');
+  child.stdin!.end('secret');
+  const [, retry] = /run:\n {2}mts (.*)/.exec((await ended(child)).stderr)!;
+  rule = () => false;
+  expect([(await run(retry!)).code, await h.keys('bkt', 'piped/')]).toEqual([0, ['piped/a']]);
 });
 
 test('an empty list selects nothing', async () => {
@@ -85,6 +98,20 @@ test.each([
   const { code, stderr } = await run('mirror -L --overwrite --remove src dst');
   expect(stderr).toMatch(reason);
   expect([code, fs.readdirSync(h.path('dst/disk')), read('dst/a')]).toEqual([1, ['kept'], 'new']);
+});
+
+test('a backup keeps the mode and time of a file', async () => {
+  fs.chmodSync(h.path('dst/a'), 0o600);
+  fs.utimesSync(h.path('dst/a'), 1000, 1000);
+  await run('mirror --overwrite --backup-dir old src dst');
+  expect(fs.statSync(h.path('old/a'))).toMatchObject({ mode: 0o100600, mtimeMs: 1_000_000 });
+});
+
+test('two links to one directory are no cycle', async () => {
+  h.file('src/real/b', 'b');
+  for (const name of ['src/one', 'src/two']) link(name, 'src/real');
+  await run('cp -r -L src/ dst');
+  expect(['one', 'real', 'two'].map((name) => read(`dst/${name}/b`))).toEqual(['b', 'b', 'b']);
 });
 
 test('a watch follows new links and keeps backups', async () => {

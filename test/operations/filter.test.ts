@@ -59,3 +59,9 @@ test.each([
 ])('invalid exclusions are refused (%#)', (content, reason) =>
   expect(fromFile(content, (files) => readRules({ 'exclude-from': files }))).rejects.toThrow(reason),
 );
+
+test('--exclude-from precedes --filter, which precedes --filter-from', async () => {
+  const first = await fromFile('a', (files) => readRules({ filter: ['+ a'], 'exclude-from': files }));
+  const last = await fromFile('- a', (files) => readRules({ 'filter-from': files, filter: ['+ a'] }));
+  expect([first.selects('a'), last.selects('a')]).toEqual([false, true]);
+});

@@ -33,6 +33,11 @@ export class NameList implements Selection {
     return !this.#directories.has(directory);
   }
 
+  get hasMatch(): boolean {
+    for (const isMet of this.#names.values()) if (isMet) return true;
+    return false;
+  }
+
   /** The names that the walk has not met, other than the parents of listed names, which `find` prints too. */
   unmatched(): string[] {
     const names: string[] = [];

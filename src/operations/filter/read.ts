@@ -10,10 +10,16 @@ const LINE_LENGTH_MAX = 4096;
 /** `text` has comments, and its lines are trimmed. */
 type Format = 'text' | 'raw' | 'nul';
 
+/** Receives the content of the files that cannot be read twice. */
+type PipedInput = Map<string, Uint8Array>;
+
 type Values<Flag extends string> = Readonly<Partial<Record<Flag, readonly string[] | undefined>>>;
 
 /** The rules apply in rclone's order of the flags, wherever they are on the command line. Throws UsageError. */
-export async function readRules(flags: Values<'exclude-from' | 'filter' | 'filter-from'>): Promise<FilterRules> {
+export async function readRules(
+  flags: Values<'exclude-from' | 'filter' | 'filter-from'>,
+  piped?: PipedInput,
+): Promise<FilterRules> {
   const rules = new FilterRules();
   const add = (rule: string): void => rules.add(rule);
   const exclude = (pattern: string): void => {
@@ -21,29 +27,34 @@ export async function readRules(flags: Values<'exclude-from' | 'filter' | 'filte
     if (/^[+-] /.test(pattern)) throw new SyntaxError('it is a rule; use --filter-from, or put \\ before a name');
     add(`- ${pattern}`);
   };
-  for (const file of flags['exclude-from'] ?? []) await readLines(file, 'filter', 'text', exclude);
+  for (const file of flags['exclude-from'] ?? []) await readLines(file, piped, 'filter', 'text', exclude);
   for (const rule of flags.filter ?? []) take(rule, add, () => '--filter');
-  for (const file of flags['filter-from'] ?? []) await readLines(file, 'filter', 'text', add);
+  for (const file of flags['filter-from'] ?? []) await readLines(file, piped, 'filter', 'text', add);
   return rules;
 }
 
 /** Throws UsageError. */
-export async function readNames(flags: Values<'files-from' | 'files-from-raw' | 'files-from0'>): Promise<NameList> {
+export async function readNames(
+  flags: Values<'files-from' | 'files-from-raw' | 'files-from0'>,
+  piped?: PipedInput,
+): Promise<NameList> {
   const names = new NameList();
   const add = (name: string): void => names.add(name);
-  for (const file of flags['files-from'] ?? []) await readLines(file, 'list', 'text', add);
-  for (const file of flags['files-from-raw'] ?? []) await readLines(file, 'list', 'raw', add);
-  for (const file of flags['files-from0'] ?? []) await readLines(file, 'list', 'nul', add);
+  for (const file of flags['files-from'] ?? []) await readLines(file, piped, 'list', 'text', add);
+  for (const file of flags['files-from-raw'] ?? []) await readLines(file, piped, 'list', 'raw', add);
+  for (const file of flags['files-from0'] ?? []) await readLines(file, piped, 'list', 'nul', add);
   return names;
 }
 
 async function readLines(
   file: string,
+  piped: PipedInput | undefined,
   kind: keyof typeof FILE_MIB_MAX,
   format: Format,
   add: (line: string) => void,
 ): Promise<void> {
   const bytes = await readInputFile(file, kind, FILE_MIB_MAX[kind]);
+  if (file === '-' || /^\/(?:dev|proc\/self)\/(?:stdin$|fd\/)/.test(file)) piped?.set(file, bytes);
   const invalid = (reason: string, hint?: string): Error =>
     new UsageError(`Invalid ${kind} in ${sourceName(file)}: ${reason}.`, hint);
   let text: string;

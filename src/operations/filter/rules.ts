@@ -39,6 +39,12 @@ export class FilterRules implements Selection {
     if (isIncluding || pattern === '*') this.#directories.push(...parentGlobs(pattern).map(ruleOf));
   }
 
+  /** True if there are rules, but none excludes anything. */
+  get isOnlyIncluding(): boolean {
+    const all = [...this.#files, ...this.#directories];
+    return all.length > 0 && all.every(({ isIncluding }) => isIncluding);
+  }
+
   selects(name: string): boolean {
     return !this.skipsDirectory(name.slice(0, name.lastIndexOf('/') + 1)) && includes(this.#files, name);
   }

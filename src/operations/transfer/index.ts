@@ -13,6 +13,5 @@ export { copyFromInput, copyToStream, type ReadChoice } from './streams.js';
 export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
 export { parseRateLimit, throttled } from './rate-limit.js';
 export { removeLocation, type RemovalOptions, type RemovalResult } from './removal.js';
-export { saveRetryList } from './retry-list.js';
 export { runTransfers, type RunOptions, type TransferListener } from './run.js';
 export { ServerUnreachable, untilUnreachable } from './unreachable.js';

@@ -17,6 +17,10 @@ const LIST_FLAGS = ['files-from', 'files-from-raw', 'files-from0'] as const;
 type SharedFlags = Partial<FlagValues<typeof walkFlags & typeof dryRunFlags> & { recursive: boolean; stdin: boolean }>;
 
 export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand<T> {
+  /** A filter that looks like a mistake is an error if it would remove everything, or back up nothing. */
+  protected readonly filterUse: 'look' | 'copy' | 'remove' = 'look';
+  /** The content of the filter files that were pipes. */
+  protected readonly pipedInput = new Map<string, Uint8Array>();
   #rules: Promise<Selection | undefined> | undefined;
   #names: NameList | undefined;
   readonly #planned = { count: 0, sizeBytes: 0 };
@@ -66,6 +70,9 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
 
   async #readRules(): Promise<Selection | undefined> {
     const flags = this.#flags;
+    for (const text of flags.exclude ?? [])
+      if (text.endsWith('/'))
+        this.#warn(`--exclude '${text}' does not exclude the directory's contents; '${text}*' does.`);
     const [rule, list, pattern] = [RULE_FLAGS, LIST_FLAGS, ['include', 'exclude'] as const].map((names) =>
       names.find((name) => flags[name] !== undefined),
     );
@@ -82,7 +89,14 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     if (values.filter((file) => file === '-' || file === '/dev/stdin').length > (flags.stdin === true ? 0 : 1))
       throw new UsageError('Only one flag can read standard input.');
     const { readNames, readRules } = await loadFilters();
-    return list === undefined ? readRules(flags) : (this.#names = await readNames(flags));
+    if (list !== undefined) return (this.#names = await readNames(flags, this.pipedInput));
+    const rules = await readRules(flags, this.pipedInput);
+    if (rules.isOnlyIncluding) {
+      const message = "Rules with only `+` select everything. To exclude the rest, add the rule '- **'.";
+      if (this.filterUse === 'remove') throw new UsageError(message);
+      this.#warn(message);
+    }
+    return rules;
   }
 
   /** Reports one change of a dry run. @param action such as "Removing" */
@@ -104,8 +118,9 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
   }
 
   protected override conclude(exitCode: number): void {
-    if (exitCode === EXIT.ok) this.#warnOfUnmatchedNames();
-    this.summarize(exitCode);
+    if (exitCode !== EXIT.ok) return this.summarize(exitCode);
+    this.#reportUnmatchedNames();
+    this.summarize(Number(process.exitCode ?? EXIT.ok));
   }
 
   protected summarize(exitCode: number): void {
@@ -119,13 +134,18 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
       );
   }
 
-  /** As in rclone, such names are no failure. A list of absolute paths, however, would silently select nothing. */
-  #warnOfUnmatchedNames(): void {
+  /** As in rclone, missing names are no failure, unless a copy finds none, as with a list of absolute paths. */
+  #reportUnmatchedNames(): void {
     const names = this.#names?.unmatched() ?? [];
     if (names.length === 0) return;
     const message =
       `${plural(names.length, 'listed name')} matched no file, such as \`${names[0]}\`. ` +
       'Names are relative to the source, and a directory does not stand for its contents.';
+    if (this.filterUse === 'copy' && this.#names?.hasMatch === false) this.itemFailed(message);
+    else this.#warn(message);
+  }
+
+  #warn(message: string): void {
     this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);
   }
 }

@@ -9,6 +9,7 @@ import {
   loadTransfers,
   parseCutoff,
   parseRewind,
+  saveRetryFile,
   type CopyRun,
   type ReadChoice,
   type RunOptions,
@@ -189,7 +190,7 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     options: RunOptions,
     context: TransferContext,
   ): Promise<void> {
-    const { ownStream, saveRetryList, ServerUnreachable } = await loadTransfers();
+    const { ownStream, ServerUnreachable } = await loadTransfers();
     const { target } = copies;
     const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === process.stdout && !this.isDryRun;
     const listener = await this.copyListener({ verb, isSilent: isDataOnStdout, isMirror: false });
@@ -204,7 +205,7 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
         const args = [...sources, target].map(({ text }) => text);
         // A move finds only the rest anyway.
         const names = options.isMove || totals.doneCount === 0 ? undefined : copies.remainingNames;
-        const list = names && saveRetryList(this.session.aliases.dir, names);
+        const list = names && saveRetryFile(this.session.aliases.dir, names.map((name) => `/${name}\0`).join(''));
         if (list === undefined) return { flags, args };
         return {
           flags: [...flags.filter(({ name }) => !(name in filterFlags)), { name: 'files-from0', value: list }],

@@ -1,7 +1,7 @@
 /** The base of the commands that show their progress and end with a summary. */
 import { Flags, type Command } from '@oclif/core';
 import type { S3Options } from '../../client/index.js';
-import { TransferTotals } from '../../operations/index.js';
+import { saveRetryFile, TransferTotals } from '../../operations/index.js';
 import { commandText, type CommandLine } from '../cli/command-line.js';
 import { EXIT } from '../cli/exit-codes.js';
 import { Failure, failureSentence } from '../cli/failure.js';
@@ -108,7 +108,12 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
 
   async #openDisplay(): Promise<void> {
     const { ProgressDisplay } = await import('./display.js');
-    if (this.#run !== undefined) this.#display = new ProgressDisplay(this.#run, this.paint);
+    if (this.#run === undefined || this.signal.aborted) return;
+    this.#display = new ProgressDisplay(this.#run, this.paint);
+    this.signal.addEventListener('abort', () => {
+      this.#display?.close();
+      this.print('Stopping...');
+    });
   }
 
   /** Scripts parse standard output, and cron mails standard error, so a successful run adds to neither unless asked. */
@@ -125,14 +130,24 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
       lines.push(summaryText(run, ending, performance.now() - run.startMs, isOnScreen ? this.paint : NO_COLOURS));
     const isRetried = ending !== 'Done' && !run.isDryRun && kind !== 'log';
     const retry = isRetried ? remainder(this.commandLine) : undefined;
-    const command = retry && commandText(this.words, retry);
-    const input = retry?.flags.some(({ value }) => /^(?:-|\/dev\/stdin|\/dev\/fd\/\d+)$/.test(String(value))) === true;
-    if (command !== undefined)
-      lines.push(`To retry the rest, run${input ? ' with the same input' : ''}:\n  ${command}`);
+    const command = retry && this.#pastable(retry);
+    if (command !== undefined) lines.push(`To retry the rest, run:\n  ${command}`);
     if (lines.length === 0) return;
     if (isOnScreen) return this.print(lines.join('\n'));
     const sizes = { total: totals.sizeBytes, transferred: totals.movedBytes };
     this.note({ type: 'summary', ...sizes, ...countsObject(run), retryCommand: command }, lines.join('\n'));
+  }
+
+  /** Replaces pipes with files, because the command would select other names without their content. */
+  #pastable({ flags, args }: CommandLine): string | undefined {
+    const saved: CommandLine['flags'][number][] = [];
+    for (const { name, value: typed } of flags) {
+      const content = name.includes('-from') ? this.pipedInput.get(String(typed)) : undefined;
+      const value = content === undefined ? typed : saveRetryFile(this.session.aliases.dir, content);
+      if (value === undefined) return undefined;
+      saved.push({ name, value });
+    }
+    return commandText(this.words, { flags: saved, args });
   }
 
   #hiddenErrors(): string[] {

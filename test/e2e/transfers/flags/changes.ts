@@ -120,6 +120,7 @@ export async function checkChanges(trees: Trees): Promise<void> {
   }
 
   trees.rule = () => false;
+  trees.filter = { ...trees.filter, input: '' };
   for (const path of obstacles) fs.rmdirSync(path);
   const script = `mts() { printf '%s\\0' "$@"; }; ${String(real.summary['retryCommand'])}`;
   const retry = await run(
