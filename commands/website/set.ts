@@ -49,6 +49,9 @@ export default class WebsiteSet extends MtsCommand<typeof WebsiteSet> {
     await putBucketWebsite(s3, bucket, website).catch(
       failWith(`Unable to set the website configuration of ${target}.`),
     );
-    this.say({ status: 'success', bucket }, `Set the website configuration of \`${target}\`.`);
+    this.say(
+      { status: 'success', bucket },
+      `Set the website configuration of \`${target}\`. The site serves only objects that anonymous users may read.`,
+    );
   }
 }

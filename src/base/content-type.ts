@@ -68,6 +68,7 @@ const TYPES: Readonly<Record<string, string>> = {
   wasm: 'application/wasm',
   wav: 'audio/x-wav',
   webm: 'video/webm',
+  webmanifest: 'application/manifest+json',
   webp: 'image/webp',
   woff: 'application/font-woff',
   woff2: 'font/woff2',

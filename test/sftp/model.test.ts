@@ -83,6 +83,18 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
       model.set(Key, patterned(pick(SIZES), below(1e9)));
       await s3.send(new PutObjectCommand({ Bucket, Key, Body: model.get(Key)! }));
     },
+    async readWhileReplaced(Key) {
+      const [before, after] = [patterned(3 * MIB, below(1e9)), patterned(3 * MIB, below(1e9))];
+      await s3.send(new PutObjectCommand({ Bucket, Key, Body: before }));
+      const handle = await session.openFile(`docs/${Key}`, 'r');
+      await s3.send(new PutObjectCommand({ Bucket, Key, Body: after }));
+      model.set(Key, after);
+      for (const at of [below(1000), 3 * MIB - 100]) {
+        const reading = session.read(handle, at, 100);
+        if ((await statusOf(reading)) !== 'failure') expect(await reading).toEqual(before.subarray(at, at + 100));
+      }
+      await session.call('close', handle);
+    },
     async read(key) {
       const bytes = model.get(key);
       if (bytes === undefined) return expect(await session.status('open', `docs/${key}`, 'r')).toBe('missing');
@@ -132,5 +144,5 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
       md5(bytes),
     );
   await expect.poll(() => stagedOn([server.drive]), { timeout: WAIT_MS }).toEqual([]);
-  expect(server.logged).toEqual([]);
+  expect(server.logged.filter((line) => line !== 'an SFTP request was refused')).toEqual([]);
 });

@@ -241,6 +241,20 @@ it('loses no file when a rename races with its reverse or with an upload', async
   expect(await one.text('docs/race/a')).toBe('new');
 });
 
+it('leads to a home directory without showing other names, and replaces a file that is also a prefix', async () => {
+  const server = await startSftp();
+  await server.status(ROOT, 'PUT', '/docs/eve/secret');
+  const listing = { ...allow('s3:ListBucket', 'docs'), Condition: { StringLike: { 's3:prefix': 'ada/*' } } };
+  const session = await Session.open(server, await server.addUser('ada', listing, allow('s3:*Object', 'docs/ada/*')));
+  expect(await Promise.all(['/', 'docs', 'docs/ada'].map((path) => session.names(path)))).toEqual([
+    ['docs/'],
+    ['ada/'],
+    [],
+  ]);
+  expect(await session.status('readdir', 'docs/eve')).toBe('denied');
+  for (const name of ['a', 'a/b', 'a']) expect(await session.status('writeFile', `docs/ada/${name}`, name)).toBe('ok');
+});
+
 it('never mixes two versions in one download', async () => {
   const server = await startSftp();
   const session = await Session.open(server);

@@ -69,7 +69,12 @@ class PageRequest {
 
   async #page(key: string): Promise<S3Response> {
     const passed = (await this.#isRangeCurrent(key)) ? [...CONDITIONS, 'range'] : CONDITIONS;
-    const response = await this.#read(key, this.request.method, passed);
+    const response = await this.#read(key, this.request.method, passed).catch(async (error: unknown) => {
+      // Ranges and conditions do not apply to a redirect.
+      const head = [412, 416].includes(toS3Error(error).status) ? await this.#read(key, 'HEAD') : undefined;
+      if (head?.headers?.[REDIRECT_KEY] === undefined) throw error;
+      return head;
+    });
     // The object was replaced after If-Range was checked.
     if (response.status === 206 && !this.#matchesIfRange(response))
       return discard(response).then(() => this.#page(key));

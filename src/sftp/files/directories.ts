@@ -63,7 +63,7 @@ export async function listPage(
 }
 
 /** Whether any key starts with the path and a slash. Undefined if the user may not list it. */
-export async function hasObjects(s3: S3Calls, path: Path): Promise<boolean | undefined> {
+async function hasObjects(s3: S3Calls, path: Path): Promise<boolean | undefined> {
   const page = await unlessStatus(listPage(s3, path.bucket, prefixOf(path), { limit: 1 }), 'denied');
   return page && page.entries.length > 0;
 }
@@ -71,6 +71,14 @@ export async function hasObjects(s3: S3Calls, path: Path): Promise<boolean | und
 /** A directory that the user's policy names exists for that user, even if it is empty or cannot be listed. */
 const isInPolicy = (s3: S3Calls, { text, key }: Path): boolean =>
   s3.grantedPaths().some((pattern) => `/${pattern}`.startsWith(`${text}/`) || (key === '' && pattern === '*'));
+
+/** Leads a user to a home directory through those that they may not list. It reads nothing but their own policies. */
+function directoriesInPolicy(s3: S3Calls, path: Path): Entry[] {
+  const prefix = path.bucket && `${path.bucket}/${prefixOf(path)}`;
+  const below = s3.grantedPaths().filter((pattern) => pattern.startsWith(prefix));
+  const names = below.flatMap((pattern) => /^(?!\.\.?\/)[^*?/]+\//.exec(pattern.slice(prefix.length))?.[0] ?? []);
+  return [...new Set(names)].map((name) => ({ ...DIRECTORY, name }));
+}
 
 export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
   if (path.bucket === '') return DIRECTORY;
@@ -94,7 +102,12 @@ export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
 }
 
 const noSuchFile = ({ text }: Path): SftpError => new SftpError('missing', `${text} does not exist.`);
-export const isADirectory = ({ text }: Path): SftpError => new SftpError('failure', `${text} is a directory.`);
+const isADirectory = ({ text }: Path): SftpError => new SftpError('failure', `${text} is a directory.`);
+
+/** S3 allows an object and a prefix with one name. That counts as a file, which can be replaced. */
+export async function refuseDirectory(s3: S3Calls, path: Path): Promise<void> {
+  if ((await hasObjects(s3, path)) && (await stat(s3, path)).isDirectory) throw isADirectory(path);
+}
 
 export async function refuseFile(s3: S3Calls, path: Path): Promise<void> {
   if ((await unlessStatus(stat(s3, path), 'missing', 'denied'))?.isDirectory === false)
@@ -137,7 +150,12 @@ export class Listing {
   ) {}
 
   static async open(s3: S3Calls, path: Path): Promise<Listing> {
-    const page = await (path.bucket === '' ? listBuckets(s3) : listPage(s3, path.bucket, prefixOf(path)));
+    const listed = path.bucket === '' ? listBuckets(s3) : listPage(s3, path.bucket, prefixOf(path));
+    const page = await listed.catch((error: unknown) => {
+      const entries = hasStatus(error, 'denied') ? directoriesInPolicy(s3, path) : [];
+      if (entries.length === 0) throw error;
+      return { entries, token: '' };
+    });
     if (path.key !== '' && page.entries.length === 0 && page.token === '' && !isInPolicy(s3, path))
       throw noSuchFile(path);
     return new Listing(s3, path, page);

@@ -6,7 +6,7 @@ import type { Locker } from '../../cluster/index.js';
 import { encodePath } from '../../s3/index.js';
 import { LIMITS } from '../limits.js';
 import { hasS3Code, SftpError } from '../status.js';
-import { hasObjects, isADirectory, listPage, refuseFile, stat } from './directories.js';
+import { listPage, refuseDirectory, refuseFile, stat } from './directories.js';
 import { prefixOf, requireFileName, type Path } from './path.js';
 import type { ObjectName, S3Calls } from './s3-calls.js';
 
@@ -31,7 +31,7 @@ export async function rename(tools: RenameTools, from: Path, to: Path, replaces:
   const { isDirectory } = await stat(s3, from);
   if (from.text === to.text) return;
   if (to.text.startsWith(`${from.text}/`)) throw new SftpError('failure', `${from.text} cannot be moved into itself.`);
-  if (await hasObjects(s3, to)) throw isADirectory(to);
+  await refuseDirectory(s3, to);
   if (isDirectory) return renameDirectory(tools, from, to);
   requireFileName(to);
   await requireMovable(s3, from);

@@ -4,7 +4,7 @@
  */
 import { LIMITS, type NodeUsage } from '../limits.js';
 import { hasS3Code, SftpError, unlessStatus } from '../status.js';
-import { hasObjects, isADirectory, stat, type Attributes } from './directories.js';
+import { refuseDirectory, stat, type Attributes } from './directories.js';
 import { requireFileName, type Path } from './path.js';
 import type { S3Calls } from './s3-calls.js';
 import { StreamedPut } from './streamed-put.js';
@@ -49,7 +49,7 @@ export class Upload {
 
   static async open(s3: S3Calls, path: Path, mode: WriteMode, usage: NodeUsage): Promise<Upload> {
     requireFileName(path);
-    if (await hasObjects(s3, path)) throw isADirectory(path);
+    await refuseDirectory(s3, path);
     if (!mode.creates) await unlessStatus(stat(s3, path), 'denied');
     const start = async (keptSize: number, mustBeNew: boolean): Promise<Upload> =>
       new Upload(path, await StreamedPut.start(s3, path, mustBeNew), keptSize, usage, s3.nowMs);

@@ -1,6 +1,6 @@
 /** One SFTP session. Requests run one at a time, in their order, so a client that sends faster is held back by SSH. */
 import { setImmediate } from 'node:timers/promises';
-import { isStorageError, shortened, type Log } from '../../base/index.js';
+import { escapeControls, isStorageError, shortened, type Log } from '../../base/index.js';
 import type { Locker } from '../../cluster/index.js';
 import { Listing, makeDirectory, removeDirectory, removeFile, stat, type Attributes } from '../files/directories.js';
 import { Download } from '../files/download.js';
@@ -91,6 +91,9 @@ export class SftpSession {
     try {
       return encodeReply(id, (await this.#execute(type, request)) ?? OK);
     } catch (error) {
+      // OpenSSH shows only "Failure".
+      if (error instanceof SftpError && error.status === 'failure')
+        this.tools.log.warn('an SFTP request was refused', { reason: escapeControls(error.message) });
       if (error instanceof SftpError) return encodeReply(id, statusReply(error));
       this.tools.log.error('an SFTP request failed', { type, cause: error });
       const message = isStorageError(error) ? error.message : "Internal error; see the server's log.";

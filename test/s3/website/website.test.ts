@@ -147,8 +147,11 @@ it('agrees with a model while objects and rules change', { timeout: 600_000 }, a
 });
 
 it('supports ranges and conditions, but not on the error document', async () => {
-  const { configure, get, outcome } = await openSite(['index.html', 'error']);
+  const { configure, get, outcome, put } = await openSite(['index.html']);
+  const described = { 'content-type': 'text/html', 'content-encoding': 'br' };
+  await put('error', described);
   await configure({ IndexDocument, ErrorDocument: { Key: 'error' } });
+  expect((await get('/missing')).headers).toMatchObject(described);
   const { headers } = await get('/', {}, 'HEAD');
   expect([headers['content-length'], headers['content-security-policy']]).toEqual(['10', undefined]);
   for (const [sent, expected] of [
@@ -198,7 +201,7 @@ it('validates redirect locations, and a copy has only its own', async () => {
   await put('a', { [REDIRECT]: '/one' });
   await put('b', { 'x-amz-copy-source': '/site/a' }, '');
   await put('a', { 'x-amz-copy-source': '/site/a', [REDIRECT]: '/two' }, '');
-  expect([await outcome('/a'), await outcome('/b')]).toEqual(['301 /two', '200 a']);
+  expect([await outcome('/a', { range: 'bytes=99-' }), await outcome('/b')]).toEqual(['301 /two', '200 a']);
 });
 
 it('rejects invalid configurations and settings with the reason', async () => {
