@@ -80,10 +80,10 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interrupted
 const copy = mkdtempSync(`${resolve('.')}-mutation-`);
 
 /** A mutant can make the tests hang, so their whole process group ends with the limit. */
-async function passes(filters: string, limitMs: number): Promise<boolean> {
+async function passes(filters: string, limitMs: number, errors: 'inherit' | 'ignore' = 'ignore'): Promise<boolean> {
   const files = filters.split(' ').map((filter) => `test/${filter}`);
   const args = ['vitest', 'run', '--bail=1', '--tags-filter=!soak', ...files];
-  const child = spawn('npx', args, { cwd: copy, stdio: 'ignore', detached: true });
+  const child = spawn('npx', args, { cwd: copy, stdio: ['ignore', 'ignore', errors], detached: true });
   const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
   try {
     return (await once(child, 'exit', { signal: interrupted.signal }))[0] === 0;
@@ -99,7 +99,7 @@ async function passes(filters: string, limitMs: number): Promise<boolean> {
 
 async function limitOf(filters: string): Promise<number> {
   const startMs = performance.now();
-  if (!(await passes(filters, 3_600_000))) throw new Error(`These tests fail without a mutant: ${filters}`);
+  if (!(await passes(filters, 3_600_000, 'inherit'))) throw new Error(`These tests fail without a mutant: ${filters}`);
   return 60_000 + 3 * (performance.now() - startMs);
 }
 
