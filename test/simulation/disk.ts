@@ -46,6 +46,7 @@ export class Disk {
   fault: DiskFault | undefined;
   /** Set by `fill`. Unlike the fault `full`, it lets a deletion make space. */
   capacityBlocks: number | undefined;
+  readonly unlinkedWhileFull = new Set<string>();
   /** Calls do not come back. */
   isHung = false;
   /** More time for each call. */

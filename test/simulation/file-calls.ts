@@ -216,6 +216,7 @@ class SimulatedCalls {
     if (inode === undefined) throw failure('ENOENT');
     if (inode.entries !== undefined) throw failure('EISDIR');
     this.#changing(disk, false);
+    if (disk.fault === 'full') disk.unlinkedWhileFull.add(path);
     this.#set(disk, folder, name, undefined);
   }
 

@@ -11,6 +11,8 @@ import { encodeInline } from '../../src/store/write/inline-shards.js';
 /** A drive's files, as they are. */
 export interface InspectedDisk {
   readonly path: string;
+  /** Absolute paths. A full disk cannot record what is to be deleted, so a power failure can bring these back for good. */
+  readonly unlinkedWhileFull?: ReadonlySet<string>;
   /** All files, with their paths below the drive, which begin with `/`. */
   files(): Iterable<readonly [path: string, file: { readonly bytes: Uint8Array }]>;
 }
@@ -30,7 +32,8 @@ export function inspect(inspected: Inspected): string[] {
   const { disks, buckets, keys, victim } = inspected;
   const found: string[] = [];
   // An overwrite of damaged metadata cannot know which data it replaces.
-  const isOrphan = (name: string, disk: InspectedDisk): boolean => disk === victim && name.includes('/part.');
+  const isOrphan = (path: string, disk: InspectedDisk): boolean =>
+    path.includes('/part.') && (disk === victim || disk.unlinkedWhileFull?.has(disk.path + path) === true);
   for (const { name } of buckets) {
     for (const key of keys)
       found.push(
@@ -60,7 +63,7 @@ export function inspect(inspected: Inspected): string[] {
 /** `below`: keys that begin with this one and a `/`, without it. */
 function inspectObject(
   { disks, contents }: Inspected,
-  isOrphan: (name: string, disk: InspectedDisk) => boolean,
+  isOrphan: (path: string, disk: InspectedDisk) => boolean,
   folder: string,
   below: readonly string[],
 ): string[] {
@@ -71,7 +74,7 @@ function inspectObject(
     const bytes = files.get('xl.meta');
     if (bytes === undefined) {
       for (const name of files.keys())
-        if (!isOrphan(name, disk)) found.push(`${disk.path}${folder}/${name} is of no version`);
+        if (!isOrphan(`${folder}/${name}`, disk)) found.push(`${disk.path}${folder}/${name} is of no version`);
       lists.set('nothing', [...(lists.get('nothing') ?? []), disk.path]);
       continue;
     }
@@ -115,7 +118,8 @@ function inspectObject(
       if (start !== content.length) found.push(`${where}: its parts have ${start} bytes, not ${content.length}`);
     }
     for (const name of files.keys())
-      if (!known.has(name) && !isOrphan(name, disk)) found.push(`${disk.path}${folder}/${name} is of no version`);
+      if (!known.has(name) && !isOrphan(`${folder}/${name}`, disk))
+        found.push(`${disk.path}${folder}/${name} is of no version`);
     const list = summary.join('\n');
     lists.set(list, [...(lists.get(list) ?? []), disk.path]);
   }
