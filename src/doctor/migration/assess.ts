@@ -17,6 +17,7 @@ import {
   validatePolicy,
 } from '../../iam/index.js';
 import { givenVariables } from '../../server/index.js';
+import { CLIENT_DIFFERENCES, type DifferenceRow } from './client-differences.js';
 import { deploymentOf, DIFFERENCES } from './differences.js';
 import type { BucketInventory, Inventory } from './inventory.js';
 
@@ -71,6 +72,9 @@ export function assess(inventory: Inventory): FeatureUse[] {
 
 const withoutLinks = (text: string): string => text.replace(/\[[^\]]*\]\(([^)]*)\)/g, 'docs/$1');
 
+const casesOf = (rows: readonly DifferenceRow[]): NonNullable<FeatureUse['cases']> =>
+  rows.map(([subject, minio, mts]) => ({ subject, minio, mts: withoutLinks(mts) }));
+
 function differenceUses(inventory: Inventory): FeatureUse[] {
   const deployment = deploymentOf(inventory);
   return DIFFERENCES.flatMap(({ subject, onMinio, onMts, affects, isLoss, cases }) => {
@@ -79,7 +83,7 @@ function differenceUses(inventory: Inventory): FeatureUse[] {
     const note = `MinIO: ${onMinio}. mts: ${withoutLinks(onMts)}`;
     return {
       ...use(isLoss ? 'unsupported' : 'differs', subject, usedBy, note),
-      ...(cases && { cases: cases.map(([name, minio, mts]) => ({ subject: name, minio, mts: withoutLinks(mts) })) }),
+      ...(cases && { cases: casesOf(cases) }),
     };
   });
 }
@@ -104,7 +108,10 @@ function flagUses(commandLine: string): FeatureUse[] {
   };
   return Object.entries(notes)
     .filter(([flag]) => new RegExp(`(^|[\\s"'])--?${flag}([=\\s]|$)`).test(commandLine))
-    .map(([flag, note]) => use(flag === 'sftp' ? 'differs' : 'blocking', 'server flag', [`--${flag}`], note));
+    .map(([flag, note]) => ({
+      ...use(flag === 'sftp' ? 'differs' : 'blocking', 'server flag', [`--${flag}`], note),
+      ...(flag === 'sftp' && { cases: casesOf(CLIENT_DIFFERENCES.sftp) }),
+    }));
 }
 
 function variableUses(environment: Environment): FeatureUse[] {

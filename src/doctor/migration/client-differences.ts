@@ -110,4 +110,14 @@ export const CLIENT_DIFFERENCES = {
     ['The bucket endpoint', 'At most 100 buckets', 'All buckets'],
     ['Version 1 (`/minio/prometheus/metrics`) and the OpenMetrics format', 'Supported', 'Not supported'],
   ],
+  sftp: [
+    ['Rename; setting mode or times', 'Unsupported', 'Succeed'],
+    ['Removing a directory that is not empty', 'Deletes its objects', 'Fails'],
+    [
+      'Stat of a missing name',
+      'A directory, so `put FILE BUCKET/NEW` stores `NEW/FILE`',
+      '"No such file", so it stores `NEW`. Write `BUCKET/NEW/` for a directory.',
+    ],
+    ['Event of an upload', '`s3:ObjectCreated:CompleteMultipartUpload`', '`s3:ObjectCreated:Put`'],
+  ],
 } satisfies Record<string, readonly DifferenceRow[]>;
