@@ -5,12 +5,14 @@ import { UsageError } from '../src/base/index.js';
 import {
   kindOf,
   list,
+  loadEvents,
   loadFind,
   parseCutoff,
   parseSize,
   type Found,
   type Listed,
   type Location,
+  type Selection,
 } from '../src/operations/index.js';
 import {
   EXIT,
@@ -66,6 +68,10 @@ export default class Find extends ObjectCommand<typeof Find> {
       multipleNonGreedy: true,
       description: 'match tags: key=regex, or key= for objects without a value',
     }),
+    watch: Flags.boolean({
+      description: 'after the listing, keep matching objects and files as they are written',
+      exclusive: ['versions', 'metadata', 'tags', 'copy-links'],
+    }),
     exec: Flags.string({ description: 'run this command for each match (without a shell)' }),
     print: Flags.string({ description: 'print this template for each match' }),
     ...linkFlags,
@@ -107,6 +113,7 @@ export default class Find extends ObjectCommand<typeof Find> {
       throw new UsageError('--metadata and --tags apply only to objects on a server.', 'Omit them for a local path.');
     try {
       const isFile = await this.#isFile(location);
+      if (isFile && flags.watch) throw new UsageError('--watch requires a bucket, a prefix or a directory.');
       const top = location.kind === 'local' ? resolve(location.text) : location.text.replace(/\/+$/, '');
       const fits = makeFilter(filter, {
         prefix: `${isFile ? posix.dirname(top) : top}/`,
@@ -138,7 +145,7 @@ export default class Find extends ObjectCommand<typeof Find> {
     isFile: boolean,
     fits: (key: string, entry: Listed) => boolean,
   ): AsyncGenerator<Found> {
-    const { maxdepth, versions, exec } = this.flags;
+    const { maxdepth, exec } = this.flags;
     const filter = await this.nameFilter();
     const hasObjectFilter = filter !== undefined || OBJECT_FILTERS.some((name) => this.flags[name] !== undefined);
     const inside =
@@ -146,14 +153,7 @@ export default class Find extends ObjectCommand<typeof Find> {
         ? { ...location, key: `${location.key}/` }
         : location;
     let last = '';
-    for await (const entry of list(inside, {
-      isRecursive: true,
-      withVersions: versions,
-      withFolders: true,
-      followsLinks: this.flags['copy-links'],
-      filter,
-      signal: this.signal,
-    })) {
+    for await (const entry of this.#entries(inside, filter)) {
       // An object whose key ends with a slash keeps it; without it, the path would name another object.
       const full = isFile ? top : `${top}/${entry.type === 'folder' ? entry.name.replace(/\/$/, '') : entry.name}`;
       if (isFile && entry.name !== posix.basename(top)) break;
@@ -164,6 +164,25 @@ export default class Find extends ObjectCommand<typeof Find> {
       if (key !== full && key === last) continue;
       last = key;
       yield { key, entry };
+    }
+  }
+
+  async *#entries(location: Location, filter: Selection | undefined): AsyncGenerator<Listed> {
+    const { signal, flags } = this;
+    yield* list(location, {
+      isRecursive: true,
+      withVersions: flags.versions,
+      withFolders: true,
+      followsLinks: flags['copy-links'],
+      filter,
+      signal,
+    });
+    if (!flags.watch) return;
+    this.flushOutput();
+    const { newEntries } = await loadEvents();
+    for await (const entry of newEntries(location, signal, (message, reason) => this.itemFailed(message, reason))) {
+      if (filter?.selects(entry.name) !== false) yield entry;
+      this.flushOutput();
     }
   }
 

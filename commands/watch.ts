@@ -1,13 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadEvents, type RemoteEvent, type RemoteLocation } from '../src/operations/index.js';
 import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, formatSize, MtsCommand } from '../src/view/index.js';
-
-/** Delay before reconnecting a broken stream. */
-const RETRY_MS = 2000;
 
 interface Seen extends Pick<RemoteEvent, 'name' | 'time' | 'sizeBytes' | 'source'> {
   readonly path: string;
@@ -45,21 +41,13 @@ export default class Watch extends MtsCommand<typeof Watch> {
     const { events: words, prefix, suffix } = this.flags;
     if (location.key !== '' && prefix !== '')
       throw new UsageError('A prefix is specified both in the target and with --prefix.');
-    const { EventStream, listenEvents } = await loadEvents();
+    const { followEvents, listenEvents } = await loadEvents();
     const wish = { bucket: location.bucket, prefix: prefix || location.key, suffix, events: listenEvents(words) };
-    let hasBegun = false;
-    for (;;) {
-      try {
-        const stream = await EventStream.open(location.s3, wish, { signal: this.signal });
-        if (stream === undefined)
-          throw new UsageError('This server does not support listening for events; only MinIO and mts do.');
-        hasBegun = true;
-        await stream.run((event) => this.#show({ ...event, path: pathOf(location, event) }));
-      } catch (error) {
-        if (!hasBegun) throw new Failure('Unable to watch on the specified bucket.', error);
-      }
-      this.itemFailed('The server is unreachable; events resume after reconnecting.');
-      await sleep(RETRY_MS);
+    try {
+      for await (const event of followEvents(location.s3, wish, this.signal, (message) => this.itemFailed(message)))
+        this.#show({ ...event, path: pathOf(location, event) });
+    } catch (error) {
+      throw new Failure('Unable to watch on the specified bucket.', error);
     }
   }
 

@@ -1,8 +1,9 @@
 // @module-tag long
 /** Bucket notification rules and live events from the command line. */
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { reservePort } from '../ports.js';
 import { runMts, spawnMts, type Ended } from './mts.js';
@@ -155,4 +156,25 @@ it('changes are shown as they happen', async () => {
   expect(shown).toMatch(/^\[20\S+Z\] 1.\d KiB s3:ObjectCreated:Put http:\S+\/photos\/watch\.ts\n/);
   expect(shown).not.toContain('mts.ts');
   watching.kill('SIGINT');
+});
+
+it.each(['prefix', 'directory'])('find --watch lists a %s, then matches new writes', async (kind) => {
+  const target = kind === 'prefix' ? 'srv/photos/inbox' : join(folder.toString(), 'inbox');
+  if (kind === 'directory') mkdirSync(target);
+  const write = (suffix: string): Promise<unknown> =>
+    server.mts('cp', join(import.meta.dirname, 'mts.ts'), target + suffix);
+  await write('/old.log');
+  const finding = spawnMts(['find', target, '--name', '*.log', '--filter', '- tmp/**', '--watch'], alias());
+  onTestFinished(() => void finding.kill('SIGKILL'));
+  let shown = '';
+  finding.stdout?.on('data', (chunk: Buffer) => (shown += chunk.toString()));
+  await expect.poll(() => shown, { timeout: WAIT_MS }).toBe(`${target}/old.log\n`);
+  const writeMore = async (): Promise<string> => {
+    for (const suffix of ['-sibling.log', '/other.txt', '/tmp/x.log', '/sub/a b+c.log']) await write(suffix);
+    return shown;
+  };
+  await expect.poll(writeMore, { timeout: WAIT_MS }).toContain('c.log\n');
+  expect(new Set(shown.trim().split('\n'))).toEqual(new Set([`${target}/old.log`, `${target}/sub/a b+c.log`]));
+  finding.kill('SIGINT');
+  await expect.poll(() => finding.exitCode, { timeout: WAIT_MS }).toBe(130);
 });

@@ -74,8 +74,12 @@ export class EventStream {
 
   /** Calls `onEvent` for each; resolves when the stream ends, rejects when it breaks. */
   async run(onEvent: (event: RemoteEvent) => void): Promise<void> {
+    for await (const event of this.events()) onEvent(event);
+  }
+
+  async *events(): AsyncGenerator<RemoteEvent> {
     try {
-      await readEvents(this.body, onEvent);
+      yield* readEvents(this.body);
     } finally {
       this.close();
     }
@@ -83,7 +87,7 @@ export class EventStream {
 }
 
 /** The stream consists of JSON lines `{"Records":[...]}`. Pings are whitespace or `{"Records":null}`. */
-async function readEvents(body: AsyncIterable<Buffer>, onEvent: (event: RemoteEvent) => void): Promise<void> {
+async function* readEvents(body: AsyncIterable<Buffer>): AsyncGenerator<RemoteEvent> {
   let held = '';
   const decoder = new TextDecoder();
   for await (const chunk of body) {
@@ -91,7 +95,7 @@ async function readEvents(body: AsyncIterable<Buffer>, onEvent: (event: RemoteEv
     const lines = held.split('\n');
     held = lines.pop() ?? '';
     if (held.length > LINE_LENGTH_MAX) throw new Error('The notification stream sent a line longer than 1 MiB.');
-    for (const line of lines) parseEvents(line).forEach(onEvent);
+    for (const line of lines) yield* parseEvents(line);
   }
 }
 

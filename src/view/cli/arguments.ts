@@ -69,7 +69,11 @@ function splitCommand(
       continue;
     }
     const next = [...words, text];
-    if (!ids.has(next.join(':')) && !isTopic(next)) break;
+    if (!ids.has(next.join(':')) && !isTopic(next)) {
+      if (ids.has(words.join(':'))) break;
+      // An unknown command also precedes the flags; after them, oclif would show the topic's help and succeed.
+      return { id: undefined, words: next, rest: [...rest, ...argv.slice(index + 1)] };
+    }
     words.push(text);
     if (ids.has(words.join(':')) && !isTopic(words)) {
       index += 1;

@@ -33,7 +33,6 @@ const UNSUPPORTED: Readonly<Record<string, Refusals>> = {
   ],
   cat: ZIP,
   cp: ZIP,
-  find: [['--watch', 'To follow new objects, run `mts watch --events put` or `mts mirror --watch`.']],
   head: ZIP,
   'ilm tier add': TIER_CREDENTIALS,
   'ilm tier update': TIER_CREDENTIALS,
