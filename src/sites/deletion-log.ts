@@ -3,10 +3,9 @@
  * there only with this evidence, never because this site lacks it. A crash loses the entries of the last second.
  */
 import { randomUUID } from 'node:crypto';
-import { errorMessage, pause } from '../base/index.js';
+import { errorMessage, pause, type Clock, type Log } from '../base/index.js';
 import { storedDocument } from '../schema/index.js';
-import type { SiteOptions } from './context.js';
-import { DELETIONS_KEPT_MS, OWN_PREFIX } from './state.js';
+import { DELETIONS_KEPT_MS, OWN_PREFIX, type SiteDocuments } from './state.js';
 
 const PREFIX = `${OWN_PREFIX}deleted/`;
 const SEGMENT_ENTRIES_MAX = 500;
@@ -29,6 +28,12 @@ const stored = storedDocument<DeletedVersion[]>({
     v.array(v.openFields({ bucket: v.string(), key: v.string(), versionId: v.string(), modifiedMs: v.number() })),
 });
 
+interface DeletionLogOptions {
+  readonly documents: SiteDocuments;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
 export class DeletionLog {
   readonly #unsaved: DeletedVersion[] = [];
   /** Each node appends to a segment of its own. */
@@ -36,7 +41,7 @@ export class DeletionLog {
   #writing: Promise<void> = Promise.resolve();
   #isScheduled = false;
 
-  constructor(private readonly options: Pick<SiteOptions, 'documents' | 'clock' | 'log'>) {}
+  constructor(private readonly options: DeletionLogOptions) {}
 
   note(version: DeletedVersion): void {
     if (this.#unsaved.length < UNSAVED_MAX) this.#unsaved.push(version);

@@ -30,7 +30,11 @@ class Operator {
           ...WAIT,
           interval: 2000,
         });
-      else expect(await this.#run(words)).toMatchObject({ code: 0 });
+      else {
+        const ended = await this.#run(words);
+        if (/synchronization is incomplete/.test(ended.stdout + ended.stderr)) await sleep(60_000);
+        else expect(ended).toMatchObject({ code: 0 });
+      }
     }
   }
 

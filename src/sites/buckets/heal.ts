@@ -14,6 +14,8 @@ import { receiveUndatedRemoval, reconcileIdentity } from './removal.js';
 import { linkBucket, siteArn } from './rules.js';
 import { sharedSettings } from './settings.js';
 
+const JOIN_MS = 5 * 60_000;
+
 export async function healBuckets(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
   const { store, clock, log, signal } = context;
   const startedMs = clock.now();
@@ -76,7 +78,9 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
   if (settings.createdMs >= startedMs && settings.createdMs <= context.clock.now()) return;
   if (!(await reconcileIdentity(context, peer, name, remote))) return;
   await linkBucket(context, name);
-  if (!Buffer.from(remote.replicationConfig, 'base64').includes(siteRuleId(deploymentId)))
+  // MinIO ends its first synchronization if this call overlaps with its own.
+  const isJoining = !peer.isMts && state.peers.length === 1 && startedMs - state.updatedMs < JOIN_MS;
+  if (!isJoining && !Buffer.from(remote.replicationConfig, 'base64').includes(siteRuleId(deploymentId)))
     await peer.client.bucketOperation(name, 'configure-replication');
   if (compared.isRecorded && !peer.isMts && (await restoreAfterJoin(context, state, name, remote))) return;
   const current = await store.bucketSettings(name);

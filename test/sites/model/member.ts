@@ -9,6 +9,7 @@ import { isS3Error, type VersionEntry } from '../../../src/client/index.js';
 import { ReplicationAdmin } from '../../../src/client/replication/index.js';
 import { PeriodicTask } from '../../../src/jobs/index.js';
 import { openServer } from '../../../src/server/server.js';
+import { sealPayload } from '../../../src/wire/index.js';
 import { ServerProcess, temporaryFolder } from '../../e2e/server-process.js';
 import { reservePort } from '../../ports.js';
 import { Site } from '../../replication/site.js';
@@ -55,7 +56,7 @@ export function shortenTimers(): void {
     const task = this as unknown as { schedule: Schedule };
     const { schedule } = task;
     if (/SiteService|TargetSender/.test(new Error('caller').stack!.split('\n')[2]!))
-      task.schedule = (callback, ms) => schedule(callback, Math.min(ms / 5, 2000));
+      task.schedule = (callback, ms) => schedule(callback, Math.min(ms / 4, 4000));
     start.call(this, options);
   };
   SystemClock.prototype.monotonicMs = () => performance.now() * 3;
@@ -136,6 +137,20 @@ export class Member extends Site implements AsyncDisposable {
     const stop = this.#stop;
     this.#stop = undefined;
     await stop?.();
+  }
+
+  putUser({ accessKey, secretKey }: Key): Promise<void> {
+    return this.#sealed('add-user', { accessKey }, { secretKey, status: 'enabled' });
+  }
+
+  addKey(targetUser: string, key: Key): Promise<void> {
+    return this.#sealed('add-service-account', {}, { ...key, targetUser });
+  }
+
+  /** With PBKDF2, because the client's Argon2 would take most of a history's CPU time. */
+  async #sealed(path: string, query: Record<string, string>, message: object): Promise<void> {
+    const body = await sealPayload(ROOT.secretKey, Buffer.from(JSON.stringify(message)), { kind: 'pbkdf2-aes' });
+    await this.admin('PUT', path, query, body);
   }
 
   backUp(): Promise<void> {

@@ -231,9 +231,9 @@ class History {
     await this.#put(a, 'vault', 'one');
     this.#watch('policy', 'first', async (site) => /"Sid":\s*"(\w+)"/.exec(await site.setting('share', 'policy'))?.[1]);
     this.#watch('retention', '30', async (site) => /<Days>(\d+)/.exec(await site.setting('vault', 'object-lock'))?.[1]);
-    await a.iam.users.add('anna', keyOf('anna').secretKey);
+    await a.putUser(keyOf('anna'));
     await a.iam.policies.attach(['readwrite'], { user: 'anna' });
-    if (this.#random() < 0.5) await a.iam.accessKeys.create({ ...keyOf('backup'), targetUser: ROOT.accessKey });
+    if (this.#random() < 0.5) await a.addKey(ROOT.accessKey, keyOf('backup'));
     for (const one of [a, b, c]) one.skewMs = one.isMts && this.#hasSkew ? this.#pick(SKEWS_MS) : 0;
     this.#log.push(`skews: ${[a, b, c].map(({ skewMs }) => skewMs).join()}`);
     expect(await a.join([b], a.isMts), `seed ${this.seed}: the join`).toBeUndefined();
@@ -376,7 +376,7 @@ class History {
       if (!site.isMts && this.members.some(({ isOnline, gateway }) => !isOnline || gateway.isCut)) return undefined;
       if (!site.isMts) await untilPeersAreSeenOnline(site);
       const key = keyOf(`key-${this.#counter++}`);
-      await site.iam.accessKeys.create({ ...key, targetUser: 'anna' });
+      await site.addKey('anna', key);
       this.#keys.set(key.accessKey, true);
       return key.accessKey;
     },

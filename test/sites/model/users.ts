@@ -17,14 +17,14 @@ export class ModelUser {
   }
 
   /** The permissions come from a group, which outlives the user. */
-  async create({ iam }: Member): Promise<void> {
+  async create(site: Member): Promise<void> {
     const { name } = this;
     const isFirst = this.#counter === 0;
     const [user, key] = [this.#newKey(name), this.#newKey(`${name}-key-${this.#counter}`)];
-    await iam.users.add(name, user.secretKey);
-    await iam.groups.add(`${name}-team`, [name]);
-    if (isFirst) await iam.policies.attach(['readwrite'], { group: `${name}-team` });
-    await iam.accessKeys.create({ ...key, targetUser: name });
+    await site.putUser(user);
+    await site.iam.groups.add(`${name}-team`, [name]);
+    if (isFirst) await site.iam.policies.attach(['readwrite'], { group: `${name}-team` });
+    await site.addKey(name, key);
     this.#current = { user, key, isAllowed: true };
   }
 
@@ -38,7 +38,7 @@ export class ModelUser {
     else if (change === 'rotate') {
       this.#revoked.push(current.user);
       current.user = this.#newKey(name);
-      await site.iam.users.add(name, current.user.secretKey);
+      await site.putUser(current.user);
     } else {
       await site.iam.users.remove(name);
       this.#revoked.push(current.user, current.key);
@@ -50,10 +50,10 @@ export class ModelUser {
   }
 
   /** New credentials on a site that has missed the removal of the user. They must end with it. */
-  async changeRemoved({ iam }: Member): Promise<void> {
+  async changeRemoved(site: Member): Promise<void> {
     const [user, key] = [this.#newKey(this.name), this.#newKey(`${this.name}-key-${this.#counter}`)];
-    await iam.users.add(this.name, user.secretKey);
-    await iam.accessKeys.create({ ...key, targetUser: this.name });
+    await site.putUser(user);
+    await site.addKey(this.name, key);
     this.#revoked.push(user, key);
   }
 
