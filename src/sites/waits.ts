@@ -18,7 +18,7 @@ export async function exchangeWait(
   if (steps.length === 0) return undefined;
   const failure = problems.exchanges.get(site.deploymentID);
   const position = steps[0] === 'versions' && cursor !== '' ? `, at ${JSON.stringify(cursor)}` : '';
-  const text = `site ${site.name} has yet to get the ${steps.join(', ')} of this site${position}`;
+  const text = `site ${site.name} has yet to get the ${steps.join(' and ')} of this site${position}`;
   return failure === undefined ? text : `${text} (${failure}); if it is lost, run "${removalCommand(state, site)}"`;
 }
 

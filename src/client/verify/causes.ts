@@ -36,5 +36,5 @@ export const CAUSES = {
 
 export const unreadable = (reason: string): Cause & { readonly difference: 'unreadable' } => ({
   difference: 'unreadable',
-  ...loss(reason, 'check the servers and the permissions of both aliases, then compare again'),
+  ...loss(reason, 'check both servers and aliases; comparing two sites needs root credentials'),
 });

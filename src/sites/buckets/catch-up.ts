@@ -67,13 +67,13 @@ export class CatchUp {
             const isJoining = !peer.isMts && settings.createdMs < updatedMs && clock.now() - linkedMs < JOIN_MS;
             const reason =
               isJoining || !peer.isSettled
-                ? 'the sites are exchanging their state'
+                ? 'its existing versions have not been compared yet'
                 : await this.#advance(state, peer, name, settings);
             const command =
               peer.epoch === undefined
                 ? `mts admin replicate resync start ${site.name} ${self.name}`
                 : `mts replicate status ${site.name}/${name}`;
-            this.#note(site, name, reason, command);
+            this.#note(site, name, reason, peer.isSettled ? command : `mts admin replicate status ${site.name}`);
             isIncomplete ||= reason !== undefined;
           } catch (error) {
             signal.throwIfAborted();
