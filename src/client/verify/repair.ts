@@ -62,7 +62,11 @@ export function s3Repairs(route: Route): RepairPlanner {
   };
 }
 
-async function copyMarker({ from, to, signal }: Route, key: string, { versionId, modifiedMs }: ListedVersion): Promise<void> {
+async function copyMarker(
+  { from, to, signal }: Route,
+  key: string,
+  { versionId, modifiedMs }: ListedVersion,
+): Promise<void> {
   if (!(modifiedMs > 0))
     throw new Error('the source does not show the time of the marker; delete the object on the target');
   // The target lacks it also after it has removed it, and has sent that removal.
@@ -117,12 +121,7 @@ async function copyObject(
   });
   const partCount = Number(/-(\d+)$/.exec(head.etag)?.[1] ?? 0);
   if (partCount === 0)
-    return void (await to.s3.put(
-      to.bucket,
-      key,
-      totalBytes === 0 ? new Uint8Array() : bodyOf(totalBytes),
-      creation,
-    ));
+    return void (await to.s3.put(to.bucket, key, totalBytes === 0 ? new Uint8Array() : bodyOf(totalBytes), creation));
   const uploadId = await to.s3.createUpload(to.bucket, key, creation);
   try {
     const parts: CompletedPart[] = [];
