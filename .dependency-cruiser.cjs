@@ -51,7 +51,7 @@ const layers = {
   cluster: [...base, 'health', 'hash', 'erasure', 'net', 'format', 'drive'],
   jobs: [...base, 'schema', 'format', 'cluster'],
   store: belowStore,
-  client: [...base, 'outbound', 'wire', 'zip', 'xml'],
+  client: [...base, 'outbound', 'wire', 'zip', 'xml', 'bucket'],
   operations: [...base, 'health', 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
   tiers: [...belowStore, 'content', 'store', 'client', 'jobs'],
   replication: [...belowStore, 'content', 'store', 'client', 'jobs'],
