@@ -89,7 +89,7 @@ export async function writeStripes(
   try {
     for (;;) {
       const stripe = await runs.nextStripe();
-      const size = await reader.fill(stripe.block.subarray(0, blockSize));
+      const size = await runs.whileFilling(reader.fill(stripe.block.subarray(0, blockSize)));
       if (size === 0) break;
       runs.add(digest.update(stripe.block.subarray(0, size)), stripe.encode(codec, size));
       if (size < blockSize || reader.size === body.size) break;
@@ -145,6 +145,21 @@ class Runs {
     const stripe = spare === undefined ? own : new Stripe(spare, own.blockSize, layout);
     this.#filling.stripes.push(stripe);
     return stripe;
+  }
+
+  /** If the client pauses within a block, the blocks before it are written, which frees their slabs. */
+  async whileFilling(filled: Promise<number>): Promise<number> {
+    if (this.#filling.frames.length === 0) return filled;
+    let previous: Promise<unknown> = Promise.resolve();
+    const timer = setTimeout(() => {
+      const incomplete = this.#filling.stripes.splice(-1);
+      previous = this.#send();
+      this.#filling.stripes.push(...incomplete);
+    }, RUN_MS_MAX);
+    // A failure is thrown only afterwards, because it frees the slab that is being filled.
+    const size = await filled.finally(() => clearTimeout(timer));
+    await previous;
+    return size;
   }
 
   add(digested: Promise<void> | void, frames: ReturnType<Stripe['encode']>): void {
