@@ -47,6 +47,10 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
     this.say(planObject(plan, backups, true), nextSteps(plan, backups));
   }
 
+  protected override summarize(): void {
+    // The plan is the result of a dry run, and no objects are counted.
+  }
+
   async #planText({ drives, deploymentId, isNewDeployment, notes }: FormatPlan): Promise<string> {
     const rows = drives.map((drive) => [
       drive.path,
