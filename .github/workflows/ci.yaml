@@ -37,7 +37,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
       - if: github.event_name == 'schedule'
-        run: npm run test:soak -- --minutes 60
+        run: npm run test:node24 && npm run test:soak -- --minutes 60
 
   build:
     strategy:
