@@ -2,6 +2,7 @@
 import crypto from 'node:crypto';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
+import { Decoder } from '@msgpack/msgpack';
 
 import { Arena } from '../../src/erasure/arena.js';
 import { fileCalls } from './file-calls.js';
@@ -52,6 +53,8 @@ export function installGlobals(world: World, files: FileSystems): () => void {
     }),
     replace(performance, { now: () => world.nowMs }),
     replace(Date, { now: () => EPOCH_MS + Math.floor(world.nowMs) }),
+    // The decoders share a cache that outlives a run, and that draws a random number for each eviction.
+    replace(Object.getPrototypeOf(Reflect.get(new Decoder(), 'keyDecoder')) as object, { canBeCached: () => false }),
     replace(Math, { random: () => world.chance.fraction() }),
     replace(AbortSignal, {
       timeout: (delayMs: number) => {
