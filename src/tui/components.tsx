@@ -29,7 +29,7 @@ export function Dashboard({ frame, hasColour, onKey }: DashboardProps) {
   );
 }
 
-/** Ink caches every text that it measures for good, so it gets a constant placeholder for each line. */
+/** Ink never evicts measured text from its cache, so it gets a constant placeholder for each line. */
 function Panel({ pane, hasColour }: { readonly pane: Pane; readonly hasColour: boolean }) {
   return (
     <Box width={pane.width} height={pane.height} flexShrink={0}>

@@ -59,7 +59,7 @@ async function readLines(
     new UsageError(`Invalid ${kind} in ${sourceName(file)}: ${reason}.`, hint);
   let text: string;
   try {
-    // Without a byte-order mark, UTF-16 cannot be told from NUL-separated names.
+    // Without a byte-order mark, UTF-16 is indistinguishable from NUL-separated names.
     const isMarked = bytes[0] === 0xff || bytes[0] === 0xfe;
     text = isMarked ? decodeText(bytes, { fatal: true }) : new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
