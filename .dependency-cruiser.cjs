@@ -1,4 +1,5 @@
-// The dependency layers of docs/architecture.md: a module imports only the modules listed for it, through their index.
+// The dependency layers of docs/internals/architecture.md: a module imports only the modules listed for it, through
+// their index.
 // The package's entry point starts the server in a thread, without loading it.
 const embedded = '^src/server/embedded/index\\.ts$';
 const base = ['base', 'platform'];

@@ -49,7 +49,7 @@ export default class Server extends Command {
     'disables the web console), MINIO_REGION, MINIO_DOMAIN (domain for virtual-hosted-style requests), ' +
     'MINIO_ERASURE_SET_DRIVE_COUNT, MINIO_STORAGE_CLASS_STANDARD and MINIO_STORAGE_CLASS_RRS (EC:n), ' +
     'MTS_REQUEST_WORKERS (number of request worker processes; default: one per two cores, as memory allows).\n' +
-    'For other MinIO settings, see docs/settings.md. No setting is silently ignored.\n\n' +
+    'For other MinIO settings, see docs/reference/settings.md. No setting is silently ignored.\n\n' +
     'Exit status: 0 stopped by a signal, 1 failed to start.';
   static override examples = [
     '<%= config.bin %> server ./data',
@@ -92,7 +92,8 @@ export default class Server extends Command {
     sftp: Flags.string({
       ...lastOf,
       helpValue: 'KEY=VALUE',
-      description: 'serve SFTP; repeat for each option: ssh-private-key=FILE, address=:8022 and those in docs/sftp.md',
+      description:
+        'serve SFTP; repeat for each option: ssh-private-key=FILE, address=:8022 and those in docs/guides/sftp.md',
     }),
     'website-address': Flags.string({
       ...lastOf,
@@ -121,7 +122,7 @@ export default class Server extends Command {
     if (flags.ftp !== undefined)
       throw new UsageError(
         'FTP is not supported',
-        'remove --ftp, and switch those clients to SFTP with --sftp ssh-private-key=FILE; see docs/sftp.md',
+        'remove --ftp, and switch those clients to SFTP with --sftp ssh-private-key=FILE; see docs/guides/sftp.md',
       );
     const ignored = (['anonymous', 'log-compress', 'no-compat'] as const).filter(
       (flag) => flags[flag] !== undefined && flags[flag] !== false,

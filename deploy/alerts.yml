@@ -1,4 +1,4 @@
-# Prometheus alerting rules for mts. They need the jobs of prometheus.yml. See docs/monitoring.md.
+# Prometheus alerting rules for mts. They need the jobs of prometheus.yml. See docs/guides/monitoring.md.
 groups:
   - name: mts
     rules:

@@ -1,4 +1,4 @@
-# Three nodes with two drives each behind nginx. See docs/deployment.md.
+# Three nodes with two drives each behind nginx. See docs/guides/deployment.md.
 x-node: &node
   image: mts:latest
   build:

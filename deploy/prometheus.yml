@@ -1,4 +1,4 @@
-# Scrape jobs for alerts.yml and grafana-dashboard.json. See docs/monitoring.md.
+# Scrape jobs for alerts.yml and grafana-dashboard.json. See docs/guides/monitoring.md.
 # Any node reports on the whole cluster, so the target is the load balancer or one node.
 global:
   scrape_interval: 30s

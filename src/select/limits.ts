@@ -1,4 +1,4 @@
-/** The limits of a query. docs/s3-select.md states them for users. */
+/** The limits of a query. docs/reference/s3-select.md states them for users. */
 
 const MIB = 1024 * 1024;
 

@@ -1,4 +1,4 @@
-/** The limits of the SFTP server, which docs/sftp.md states. */
+/** The limits of the SFTP server, which docs/guides/sftp.md states. */
 const MIB = 1024 * 1024;
 
 export const LIMITS = {

@@ -13,7 +13,7 @@ import { OPERATIONS, send, serialize, SIGNINGS, type Reply, type Signing, type U
 import { MINIO } from './servers.js';
 
 const REGION = 'eu-west-1';
-const MANUAL = readFileSync(join(import.meta.dirname, '../../docs/s3-compatibility.md'), 'utf8');
+const MANUAL = readFileSync(join(import.meta.dirname, '../../docs/reference/s3-compatibility.md'), 'utf8');
 const UNSUPPORTED = '501 NotImplemented';
 
 interface Case {

@@ -1,6 +1,6 @@
 /**
  * Generates tables and typed queries. It stays within what MinIO and mts are meant to answer alike; the differences
- * are listed in docs/s3-select.md.
+ * are listed in docs/reference/s3-select.md.
  */
 import fc from 'fast-check';
 

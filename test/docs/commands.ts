@@ -1,4 +1,4 @@
-/** Generates docs/commands.md from the command help: summary, description, arguments, flags and examples. */
+/** Generates docs/reference/commands.md from the command help: summary, description, arguments, flags and examples. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -12,7 +12,7 @@ const filesIn = (directory: string, extension: string): string[] =>
   readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith(extension));
 
 const pages = filesIn('docs', '.md').filter((name) => name !== 'README.md');
-const writtenPages = pages.filter((name) => name !== 'commands.md').map((name) => `docs/${name}`);
+const writtenPages = pages.filter((name) => name !== 'reference/commands.md').map((name) => `docs/${name}`);
 
 it('the index links to every page', () => {
   const index = read('docs/README.md');
@@ -37,7 +37,7 @@ it('the settings reference names every MTS_ variable', () => {
   const source = filesIn('src', '.ts').map((name) => read(`src/${name}`));
   // MTS_AC_ variables are private to the shell completion scripts.
   const variables = new Set(source.flatMap((text) => text.match(/\bMTS_(?!AC_)[A-Z_]+/g) ?? []));
-  const page = read('docs/settings.md');
+  const page = read('docs/reference/settings.md');
   expect(variables).toContain('MTS_ERASURE');
   expect([...variables].filter((name) => !page.includes(`\`${name}`))).toEqual([]);
 });

@@ -9,12 +9,12 @@ import { withTables } from './tables.js';
 const docs = join(import.meta.dirname, '../../docs');
 const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
 
-it('docs/commands.md matches the command help', async () => {
-  await expect(commandsPage()).toMatchFileSnapshot(join(docs, 'commands.md'));
+it('docs/reference/commands.md matches the command help', async () => {
+  await expect(commandsPage()).toMatchFileSnapshot(join(docs, 'reference/commands.md'));
 });
 
 it.each(pages)('the generated tables in docs/%s are up to date', async (name) => {
-  const written = withTables(readFileSync(join(docs, name), 'utf8'));
+  const written = withTables(name, readFileSync(join(docs, name), 'utf8'));
   await expect(written).toMatchFileSnapshot(join(docs, name));
   expect(written.match(/^\| `.*\|  \|$/gm), 'new rows need a description').toBeNull();
 });

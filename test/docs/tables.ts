@@ -3,6 +3,7 @@
  * from the source; the remaining cells are written in the page and stay with their row.
  */
 import { createRequire } from 'node:module';
+import { posix } from 'node:path';
 
 import { ADMIN_ERRORS } from '../../src/admin/errors.js';
 import { METRIC_GROUPS } from '../../src/admin/prometheus/catalog.js';
@@ -28,7 +29,7 @@ const { forbidden: importRules } = createRequire(import.meta.url)('../../.depend
 
 const MODULES = importRules.flatMap(({ name }) => /^(.*)-imports$/.exec(name)?.[1] ?? []);
 
-/** The groups of docs/architecture.md, each in dependency order. All other modules are shared. */
+/** The groups of docs/internals/architecture.md, each in dependency order. All other modules are shared. */
 const GROUPS = {
   engine: ['content', 'drive', 'cluster', 'jobs', 'store'],
   server: ['iam', 'events', 'select', 'tiers', 'replication', 's3', 'sites', 'batch', 'admin', 'web', 'sftp', 'server'],
@@ -183,8 +184,12 @@ function keptRows(): Rows {
   });
 }
 
-/** Regenerates the tables of a page. The remaining cells of a new row are left empty. */
-export function withTables(page: string): string {
+/** Links in the source are relative to docs/, because the program prints them. */
+const withLinksFrom = (path: string, cell: string): string =>
+  cell.replace(/(?<=\]\()[\w/-]+\.md/g, (target) => posix.relative(posix.dirname(path), target));
+
+/** Regenerates the tables of the page at `path` in docs/. The remaining cells of a new row are left empty. */
+export function withTables(path: string, page: string): string {
   return page.replace(
     /(<!-- ([a-z0-9 ]+) -->\n(\|.*\n)\|.*\n)((?:\|.*\n)*)/g,
     (_, head: string, name: string, titles: string, body: string) => {
@@ -195,6 +200,7 @@ export function withTables(page: string): string {
       return (
         head +
         rows()
+          .map((cells) => cells.map((cell) => withLinksFrom(path, cell)))
           .map((cells) => lineOf(cells, old.get(cells[0]) ?? [], width))
           .join('')
       );

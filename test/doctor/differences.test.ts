@@ -94,7 +94,7 @@ it('names no built-in policy', () => {
 
 it('covers every list of differences in the manual', () => {
   const docs = join(import.meta.dirname, '../../docs');
-  const uncovered = readdirSync(docs).filter((page) => {
+  const uncovered = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((page) => {
     const text = page.endsWith('.md') ? readFileSync(join(docs, page), 'utf8') : '';
     return text.includes('# Differences from MinIO') && !/<!-- \w+ differences -->/.test(text);
   });
@@ -102,7 +102,7 @@ it('covers every list of differences in the manual', () => {
 });
 
 it.each(['s3-compatibility', 's3-select', 'metrics'])('reports each difference in %s.md', (page) => {
-  const text = readFileSync(join(import.meta.dirname, `../../docs/${page}.md`), 'utf8');
+  const text = readFileSync(join(import.meta.dirname, `../../docs/reference/${page}.md`), 'utf8');
   const rows = (text.split('## Differences from MinIO')[1]?.split('\n## ')[0] ?? '').matchAll(
     /^\| (.*?) \| .*\n(?!\|-)/gm,
   );

@@ -1,4 +1,4 @@
-/** The largest requests that AWS allows, as docs/requests.md lists them beside the limits. */
+/** The largest requests that AWS allows, as docs/reference/requests.md lists them beside the limits. */
 import { expect, it } from 'vitest';
 
 import { AccessServer, policyOf, ROOT, type Keys } from '../server/access-fixture.js';

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/guides/kubernetes.md.
 
 image:
   # Required. No image is published: build deploy/Dockerfile and push it to your own registry.
@@ -33,7 +33,7 @@ persistence:
   # The directory within each volume that is the drive.
   subPath: ''
 
-# Variables of the server, such as MTS_TRUSTED_PROXIES. See docs/settings.md.
+# Variables of the server, such as MTS_TRUSTED_PROXIES. See docs/reference/settings.md.
 environment: {}
 # Secrets whose keys become variables, such as MINIO_KMS_SECRET_KEY.
 environmentSecrets: []

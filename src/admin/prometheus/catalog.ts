@@ -1,4 +1,4 @@
-/** Every metric that the server exports. `npm run docs` lists them in docs/metrics.md. */
+/** Every metric that the server exports. `npm run docs` lists them in docs/reference/metrics.md. */
 import type { MetricGroup } from './group.js';
 import { BATCH_METRICS } from './groups/batch.js';
 import { CLUSTER_METRICS } from './groups/cluster.js';

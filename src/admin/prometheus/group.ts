@@ -1,4 +1,4 @@
-/** How metrics are declared. One declaration serves both API versions, `?list` and docs/metrics.md. */
+/** How metrics are declared. One declaration serves both API versions, `?list` and docs/reference/metrics.md. */
 import type { ClusterFacts } from '../../health/index.js';
 import type { AdminContext } from '../context.js';
 import type { NodeReport } from '../node-report.js';

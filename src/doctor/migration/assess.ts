@@ -102,7 +102,7 @@ function backendUse({ backend }: Inventory): FeatureUse {
 function flagUses(commandLine: string): FeatureUse[] {
   const notes = {
     ftp: 'mts has no FTP server: remove the flag and move its clients to SFTP or S3',
-    sftp: 'the options are the same; see the differences from MinIO in docs/sftp.md',
+    sftp: 'the options are the same; see the differences from MinIO in docs/guides/sftp.md',
     config: 'YAML configuration files are not supported: pass the drives as arguments',
     interface: 'binding to an interface is not supported: pass one of its addresses with --address',
   };

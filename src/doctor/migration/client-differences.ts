@@ -60,7 +60,7 @@ export const CLIENT_DIFFERENCES = {
     ['Comparison with `NULL` or `MISSING`', '`NULL = NULL` and `NULL != 1` are true; `<` and `>` fail', 'Unknown'],
     ['`NULLIF(1, 1)`; `SUM` of no records', '`1`; `0`', '`NULL`'],
     ['An aggregate inside a function, such as `COALESCE(SUM(x), 0)`', 'Sees no records', 'Computed'],
-    ['An empty field or a word compared with a number', 'Error', 'See [Values](s3-select.md#values)'],
+    ['An empty field or a word compared with a number', 'Error', 'See [Values](reference/s3-select.md#values)'],
     ['Integers beyond 2^53 in literals and JSON output', 'Rounded', 'Exact'],
     ['Integer overflow', 'Wraps around', 'Error'],
     ['Equality of floats', 'Within 0.000001', 'Exact'],

@@ -245,14 +245,14 @@ export const DIFFERENCES: readonly Difference[] = [
     area: 'clients',
     subject: 'Unsupported operations, unsigned headers and invalid documents',
     onMinio: 'Often accepted',
-    onMts: 'Refused; see [S3 compatibility](s3-compatibility.md#differences-from-minio)',
+    onMts: 'Refused; see [S3 compatibility](reference/s3-compatibility.md#differences-from-minio)',
     cases: [...CLIENT_DIFFERENCES.s3, ...CLIENT_DIFFERENCES.behavior],
   },
   {
     area: 'clients',
     subject: 'Object lock errors and default retention',
     onMinio: 'Its own',
-    onMts: 'As on Amazon S3; see [Object lock](s3-compatibility.md#object-lock)',
+    onMts: 'As on Amazon S3; see [Object lock](reference/s3-compatibility.md#object-lock)',
     cases: CLIENT_DIFFERENCES.lock,
     affects: ({ buckets = [] }) =>
       buckets
@@ -263,20 +263,20 @@ export const DIFFERENCES: readonly Difference[] = [
     area: 'clients',
     subject: 'Requests in progress when access is revoked',
     onMinio: 'Continue',
-    onMts: 'End; see [Revocation](requests.md#revocation)',
+    onMts: 'End; see [Revocation](reference/requests.md#revocation)',
   },
   {
     area: 'clients',
     subject: 'Results of some SQL expressions',
     onMinio: 'Its own',
-    onMts: 'See [S3 Select](s3-select.md#differences-from-minio)',
+    onMts: 'See [S3 Select](reference/s3-select.md#differences-from-minio)',
     cases: CLIENT_DIFFERENCES.select,
   },
   {
     area: 'clients',
     subject: 'Prometheus metrics',
     onMinio: 'Its own',
-    onMts: 'Some are missing or differ; see [Metrics](metrics.md#differences-from-minio)',
+    onMts: 'Some are missing or differ; see [Metrics](reference/metrics.md#differences-from-minio)',
     cases: CLIENT_DIFFERENCES.metrics,
   },
 ];

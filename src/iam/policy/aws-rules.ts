@@ -1,4 +1,7 @@
-/** Whether a statement names an action and a resource, by AWS's rules and the exceptions in docs/access-control.md. */
+/**
+ * Whether a statement names an action and a resource, by AWS's rules and the exceptions in
+ * docs/guides/access-control.md.
+ */
 import { matchesWildcard, type StepBudget } from '../../base/index.js';
 import { pathOfRequest, type AccessRequest } from './access-request.js';
 import { ACTION_NAMES, changesBucket, isBucketAction } from './actions.js';

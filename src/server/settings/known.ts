@@ -1,6 +1,6 @@
 /**
  * How mts treats each of MinIO's environment variables. Variables for stored settings come from the settings table, and
- * the rest are listed here. docs/settings.md shows both. The first row that matches a name applies.
+ * the rest are listed here. docs/reference/settings.md shows both. The first row that matches a name applies.
  */
 import { SUBSYSTEMS, variablesOf, type Subsystem } from '../../config/index.js';
 

@@ -29,7 +29,7 @@ import { TestCluster, until, type TestNode } from './harness.js';
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 const DOWNLOAD = join(import.meta.dirname, '../clients/boto3-download.py');
 const MIB = 1024 * 1024;
-/** 1024 by hand; see docs/deployment.md. */
+/** 1024 by hand; see docs/guides/deployment.md. */
 const LARGE_MIB = Number(process.env['MTS_TEST_LARGE_MIB'] ?? scaled(16, 128));
 const PART_SIZE = 8 * MIB;
 const PARTS = Math.ceil((LARGE_MIB * MIB) / PART_SIZE);

@@ -1,5 +1,8 @@
 // @module-tag long
-/** What becomes of requests when nodes are killed, stopped or unresponsive. The rows are those of docs/reliability.md. */
+/**
+ * What becomes of requests when nodes are killed, stopped or unresponsive. The rows are those of
+ * docs/concepts/reliability.md.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

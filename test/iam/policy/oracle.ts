@@ -1,4 +1,7 @@
-/** The decisions that docs/access-control.md describes, from the two reference evaluators. It uses no code of the server. */
+/**
+ * The decisions that docs/guides/access-control.md describes, from the two reference evaluators. It uses no code of the
+ * server.
+ */
 import {
   isAllowed,
   meetsConditions,

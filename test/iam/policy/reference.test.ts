@@ -1,4 +1,6 @@
-/** Compares the server's decisions with the reference evaluators. docs/access-control.md lists the differences. */
+/**
+ * Compares the server's decisions with the reference evaluators. docs/guides/access-control.md lists the differences.
+ */
 import { expect, it } from 'vitest';
 
 import type { Clock } from '../../../src/base/index.js';

@@ -1,4 +1,7 @@
-/** SFTP operations and website requests, with the permissions that docs/sftp.md and docs/websites.md state. */
+/**
+ * SFTP operations and website requests, with the permissions that docs/guides/sftp.md and docs/guides/websites.md
+ * state.
+ */
 import { expect } from 'vitest';
 
 import type { Need } from '../../iam/policy/oracle.js';

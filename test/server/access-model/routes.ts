@@ -1,6 +1,7 @@
 /**
  * Every S3 route with the actions, resources and condition keys that it needs, from the S3 API reference, AWS's Service
- * Authorization Reference and the differences in docs/access-control.md. It is not derived from the server's tables.
+ * Authorization Reference and the differences in docs/guides/access-control.md. It is not derived from the server's
+ * tables.
  */
 import type { Context } from '../../iam/policy/aws-reference.js';
 import type { Need } from '../../iam/policy/oracle.js';
