@@ -45,7 +45,7 @@ const layers = {
   format: [...base, 'hash', 'erasure'],
   bucket: [...base, 'schema', 'xml', 'format'],
   content: [...base, 'hash', 'wire', 'net', 'format'],
-  iam: [...base, 'schema', 'config', 'net', 'format'],
+  iam: [...base, 'wire', 'schema', 'config', 'net', 'format'],
   events: [...base, 'hash', 'config', 'net', 'bucket'],
   select: base,
   drive: [...base, 'hash', 'erasure', 'net', 'format'],

@@ -1,9 +1,9 @@
 /**
  * The admin calls of one server. Failures are S3Errors (with MinIO's admin codes) and ConnectionErrors, as for S3.
  */
-import { createHmac } from 'node:crypto';
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { signJwt } from '../../wire/index.js';
 import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-request.js';
@@ -243,10 +243,8 @@ export class Admin {
   /** The bearer token for scrapers. It lasts a hundred years, as in mc, or until the secret key changes. */
   metricsToken(nowMs = Date.now()): string {
     const { accessKey, secretKey } = this.s3.credentials;
-    const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
     const exp = Math.floor(nowMs / 1000) + 100 * 365 * 24 * 3600;
-    const text = `${part({ alg: 'HS512', typ: 'JWT' })}.${part({ exp, sub: accessKey, iss: 'prometheus' })}`;
-    return `${text}.${createHmac('sha512', secretKey).update(text).digest('base64url')}`;
+    return signJwt({ exp, sub: accessKey, iss: 'prometheus' }, secretKey);
   }
 
   /** A file as each drive has it, e.g. `.minio.sys`, `format.json`. */
