@@ -1,4 +1,11 @@
-/** The undici agent for webhooks, KES and OpenID: keep-alive connections with the proxies and CAs of `outbound`. */
+/**
+ * The undici agent for webhooks, Elasticsearch, KES and OpenID: keep-alive connections with the proxies and CAs of
+ * `outbound`.
+ *
+ * The S3 client (`client/transport.ts`) uses `node:http` instead. Measured on Node.js 24: undici sends a POST of 1 kB,
+ * such as an event, in about 95 µs of CPU time against 170 µs, but takes about 90 ms of CPU time to import, which every
+ * command would have to wait for.
+ */
 import type { Agent, buildConnector, Dispatcher } from 'undici';
 import { getOrInsert } from '../base/index.js';
 import { addressOptions, connectThrough, isForwarded, portOf, proxyFor, secureContextOf } from '../outbound/index.js';
