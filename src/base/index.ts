@@ -31,6 +31,7 @@ export * from './signing-key.js';
 export * from './sizes.js';
 export * from './slots.js';
 export * from './thread.js';
+export * from './thread-pool.js';
 export * from './trace.js';
 export * from './typed-flags.js';
 export * from './values.js';

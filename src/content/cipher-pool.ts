@@ -3,12 +3,12 @@
  * demand and do not keep the process alive when idle.
  */
 import { availableParallelism } from 'node:os';
-import type { Worker } from 'node:worker_threads';
 import {
-  IdleRelease,
   RangeSender,
   startThread,
   StorageError,
+  ThreadClient,
+  ThreadPool,
   type RetainedMemory,
   type SharedRange,
 } from '../base/index.js';
@@ -42,14 +42,24 @@ const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 /** A thread allocates only one message per request and a few small objects per package. */
 const YOUNG_HEAP_MB = 3;
 
-const threads = new Set<CipherThread>();
+const pool = new ThreadPool(
+  {
+    name: 'cipher',
+    threadCountMax: THREAD_COUNT_MAX,
+    start: () => startThread(new URL('./cipher-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'cipher' }),
+  },
+  (thread) => ({
+    client: new ThreadClient<CipherRequest, CipherResponse>(thread),
+    ranges: new RangeSender(thread.worker),
+  }),
+);
 
 /** Like openInPlace, on shared memory that the thread owns until this resolves. */
 export async function openInThread(packages: Uint8Array, position: PackagePosition): Promise<Opened> {
-  const thread = pickThread();
-  const { length, damage } = await thread.request({
+  const { client, ranges } = pool.pick();
+  const { length, damage } = await client.request({
     kind: 'open',
-    packages: thread.ranges.rangeOf(packages),
+    packages: ranges.rangeOf(packages),
     ...position,
   });
   return damage === undefined ? { length } : { length, damage: new StorageError('content-corrupt', damage) };
@@ -57,68 +67,11 @@ export async function openInThread(packages: Uint8Array, position: PackagePositi
 
 /** Like sealInto, with both buffers in shared memory that the thread owns until this resolves. */
 export async function sealInThread(target: Uint8Array, payload: Uint8Array, position: PackagePosition): Promise<void> {
-  const thread = pickThread();
-  await thread.request({
+  const { client, ranges } = pool.pick();
+  await client.request({
     kind: 'seal',
-    payload: thread.ranges.rangeOf(payload),
-    target: thread.ranges.rangeOf(target),
+    payload: ranges.rangeOf(payload),
+    target: ranges.rangeOf(target),
     ...position,
   });
-}
-
-/** Returns the least busy thread, or starts a new one if all are busy and the limit allows it. */
-function pickThread(): CipherThread {
-  const [best] = [...threads].sort((a, b) => a.pendingCount - b.pendingCount);
-  if (best !== undefined && (best.pendingCount === 0 || threads.size >= THREAD_COUNT_MAX)) return best;
-  const started = new CipherThread();
-  threads.add(started);
-  return started;
-}
-
-interface Waiter {
-  readonly resolve: (answer: CipherResponse) => void;
-  readonly reject: (error: Error) => void;
-}
-
-class CipherThread {
-  readonly #worker: Worker;
-  readonly ranges: RangeSender;
-  /** Requests are answered in their order. */
-  readonly #waiters: Waiter[] = [];
-  readonly #idle = new IdleRelease(
-    () => this.#waiters.length > 0,
-    () => {
-      threads.delete(this);
-      void this.#worker.terminate();
-    },
-  );
-
-  constructor() {
-    this.#worker = startThread(new URL('./cipher-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'cipher' });
-    this.ranges = new RangeSender(this.#worker);
-    this.#worker.unref();
-    this.#worker.on('message', (answer: CipherResponse) => {
-      this.#waiters.shift()?.resolve(answer);
-      if (this.#waiters.length === 0) this.#worker.unref();
-    });
-    this.#worker.on('error', (cause) => this.#fail(new Error('a cipher thread failed', { cause })));
-    this.#worker.on('exit', () => this.#fail(new Error('a cipher thread exited')));
-  }
-
-  get pendingCount(): number {
-    return this.#waiters.length;
-  }
-
-  request(request: CipherRequest): Promise<CipherResponse> {
-    this.#idle.touch();
-    return new Promise((resolve, reject) => {
-      if (this.#waiters.push({ resolve, reject }) === 1) this.#worker.ref();
-      this.#worker.postMessage(request);
-    });
-  }
-
-  #fail(error: Error): void {
-    threads.delete(this);
-    for (const waiter of this.#waiters.splice(0)) waiter.reject(error);
-  }
 }

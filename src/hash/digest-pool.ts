@@ -2,13 +2,13 @@
  * The digest threads: started when needed and ended when idle, shared by all bodies, never keeping the process alive by themselves.
  */
 import { availableParallelism } from 'node:os';
-import type { Worker } from 'node:worker_threads';
 import {
   allocateBytes,
   assert,
-  IdleRelease,
   RangeSender,
   startThread,
+  ThreadPool,
+  type PooledThread,
   type RetainedMemory,
   type SharedRange,
 } from '../base/index.js';
@@ -34,25 +34,22 @@ const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 /** The thread's only garbage is one message per chunk. */
 const YOUNG_HEAP_MB = 3;
 
-const threads = new Set<DigestThread>();
+const pool = new ThreadPool(
+  {
+    name: 'digest',
+    threadCountMax: THREAD_COUNT_MAX,
+    start: () => startThread(new URL('./digest-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'digest' }),
+  },
+  (thread) => new DigestThread(thread),
+);
 
 export function openThreadedDigest(names: readonly DigestName[], mayWait: boolean): Digest {
-  return new ThreadedDigest(pickThread(), names, mayWait);
+  return new ThreadedDigest(pool.pick(), names, mayWait);
 }
 
 /** Terminates all digest threads; digests in progress fail. The next threaded digest starts new ones. */
 export async function closeDigestThreads(): Promise<void> {
-  await Promise.all([...threads].map((thread) => thread.terminate()));
-}
-
-/** The thread with the fewest bodies, or a new one if all are busy and the limit is not reached. */
-function pickThread(): DigestThread {
-  let best: DigestThread | undefined;
-  for (const thread of threads) if (!best || thread.streamCount < best.streamCount) best = thread;
-  if (best && (best.streamCount === 0 || threads.size >= THREAD_COUNT_MAX)) return best;
-  const started = new DigestThread();
-  threads.add(started);
-  return started;
+  await pool.terminate();
 }
 
 /** One body on its thread. */
@@ -68,39 +65,25 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
+/** Each open stream is one job of the pool. */
 class DigestThread {
-  readonly #worker: Worker;
   readonly #streams = new Map<number, Stream>();
   #nextStream = 1;
-  #unansweredCount = 0;
+  #pendingCount = 0;
   #failure: Error | undefined;
   readonly #ranges = new RangeSender({ postMessage: (memory) => this.#post(memory) });
   #requests: DigestRequest[] = [];
   #transfers: ArrayBuffer[] = [];
-  readonly #idle = new IdleRelease(
-    () => this.#streams.size > 0,
-    () => void this.terminate(),
-  );
 
-  constructor() {
-    this.#worker = startThread(new URL('./digest-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'digest' });
-    this.#worker.unref();
-    this.#worker.on('message', (answers: readonly DigestResponse[]) => answers.forEach((answer) => this.#take(answer)));
-    this.#worker.on('error', (cause) => this.#fail(new Error('a digest thread failed', { cause })));
-    this.#worker.on('exit', () => this.#fail(new Error('a digest thread exited')));
-  }
-
-  get streamCount(): number {
-    return this.#streams.size;
-  }
-
-  async terminate(): Promise<void> {
-    threads.delete(this);
-    await this.#worker.terminate();
+  constructor(private readonly thread: PooledThread) {
+    thread.worker.on('message', (responses: readonly DigestResponse[]) =>
+      responses.forEach((response) => this.#receive(response)),
+    );
+    thread.onFailure((error) => this.#fail(error));
   }
 
   open(names: readonly DigestName[], mayWait: boolean): number {
-    this.#idle.touch();
+    this.thread.startJob();
     const stream = this.#nextStream++;
     this.#streams.set(stream, { waiters: [], isEnded: false });
     this.#post({ kind: 'open', stream, names, mayWait });
@@ -109,17 +92,17 @@ class DigestThread {
 
   async update(stream: number, chunk: Uint8Array): Promise<void> {
     if (chunk.buffer instanceof SharedArrayBuffer) {
-      await this.#ask({ kind: 'update', stream, chunk: this.#ranges.rangeOf(chunk) });
+      await this.#request({ kind: 'update', stream, chunk: this.#ranges.rangeOf(chunk) });
     } else {
       // Copy, because a Buffer's memory may belong to a pool and cannot be transferred.
       const copy = allocateBytes(chunk.length);
       copy.set(chunk);
-      await this.#ask({ kind: 'update', stream, chunk: copy }, [copy.buffer]);
+      await this.#request({ kind: 'update', stream, chunk: copy }, [copy.buffer]);
     }
   }
 
   async finish(stream: number): Promise<DigestValues> {
-    const values = await this.#ask({ kind: 'finish', stream });
+    const values = await this.#request({ kind: 'finish', stream });
     assert(values, 'the response to a finish request contains the digests');
     return values;
   }
@@ -129,10 +112,10 @@ class DigestThread {
     if (!stream || stream.isEnded) return;
     stream.isEnded = true;
     this.#post({ kind: 'close', stream: id });
-    if (stream.waiters.length === 0) this.#streams.delete(id);
+    if (stream.waiters.length === 0) this.#remove(id);
   }
 
-  #ask(
+  #request(
     request: Extract<DigestRequest, { kind: 'update' | 'finish' }>,
     transfer: ArrayBuffer[] = [],
   ): Promise<DigestValues | undefined> {
@@ -145,7 +128,7 @@ class DigestThread {
       assert(stream && !stream.isEnded, 'a finished digest receives no more data');
       if (request.kind === 'finish') stream.isEnded = true;
       stream.waiters.push({ resolve, reject });
-      if (this.#unansweredCount++ === 0) this.#worker.ref();
+      if (this.#pendingCount++ === 0) this.thread.worker.ref();
       this.#post(request, transfer);
     });
   }
@@ -155,23 +138,27 @@ class DigestThread {
     this.#transfers.push(...transfer);
     if (this.#requests.push(request) > 1) return;
     setImmediate(() => {
-      this.#worker.postMessage(this.#requests, this.#transfers);
+      this.thread.worker.postMessage(this.#requests, this.#transfers);
       this.#requests = [];
       this.#transfers = [];
     });
   }
 
-  #take(answer: DigestResponse): void {
-    const stream = this.#streams.get(answer.stream);
+  #receive(response: DigestResponse): void {
+    const stream = this.#streams.get(response.stream);
     const waiter = stream?.waiters.shift();
     assert(stream && waiter, 'a digest thread responds only to pending requests');
-    if (stream.isEnded && stream.waiters.length === 0) this.#streams.delete(answer.stream);
-    if (--this.#unansweredCount === 0) this.#worker.unref();
-    waiter.resolve(answer.values);
+    if (stream.isEnded && stream.waiters.length === 0) this.#remove(response.stream);
+    if (--this.#pendingCount === 0) this.thread.worker.unref();
+    waiter.resolve(response.values);
+  }
+
+  #remove(stream: number): void {
+    this.#streams.delete(stream);
+    this.thread.finishJob();
   }
 
   #fail(error: Error): void {
-    threads.delete(this);
     this.#failure ??= error;
     for (const { waiters } of this.#streams.values())
       for (const waiter of waiters.splice(0)) waiter.reject(this.#failure);

@@ -1,10 +1,10 @@
 /** The server's side of a query: feeds the object to a thread and passes the results on. It evaluates nothing itself. */
-import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads';
-import { StorageError } from '../base/index.js';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { StorageError, type PooledThread } from '../base/index.js';
 import { outOfMemory, SelectError } from './errors.js';
 import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
+import { QueryQueue } from './query-queue.js';
 import type { SelectRequest, Source } from './request.js';
-import { ThreadPool } from './thread-pool.js';
 
 /** Clients and proxies give up on a silent response. */
 const HEARTBEAT_MS = 2000;
@@ -21,11 +21,11 @@ export interface SelectProgress {
 export interface SelectOptions {
   /** Cancels the query, also while it waits for a thread. */
   readonly signal: AbortSignal;
-  readonly pool?: ThreadPool;
+  readonly queue?: QueryQueue;
   readonly heartbeatMs?: number;
 }
 
-const sharedPool = new ThreadPool();
+const sharedQueue = new QueryQueue();
 
 /**
  * Runs a query in a thread. Yields results as they come, and a heartbeat when there has been none for a while.
@@ -34,9 +34,9 @@ const sharedPool = new ThreadPool();
 export async function* select(
   request: SelectRequest,
   source: Source,
-  { signal, pool = sharedPool, heartbeatMs = HEARTBEAT_MS }: SelectOptions,
+  { signal, queue = sharedQueue, heartbeatMs = HEARTBEAT_MS }: SelectOptions,
 ): AsyncGenerator<SelectProgress, void> {
-  const query = new RunningQuery(request, source, pool);
+  const query = new RunningQuery(request, source, queue);
   const cancel = (): void => query.end(new StorageError('aborted', 'The client closed the connection'));
   let stallTimer: NodeJS.Timeout | undefined;
   try {
@@ -46,14 +46,14 @@ export async function* select(
       const progress = await query.next(heartbeatMs);
       isLast = progress.isLast;
       stallTimer = setInterval(() => {
-        if (pool.hasWaiters)
+        if (queue.hasWaiters)
           query.end(
             new SelectError(
               'RequestTimeout',
               'The query was cancelled because its results were not read while other queries were waiting',
             ),
           );
-      }, pool.limits.stallMs).unref();
+      }, queue.limits.stallMs).unref();
       yield progress;
       clearInterval(stallTimer);
     }
@@ -66,7 +66,7 @@ export async function* select(
 }
 
 class RunningQuery {
-  #thread: Worker | undefined;
+  #thread: PooledThread | undefined;
   #port: MessagePort | undefined;
   readonly #leaveQueue: () => void;
   #isEnded = false;
@@ -82,9 +82,9 @@ class RunningQuery {
   constructor(
     private readonly request: SelectRequest,
     private readonly source: Source,
-    private readonly pool: ThreadPool,
+    private readonly queue: QueryQueue,
   ) {
-    this.#leaveQueue = pool.acquire(
+    this.#leaveQueue = queue.acquire(
       (thread) => this.#start(thread),
       (error) => (this.#failure = { error }),
     );
@@ -123,17 +123,18 @@ class RunningQuery {
     if (error !== undefined) this.#failure = { error };
     this.#leaveQueue();
     this.#port?.close();
-    if (this.#thread !== undefined)
-      this.pool.release(this.#thread.off('error', this.#onError).off('exit', this.#onExit), isFinished);
+    this.#thread?.worker.off('error', this.#onError).off('exit', this.#onExit);
+    if (this.#thread !== undefined) this.queue.release(this.#thread, isFinished);
     this.#enqueue(() => this.#closeRead());
     this.#wake?.();
   }
 
-  #start(thread: Worker): void {
+  #start(thread: PooledThread): void {
     const { port1, port2 } = new MessageChannel();
-    this.#thread = thread.on('error', this.#onError).on('exit', this.#onExit);
+    this.#thread = thread;
+    thread.worker.on('error', this.#onError).on('exit', this.#onExit);
     this.#port = port1.on('message', (message: ThreadMessage) => this.#receive(message));
-    thread.postMessage({ request: this.request, size: this.source.size, port: port2 } satisfies Job, [port2]);
+    thread.worker.postMessage({ request: this.request, size: this.source.size, port: port2 } satisfies Job, [port2]);
   }
 
   readonly #onError = (error: Error): void => {

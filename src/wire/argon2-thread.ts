@@ -1,8 +1,9 @@
 /** Derives Argon2id keys, one per message. */
 import { parentPort } from 'node:worker_threads';
 import { argon2id } from 'hash-wasm';
+import type { Argon2Request } from './argon2.js';
 
-parentPort?.on('message', (input: { readonly password: string; readonly salt: Uint8Array }) => {
+parentPort?.on('message', (input: Argon2Request) => {
   const cost = { iterations: 1, memorySize: 64 * 1024, parallelism: 4 };
   // A rejection ends the thread, which reports it.
   void argon2id({ ...input, ...cost, hashLength: 32, outputType: 'binary' }).then((key) =>

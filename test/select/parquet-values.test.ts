@@ -1,7 +1,7 @@
 /** Parquet values that have a structure of their own, in files that are written here. */
 import { expect, it } from 'vitest';
 import { select } from '../../src/select/select.js';
-import { ThreadPool } from '../../src/select/thread-pool.js';
+import { QueryQueue } from '../../src/select/query-queue.js';
 import { AS_JSON, query, requestOf, sourceOf } from './query.js';
 
 type Struct = { readonly [id: number]: Thrift };
@@ -72,7 +72,7 @@ it.each([
 });
 
 it('survives GeoParquet metadata that does not fit in the heap', async () => {
-  const options = { signal: new AbortController().signal, pool: new ThreadPool({ heapMb: 64 }) };
+  const options = { signal: new AbortController().signal, queue: new QueryQueue({ heapMb: 64 }) };
   const run = async (): Promise<void> => {
     const source = sourceOf(geo(nested(4_000_000), POINT));
     for await (const { records } of select(requestOf(ALL, OPTIONS), source, options)) expect(records).toHaveLength(0);

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import type { SelectRequest, Source } from '../../src/select/index.js';
 import { select, type SelectProgress } from '../../src/select/select.js';
-import { ThreadPool } from '../../src/select/thread-pool.js';
+import { QueryQueue } from '../../src/select/query-queue.js';
 import { JSON_TO_JSON, requestOf, sourceOf } from './query.js';
 
 const COUNT = requestOf('SELECT COUNT(*) FROM S3Object');
 
-function start(pool: ThreadPool, request: SelectRequest, source: Source) {
+function start(queue: QueryQueue, request: SelectRequest, source: Source) {
   const controller = new AbortController();
-  const results = select(request, source, { signal: controller.signal, pool, heartbeatMs: 10 });
+  const results = select(request, source, { signal: controller.signal, queue, heartbeatMs: 10 });
   return { results, abort: () => controller.abort() };
 }
 
@@ -37,15 +37,19 @@ function endless(line: string): Source & { isOpen: boolean; readBytes: number } 
 }
 
 it('sends heartbeats while a query computes or waits, limits the queue, and cancels on disconnect', async () => {
-  const pool = new ThreadPool({ running: 1, waiting: 2 });
+  const queue = new QueryQueue({ running: 1, waiting: 2 });
   const source = endless(`${'a'.repeat(500_000)}\n`);
   // One record takes minutes to match, so only stopping the thread can end this query.
-  const slow = start(pool, requestOf(`SELECT COUNT(*) FROM S3Object WHERE _1 LIKE '%${'_'.repeat(200_000)}b'`), source);
+  const slow = start(
+    queue,
+    requestOf(`SELECT COUNT(*) FROM S3Object WHERE _1 LIKE '%${'_'.repeat(200_000)}b'`),
+    source,
+  );
   while (source.readBytes < 1_000_000) expect((await slow.results.next()).value).toMatchObject({ isLast: false });
-  const leaving = start(pool, COUNT, sourceOf('a\n1\n'));
-  const waiting = start(pool, COUNT, sourceOf('a\n1\n2\n'));
+  const leaving = start(queue, COUNT, sourceOf('a\n1\n'));
+  const waiting = start(queue, COUNT, sourceOf('a\n1\n2\n'));
   for (const { results } of [leaving, waiting]) expect((await results.next()).value).toMatchObject({ scannedBytes: 0 });
-  await expect(textOf(start(pool, COUNT, sourceOf('')).results)).rejects.toMatchObject({ code: 'SlowDown' });
+  await expect(textOf(start(queue, COUNT, sourceOf('')).results)).rejects.toMatchObject({ code: 'SlowDown' });
   for (const { abort, results } of [leaving, slow]) {
     abort();
     await expect(textOf(results)).rejects.toMatchObject({ code: 'aborted' });
@@ -55,28 +59,28 @@ it('sends heartbeats while a query computes or waits, limits the queue, and canc
 });
 
 it('pauses for a client that does not read, and gives its thread to a waiting query', async () => {
-  const pool = new ThreadPool({ running: 1, stallMs: 200 });
+  const queue = new QueryQueue({ running: 1, stallMs: 200 });
   const source = endless('1,2\n');
-  const stalled = start(pool, requestOf('SELECT * FROM S3Object'), source);
+  const stalled = start(queue, requestOf('SELECT * FROM S3Object'), source);
   while ((await stalled.results.next()).value?.records.length === 0);
-  expect(await textOf(start(pool, COUNT, sourceOf('a\n1\n')).results)).toBe('1\n');
+  expect(await textOf(start(queue, COUNT, sourceOf('a\n1\n')).results)).toBe('1\n');
   expect(source.readBytes).toBeLessThan(2_000_000);
   await expect(textOf(stalled.results)).rejects.toMatchObject({ code: 'RequestTimeout' });
 });
 
 it('survives a query that exceeds the memory limit, a refused query and a failing source', async () => {
-  const pool = new ThreadPool({ running: 1, heapMb: 24 });
+  const queue = new QueryQueue({ running: 1, heapMb: 24 });
   const huge = start(
-    pool,
+    queue,
     requestOf('SELECT * FROM S3Object', JSON_TO_JSON),
     sourceOf(`{"a":[${'{},'.repeat(1_000_000)}{}]}`, 4_000_000),
   );
   await expect(textOf(huge.results)).rejects.toMatchObject({ code: 'OverMaxQueryMemory' });
   // Without a check, one allocation of this size beyond the limit would abort the process.
   const copies = requestOf(`SELECT [${'UPPER(a),'.repeat(20)} 1] IS NULL FROM S3Object`, JSON_TO_JSON);
-  const long = start(pool, copies, sourceOf(`{"a":"€${'x'.repeat(15_000_000)}"}`, 4_000_000));
+  const long = start(queue, copies, sourceOf(`{"a":"€${'x'.repeat(15_000_000)}"}`, 4_000_000));
   await expect(textOf(long.results)).rejects.toMatchObject({ code: 'OverMaxQueryMemory' });
-  await expect(textOf(start(pool, requestOf('SELECT'), sourceOf('')).results)).rejects.toThrow('expected a value');
+  await expect(textOf(start(queue, requestOf('SELECT'), sourceOf('')).results)).rejects.toThrow('expected a value');
   const failing: Source = {
     size: 100,
     async *read() {
@@ -84,6 +88,6 @@ it('survives a query that exceeds the memory limit, a refused query and a failin
       throw new Error('the drive failed');
     },
   };
-  await expect(textOf(start(pool, COUNT, failing).results)).rejects.toThrow('the drive failed');
-  expect(await textOf(start(pool, COUNT, sourceOf('a\n1\n')).results)).toBe('1\n');
+  await expect(textOf(start(queue, COUNT, failing).results)).rejects.toThrow('the drive failed');
+  expect(await textOf(start(queue, COUNT, sourceOf('a\n1\n')).results)).toBe('1\n');
 });

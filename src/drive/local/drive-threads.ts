@@ -1,6 +1,7 @@
 /**
  * Threads shared by drives, because even an idle thread takes about 18 MB. The drives of one thread wait for each
- * other, so a hung drive blocks the others.
+ * other, so a hung drive blocks the others. This is not a `ThreadPool`: a drive's open files and transactions live in
+ * its thread, so the drive stays there until it is closed.
  */
 import type { Worker } from 'node:worker_threads';
 
