@@ -164,6 +164,8 @@ describe('the backlog', () => {
     await a.put(bucket, 'later', '12345');
     await a.mark(bucket, 'later');
     expect(await text((await a.s3.get(bucket, 'note')).body)).toBe('old');
+    // MinIO lists no version as the latest until such a deletion is replicated.
+    expect(await a.keys(bucket)).toEqual(['note']);
     await expect.poll(status, WAIT).toMatchObject({
       online: false,
       backlog: { count: 3, bytes: 5, oldestAgeSeconds: expect.any(Number) as number },
@@ -403,6 +405,42 @@ it('repairs a second bucket without deleting, and only reports in a dry run', as
   await a.tag(bucket, 'note', tagged, { n: '2' });
   expect((await repair()).lines).toMatchObject([{ fields: ['tags'], queued: true }, { key: 'own', queued: false }, {}]);
   expect(await b.contents(bucket)).toEqual([...(await a.contents(bucket)), ...own]);
+});
+
+it('repairs locks only where that protects more', async () => {
+  const locked = `${bucket}-locked`;
+  await Promise.all([a.makeBucket(locked, true), b.makeBucket(locked, true)]);
+  const hourMs = (Math.floor(Date.now() / 1000) + 3600) * 1000;
+  const retain = (site: Site, key: string, moreMs: number) =>
+    site.putDocument(
+      locked,
+      key,
+      { retention: '' },
+      retentionDocument({ mode: 'GOVERNANCE', untilMs: hourMs + moreMs }),
+    );
+  const hold = (site: Site, key: string) =>
+    site.putDocument(locked, key, { 'legal-hold': '' }, legalHoldDocument('ON'));
+  const repair = async () => (await mts('replicate', 'verify', '--repair', `a/${locked}`, `b/${locked}`)).lines;
+  for (const key of ['stronger', 'weaker']) {
+    await a.put(locked, key);
+    await retain(a, key, 0);
+  }
+  await repair();
+  expect(await b.contents(locked)).toEqual(await a.contents(locked));
+  for (const [site, key] of [
+    [a, 'stronger'],
+    [b, 'weaker'],
+  ] as const) {
+    await retain(site, key, 60_000);
+    await hold(site, key);
+  }
+  const expected = [(await a.contents(locked))[0], (await b.contents(locked))[1]];
+  expect(await repair()).toMatchObject([
+    { key: 'stronger', fields: ['retention', 'legalHold'], queued: true },
+    { key: 'weaker', queued: false, remedy: expect.stringContaining('stronger lock') as string },
+    {},
+  ]);
+  expect(await b.contents(locked)).toEqual(expected);
 });
 
 it('a plain S3 service gets a governance retention that was shortened', async () => {

@@ -1,4 +1,5 @@
 /** Compares two deployments, to decide whether the old one can be switched off. Only a repair changes anything. */
+import { isDeepStrictEqual } from 'node:util';
 import { errorMessage, UsageError } from '../../base/index.js';
 import { readZip } from '../../zip/index.js';
 import { Admin } from '../admin/admin.js';
@@ -133,13 +134,13 @@ class SiteComparison {
       if (copy !== undefined && fields.length === 0) continue;
       const difference =
         copy === undefined ? ({ difference: 'missing' } as const) : ({ difference: 'different', fields } as const);
-      const isRepairable =
-        mayImport &&
-        !isLocal &&
-        !fields.includes('status') &&
-        (copy === undefined || kind === 'user' || kind === 'access key');
+      const isReplaceable = (kind === 'user' || kind === 'access key') && !fields.includes('status');
+      const isRepairable = mayImport && !isLocal && (copy === undefined || isReplaceable);
       const repair = async (): Promise<void> => {
-        if (!(await this.#mayImport())) throw new Error('an identity was changed meanwhile');
+        // An import of what was revoked since the comparison would grant it again on all sites.
+        const current = (await this.#mayImport()) ? await read(this.old) : [];
+        if (!current.some((one) => idOf(one) === idOf(identity) && isDeepStrictEqual(one.fields, identity.fields)))
+          throw new Error('an identity was changed meanwhile');
         await importIdentity(this.next, identity);
       };
       const line = { ...subject, ...difference, ...(isRepairable && { remedy: REPAIR }) };
