@@ -1,11 +1,12 @@
 /** A seeded MinIO deployment with years of history, and the clients that go on using it. */
 import { createHash } from 'node:crypto';
 
+import { getOrInsert } from '../../src/base/index.js';
 import { Admin } from '../../src/client/admin/admin.js';
 import { isS3Error, md5Header, readText } from '../../src/client/index.js';
 import { generator } from '../mutations.js';
 import { UNPROXIED, type Member } from '../sites/model/member.js';
-import { publicPolicy, retentionOf } from '../sites/model/run.js';
+import { oddPolicy, publicPolicy, retentionOf } from '../sites/model/run.js';
 import { ModelUser, USER_CHANGES } from '../sites/model/users.js';
 import { keyOf } from '../sites/site.js';
 
@@ -21,19 +22,6 @@ const EXPIRATIONS = [
 const rule = (id: string, prefix: string, actions: string): string =>
   `<Rule><ID>${id}</ID><Status>Enabled</Status><Filter><Prefix>${prefix}</Prefix></Filter>${actions}</Rule>`;
 
-/** mts refuses this variable in a new policy. */
-const oddPolicy = (bucket: string, more: object = {}): object => ({
-  Version: '2012-10-17',
-  Statement: [
-    {
-      Effect: 'Allow',
-      Action: ['s3:GetObject'],
-      Resource: [`arn:aws:s3:::${bucket}/\${aws:PrincipalTag/team}/*`],
-      ...more,
-    },
-  ],
-});
-
 const digest = (content: string): string => createHash('md5').update(content).digest('hex');
 
 export class MessyDeployment {
@@ -42,7 +30,8 @@ export class MessyDeployment {
   /** By `BUCKET/KEY`: what the acknowledged requests have left; undefined after a deletion. */
   readonly expected = new Map<string, { content: string; write: string; tag: string } | undefined>();
   readonly #random: () => number;
-  readonly #taggedOnMinio = new Set<string>();
+  /** By `BUCKET/KEY`: the tags that requests to MinIO have replaced. */
+  readonly #replacedOnMinio = new Map<string, string[]>();
   #counter = 0;
 
   constructor(seed: number) {
@@ -99,13 +88,13 @@ export class MessyDeployment {
     const current = this.expected.get(`${bucket}/${key}`);
     const action = current === undefined ? 'put' : this.#pick(['put', 'put', 'tag', 'tag', 'untag', 'delete']);
     this.log.push(`${site.name}: ${action} ${bucket}/${key} ${this.#counter + 1}`);
+    if (current?.tag && !site.isMts) getOrInsert(this.#replacedOnMinio, `${bucket}/${key}`, () => []).push(current.tag);
     if (current === undefined || action === 'put')
       return this.#put(site, bucket, key, key.endsWith('/') ? 0 : this.#pick([0, 100, 100, 200_000]));
     if (action === 'delete') {
       await site.s3.delete(bucket, key);
       return void this.expected.set(`${bucket}/${key}`, undefined);
     }
-    if (!site.isMts) this.#taggedOnMinio.add(`${bucket}/${key}`);
     current.tag = action === 'tag' ? `t${++this.#counter}` : '';
     const document = `<Tagging><TagSet><Tag><Key>state</Key><Value>${current.tag}</Value></Tag></TagSet></Tagging>`;
     const query = { tagging: '' };
@@ -114,14 +103,14 @@ export class MessyDeployment {
       : site.call({ method: 'DELETE', bucket, key, query }));
   }
 
-  /** MinIO undoes a change of tags that it accepts while it replicates the version, so its own state counts for those. */
+  /** When MinIO has replicated a version, it stores the tags that the version had at the start. Only those may return. */
   async adoptTags(minio: Member): Promise<void> {
-    if (this.#taggedOnMinio.size === 0) return;
+    if (this.#replacedOnMinio.size === 0) return;
     for (const [path, found] of await this.read(minio)) {
       const expected = this.expected.get(path);
-      if (expected && found && this.#taggedOnMinio.has(path)) expected.tag = found.tag;
+      if (expected && found && this.#replacedOnMinio.get(path)?.includes(found.tag)) expected.tag = found.tag;
     }
-    this.#taggedOnMinio.clear();
+    this.#replacedOnMinio.clear();
   }
 
   /** What a site holds itself, in the form of `expected`. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 
 import { runMts, spawnMts, type Ended } from '../../test/commands/mts.js';
-import { Member } from '../sites/model/member.js';
+import { KMS, Member } from '../sites/model/member.js';
 import { WAIT } from '../sites/site.js';
 import { scaled } from '../soak.js';
 import { MessyDeployment } from './messy-deployment.js';
@@ -14,9 +14,13 @@ import { MINIO } from './servers.js';
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: scaled(1, 20) }, (_, index) => FIRST_SEED + index);
 const COMPARISONS_MAX = 6;
-const WRITES_PER_STEP = 15;
+/** Each step begins with a burst. Slower writes continue until it ends, or until its first comparison does. */
+const BURST_WRITES = 15;
 
 class Operator {
+  /** Counts the runs of `verify`. */
+  comparisons = 0;
+
   constructor(
     private readonly aliases: Record<string, string>,
     private readonly log: string[],
@@ -43,6 +47,7 @@ class Operator {
     expect(GUIDE).toContain(`mts ${repair.join(' ')}`);
     for (let count = 1; ; count++) {
       const { code, stdout } = await this.#run(words);
+      this.comparisons++;
       if (code === 0) return;
       expect(count, stdout).toBeLessThan(COMPARISONS_MAX);
       for (const [, from, to] of stdout.matchAll(/Remedy: run "mts (.+) \| mts (.+)"/g)) await this.#pipe(from!, to!);
@@ -68,18 +73,21 @@ class Operator {
 
 it.concurrent.each(SEEDS)(
   'migrates, rolls back and migrates again (seed %i)',
-  { tags: ['exhaustive'], timeout: 600_000 },
+  { tags: ['exhaustive'], timeout: 1_800_000 },
   async (seed) => {
-    const env = { MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 7).toString('base64')}` };
-    await using old = await Member.start('old', { program: MINIO, env: { ...env, MINIO_SCANNER_SPEED: 'default' } });
-    await using next = await Member.start('new', { env });
+    await using old = await Member.start('old', { program: MINIO, env: { ...KMS, MINIO_SCANNER_SPEED: 'default' } });
+    await using next = await Member.start('new', { env: KMS });
     const deployment = new MessyDeployment(seed);
+    next.onWarning = (text) => deployment.log.push(`    new warns: ${text}`);
     const operator = new Operator({ ...old.alias, ...next.alias }, deployment.log);
     const underWrites = async (site: Member, heading: string): Promise<void> => {
+      const { comparisons } = operator;
+      let isFollowing = true;
       const write = async (): Promise<void> => {
-        for (let count = 0; count < WRITES_PER_STEP; count++) await deployment.use(site).then(() => sleep(150));
+        for (let count = 0; isFollowing && operator.comparisons === comparisons; count++)
+          await deployment.use(site).then(() => sleep(count < BURST_WRITES ? 150 : 1500));
       };
-      await Promise.all([write(), operator.follow(heading)]);
+      await Promise.all([write(), operator.follow(heading).finally(() => (isFollowing = false))]);
     };
     const expectEverything = async (site: Member): Promise<void> => {
       await deployment.adoptTags(old);

@@ -5,6 +5,7 @@ import { CAUSES, unreadable } from './causes.js';
 import { differingFields } from './fields.js';
 import { MUTABLE_FIELDS, withRepair } from './repair.js';
 import type {
+  CompareFields,
   Described,
   Difference,
   ListedKey,
@@ -188,10 +189,8 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
   // MinIO shows a random ETag for an encrypted folder object.
   if (copy?.size === 0) ignored.push('etag');
   const all = differingFields(here, there).filter((name) => !ignored.includes(name));
-  const isOriginal =
-    !isPlain && there['status'] !== 'REPLICA' && (here['status'] === 'REPLICA' || comparison.isJoined === true);
-  const fields =
-    isOriginal && !there['encryption'] ? all.filter((name) => name !== 'encryption' && name !== 'kmsKey') : all;
+  const isOriginal = !isPlain && all.includes('encryption') && (await isUnencryptedOriginal(comparison, here, there));
+  const fields = isOriginal ? all.filter((name) => name !== 'encryption' && name !== 'kmsKey') : all;
   if (fields.length > 0) return different([...listed, ...fields]);
   if (all.length + listed.length === 0) return 'same';
   return {
@@ -199,6 +198,20 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
     fields: [...listed, ...all],
     ...CAUSES[isRewrittenFolder ? 'folder' : 'encrypted'],
   };
+}
+
+/**
+ * An original becomes a replica when it receives a change of its tags or lock. Default encryption applies to every
+ * replica that arrives, so there an unencrypted version is an original whatever its status says.
+ */
+async function isUnencryptedOriginal(
+  { target, isJoined }: Comparison,
+  here: CompareFields,
+  there: CompareFields,
+): Promise<boolean> {
+  if (there['encryption']) return false;
+  if (there['status'] !== 'REPLICA') return here['status'] === 'REPLICA' || isJoined === true;
+  return isJoined === true && (await target.encryptsByDefault?.()) === true;
 }
 
 function causeOf(fields: readonly string[], own: ListedVersion, copy: ListedVersion | undefined): keyof typeof CAUSES {

@@ -8,7 +8,14 @@ import type { ListedKey, ListedVersion, Side, VerifyOptions } from './types.js';
 
 export function s3Side(s3: S3, bucket: string, verifyOptions: VerifyOptions): Side {
   const { prefix, signal } = verifyOptions;
+  let encrypts: Promise<boolean> | undefined;
   return {
+    encryptsByDefault: () =>
+      (encrypts ??= s3.encryptionOf(bucket).then(
+        ({ algorithm }) => algorithm !== '',
+        () => false,
+      )),
+
     async *keys(): AsyncGenerator<ListedKey, void> {
       let current: { key: string; versions: ListedVersion[] } | undefined;
       let marker: Marker | undefined;

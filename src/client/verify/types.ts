@@ -28,6 +28,8 @@ export interface Side {
   /** The keys that the server has but does not list, without sizes and times. */
   unlistedKeys?(): AsyncIterable<ListedKey>;
   describe(key: string, versionId: string, withBytes: boolean): Promise<Described>;
+  /** Whether the bucket has default encryption. False if that cannot be read. */
+  encryptsByDefault?(): Promise<boolean>;
 }
 
 export interface Difference {

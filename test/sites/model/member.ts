@@ -17,6 +17,7 @@ import type { Key } from '../site.js';
 import { Gateway } from './network.js';
 
 export const ROOT: Key = { accessKey: 'operator', secretKey: 'operator-secret' };
+export const KMS = { MINIO_KMS_SECRET_KEY: `main:${Buffer.alloc(32, 7).toString('base64')}` };
 export const UNPROXIED = { 'x-minio-source-proxy-request': 'false' };
 
 const owners = new WeakMap<SystemClock, Member>();

@@ -8,7 +8,7 @@ import { compareSites } from '../../../src/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
-import { Member, ROOT, shortenTimers, skewClocks, UNPROXIED } from './member.js';
+import { KMS, Member, ROOT, shortenTimers, skewClocks, UNPROXIED } from './member.js';
 import { ModelUser, USER_CHANGES } from './users.js';
 
 const BUCKETS = ['docs', 'share', 'vault'] as const;
@@ -38,6 +38,19 @@ export function publicPolicy(bucket: string, Sid = 'public'): string {
   return JSON.stringify({ Version: '2012-10-17', Statement: [{ ...statement, Resource: `arn:aws:s3:::${bucket}/*` }] });
 }
 
+/** MinIO accepts this variable; mts refuses it in a new policy. */
+export const oddPolicy = (bucket: string, more: object = {}): object => ({
+  Version: '2012-10-17',
+  Statement: [
+    {
+      Effect: 'Allow',
+      Action: ['s3:GetObject'],
+      Resource: [`arn:aws:s3:::${bucket}/\${aws:PrincipalTag/team}/*`],
+      ...more,
+    },
+  ],
+});
+
 interface HistoryOptions {
   readonly seed: number;
   /** The default is all of them. The seed decides their order. */
@@ -49,8 +62,8 @@ interface HistoryOptions {
 export async function runHistory({ seed, events = EVENTS, minio }: HistoryOptions): Promise<void> {
   skewClocks();
   shortenTimers();
-  const env = { MTS_LIFECYCLE_DAY: '1s' };
-  await using a = await Member.start('a', minio === undefined ? { env } : { program: minio });
+  const env = { ...KMS, MTS_LIFECYCLE_DAY: '1s' };
+  await using a = await Member.start('a', minio === undefined ? { env } : { program: minio, env: KMS });
   await using b = await Member.start('b', { env: { ...env, MINIO_SCANNER_CYCLE: '3s' } });
   await using c = await Member.start('c', { env });
   const history = new History(seed, [a, b]);
@@ -96,6 +109,8 @@ class History {
       await this.begin(a, b, third);
       await this.#steps();
       await this.settle();
+      await this.#changeNullVersions(b);
+      await this.settle();
       for (const { event } of order) {
         if (event === 'add') await this.add(third).then(() => this.#steps());
         else await (event === 'restore' ? this.#restore() : this.#rejoin(event === 'rejoinEmpty'));
@@ -112,6 +127,15 @@ class History {
 
   async #steps(count = STEPS_PER_ROUND): Promise<void> {
     for (let step = 0; step < count; step++) await this.step();
+  }
+
+  /** On the site that received them. */
+  async #changeNullVersions(site: Member): Promise<void> {
+    // MinIO applies its quota to replicas, and its null marker can only be removed with a write.
+    for (const { isMts, s3 } of this.members) if (!isMts) await new Admin(s3).setQuota('full', 1e9);
+    for (const action of ['folder', 'nullTag'] as const) await this.#attempt(site, action);
+    await this.#write(site, 'full/hidden', 'shown', () => site.s3.delete('full', 'hidden', { versionId: 'null' }));
+    this.#log.push(`${site.name}: delete the null marker of full/hidden`);
   }
 
   /** The backup has undelivered changes, which later ones undo. Since the peers hold everything, nothing may change. */
@@ -189,7 +213,7 @@ class History {
     if (site.isMts && this.#owns(site, user.name)) this.#log.push(`${site.name}: ${await user.change(site, change)}`);
   }
 
-  /** A full bucket with a null version, a folder object, and a log that only site b expires. */
+  /** A full bucket with null versions from before its encryption, a folder object, and a log that only site b expires. */
   async #prepare(a: Member): Promise<void> {
     const header = async (site: Member, bucket: string, key: string, name: string): Promise<string | undefined> => {
       const headers = { ...UNPROXIED, 'x-amz-tagging-directive': 'ACCESS' };
@@ -200,7 +224,13 @@ class History {
     };
     await a.s3.createBucket('full');
     await a.put('full', 'old', 'x'.repeat(2000), { 'x-amz-tagging': 'state=first' });
+    await a.s3.setVersioning('full', 'Enabled');
+    await a.put('full', 'hidden', '', { 'x-amz-meta-state': 'shown' });
+    await a.s3.setVersioning('full', 'Suspended');
+    await a.mark('full', 'hidden');
+    await a.s3.setEncryption('full', { algorithm: 'AES256' });
     await new Admin(a.s3).setQuota('full', 1000);
+    this.#watch('full/hidden', NONE, (site) => header(site, 'full', 'hidden', 'x-amz-meta-state'));
     this.#watch('tag of full/old', 'first', (site) => header(site, 'full', 'old', 'x-amz-tagging'));
     await a.put('docs', 'dir/', '', { 'x-amz-meta-state': 'first' });
     this.#watch('folder', 'first', (site) => header(site, 'docs', 'dir/', 'x-amz-meta-state'));
@@ -231,6 +261,8 @@ class History {
     await this.#put(a, 'vault', 'one');
     this.#watch('policy', 'first', async (site) => /"Sid":\s*"(\w+)"/.exec(await site.setting('share', 'policy'))?.[1]);
     this.#watch('retention', '30', async (site) => /<Days>(\d+)/.exec(await site.setting('vault', 'object-lock'))?.[1]);
+    if (!a.isMts)
+      await a.admin('PUT', 'add-canned-policy', { name: 'odd' }, Buffer.from(JSON.stringify(oddPolicy('docs'))));
     await a.putUser(keyOf('anna'));
     await a.iam.policies.attach(['readwrite'], { user: 'anna' });
     if (this.#random() < 0.5) await a.addKey(ROOT.accessKey, keyOf('backup'));
@@ -480,12 +512,14 @@ class History {
   async #losses(): Promise<string[]> {
     const found: string[] = [];
     const options = { withBytes: false, signal: new AbortController().signal };
-    const [first, ...others] = this.members;
-    for (const other of others)
-      for await (const line of compareSites(first!.s3, other.s3, options)) {
+    // In a ring, so that each site is a source and a target.
+    for (const [index, source] of this.members.entries()) {
+      const target = this.members[(index + 1) % this.members.length]!;
+      for await (const line of compareSites(source.s3, target.s3, options)) {
         if (!('isLoss' in line) || !line.isLoss || line.bucket === 'logs' || 'isNotReplicated' in line) continue;
-        found.push(`verify ${first!.name} ${other.name}: ${JSON.stringify(line)}`);
+        found.push(`verify ${source.name} ${target.name}: ${JSON.stringify(line)}`);
       }
+    }
     return found;
   }
 
