@@ -21,6 +21,7 @@ export class Exchange {
   readonly #upToDate = new Set<string>();
   /** The peers that have got a checkpoint from this process. */
   readonly #greeted = new Set<string>();
+  #membershipMs: number | undefined;
 
   /** @param onProgress called when a step has ended */
   constructor(
@@ -40,8 +41,11 @@ export class Exchange {
   }
 
   /** Starts a round for each peer that needs one and has none running. */
-  run({ peers }: SiteState): void {
-    for (const site of peers) {
+  run(state: SiteState | undefined): void {
+    // Another node may have changed the membership.
+    if (state?.updatedMs !== this.#membershipMs) this.reset();
+    this.#membershipMs = state?.updatedMs;
+    for (const site of state?.peers ?? []) {
       const id = site.deploymentID;
       if (!this.#upToDate.has(id) && !this.#running.has(id))
         this.#running.set(

@@ -370,8 +370,8 @@ export class SiteService {
 
   async #retry(): Promise<void> {
     const state = await this.#context.recorder.state();
-    if (state === undefined) return this.#delivery.reset();
     this.#exchange.run(state);
+    if (state === undefined) return this.#delivery.reset();
     if (this.#delivery.hasFailures) await this.#delivery.run(state);
   }
 
