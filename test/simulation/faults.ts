@@ -49,16 +49,17 @@ export class Faults {
     private readonly meanPauseMs: number,
     /** Only with two pools. */
     readonly decommission: Decommission | undefined,
-    /** True if only clocks go wrong, so that every outage is the operator's. */
-    isMaintenance: boolean,
+    /** `maintenance`: only clocks go wrong, so that every outage is the operator's. */
+    operator: 'none' | 'maintenance' | 'beside-faults',
   ) {
     const { chance } = cluster.world;
     this.victim = chance.pick(cluster.disks);
     const setSize = cluster.shape.nodes * cluster.shape.drivesPerNode;
-    const destroys = chance.is(0.25);
+    // The operator's restarts make drives miss writes too.
+    const destroys = chance.is(0.25) && operator === 'none';
     const isAllowed = (kind: FaultKind): boolean =>
       kind === 'clock-jump' ||
-      (!isMaintenance &&
+      (operator !== 'maintenance' &&
         (2 * defaultParity(setSize) === setSize || DESTRUCTIVE.includes(kind) === destroys || kind === 'slow-network'));
     // Each seed has its own mixture.
     const weights = KINDS.map((kind) => [kind, !isAllowed(kind) || chance.is(0.4) ? 0 : chance.fraction()]);

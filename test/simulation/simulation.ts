@@ -73,7 +73,7 @@ export async function simulate(seed: number, options: { readonly linesMax?: numb
     cluster,
     chance.between(150, 1500),
     shape.decommissions ? new Decommission(cluster, clients) : undefined,
-    clients.keepsQuorum,
+    clients.keepsQuorum ? 'maintenance' : hasOperator ? 'beside-faults' : 'none',
   );
   try {
     findings.push(...(await live(cluster, { clients, metadata: new MetadataClients(clients), faults, operator })));
