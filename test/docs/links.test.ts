@@ -30,7 +30,7 @@ function isValidLink(page: string, link: string): boolean {
 }
 
 it.each(pages)('%s has no broken links or file paths', (page) => {
-  const links = [...read(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)].map(([, link = '']) => link);
+  const links = [...read(page).matchAll(/(?:\]\(|<img src=")(?!https?:)([^)"\s]+)/g)].map(([, link = '']) => link);
   expect(links.filter((link) => !isValidLink(page, link))).toEqual([]);
 
   const files = read(page).match(/(?<![\w./@-])(?:src|commands|test|bench|deploy|docs|bin)\/[\w./-]*\w/g) ?? [];

@@ -1,6 +1,6 @@
 /**
  * Whether a statement names an action and a resource, by AWS's rules and the exceptions in
- * docs/guides/access-control.md.
+ * docs/reference/policies.md.
  */
 import { matchesWildcard, type StepBudget } from '../../base/index.js';
 import { pathOfRequest, type AccessRequest } from './access-request.js';

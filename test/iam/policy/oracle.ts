@@ -1,5 +1,5 @@
 /**
- * The decisions that docs/guides/access-control.md describes, from the two reference evaluators. It uses no code of the
+ * The decisions that docs/reference/policies.md describes, from the two reference evaluators. It uses no code of the
  * server.
  */
 import {

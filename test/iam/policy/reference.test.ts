@@ -1,5 +1,5 @@
 /**
- * Compares the server's decisions with the reference evaluators. docs/guides/access-control.md lists the differences.
+ * Compares the server's decisions with the reference evaluators. docs/reference/policies.md lists the differences.
  */
 import { expect, it } from 'vitest';
 

@@ -1,6 +1,6 @@
 /**
  * Every S3 route with the actions, resources and condition keys that it needs, from the S3 API reference, AWS's Service
- * Authorization Reference and the differences in docs/guides/access-control.md. It is not derived from the server's
+ * Authorization Reference and the differences in docs/reference/policies.md. It is not derived from the server's
  * tables.
  */
 import type { Context } from '../../iam/policy/aws-reference.js';
