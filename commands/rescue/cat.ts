@@ -29,12 +29,12 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
     const { bucket, prefix: key } = this.source(words.at(-1) ?? '');
     if (bucket === undefined || key === '')
       throw new UsageError(`"${words.at(-1) ?? ''}" is not an object path`, 'specify BUCKET/KEY after the drives');
-    const { clientRead, contentKeysFrom, findObject, openRescue, readChecked, whereOnTier } = await loadRescue();
+    const { clientRead, contentKeysFrom, findObject, openRescue, readChecked, describeTier } = await loadRescue();
     const keysFor = await contentKeysFrom(process.env, this.flags['enc-c']);
     const rescue = await openRescue(words.slice(0, -1));
     try {
       const read = await findObject(rescue, bucket, key, this.flags['version-id']);
-      const obstacle = whereOnTier(read.version);
+      const obstacle = describeTier(read.version);
       if (obstacle !== undefined) throw new Error(`${bucket}/${key}: ${obstacle}`);
       const isFine = await readChecked(
         await clientRead(read, { bucket, key }, keysFor),

@@ -114,7 +114,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       );
       // Querying the drives of a node that hangs would only add to the wait.
       const drives = own.map((status) => describeDrive(status));
-      const why = peer.state.why === '' ? errorMessage(error) : peer.state.why;
+      const why = peer.state.reason === '' ? errorMessage(error) : peer.state.reason;
       return offlineNode(
         peer.node,
         why,

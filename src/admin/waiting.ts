@@ -64,7 +64,7 @@ export class WaitingApi {
   #info({ drives, parity, obstacles, waitedMs }: WaitingState): object {
     const { layout, peers, version } = this.options;
     const reasons = new Map(
-      peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : [[node, state.why] as const])),
+      peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : [[node, state.reason] as const])),
     );
     const usable = drives.filter(({ condition }) => condition === 'ok');
     const uncounted = { count: 0, error: 'the server has not started yet' };

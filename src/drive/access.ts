@@ -4,13 +4,13 @@ import { userInfo } from 'node:os';
 import { isErrno } from '../base/index.js';
 
 /** The errno with which access to a path is denied: EPERM if even its owner may not change it. */
-type Refusal = (path: string, isFolder: boolean) => 'EACCES' | 'EPERM' | undefined;
+type AccessCheck = (path: string, isDirectory: boolean) => 'EACCES' | 'EPERM' | undefined;
 
 /**
  * @param paths the path arguments of the denied call
  * @param root the drive's directory; nothing above it is checked
  */
-export function accessAdvice(paths: readonly string[], root: string, refusal: Refusal = refusalNow): string {
+export function accessHint(paths: readonly string[], root: string, refusal: AccessCheck = currentAccessError): string {
   const uid = process.geteuid?.();
   for (const path of paths) {
     const below = path.startsWith(`${root}/`) ? path.slice(root.length + 1).split('/') : [];
@@ -19,10 +19,10 @@ export function accessAdvice(paths: readonly string[], root: string, refusal: Re
       const stat = lstatSync(at, { throwIfNoEntry: false });
       if (stat === undefined) break;
       const refused = refusal(at, stat.isDirectory());
-      if (refused === 'EPERM') return `the immutable attribute is set; run: chattr -R -i ${shellWord(at)}`;
+      if (refused === 'EPERM') return `the immutable attribute is set; run: chattr -R -i ${shellQuote(at)}`;
       if (refused !== undefined)
         return stat.uid === uid
-          ? `the file mode denies access; run: chmod -R u+rwX ${shellWord(at)}`
+          ? `the file mode denies access; run: chmod -R u+rwX ${shellQuote(at)}`
           : ownership(uid, at);
     }
   }
@@ -30,11 +30,11 @@ export function accessAdvice(paths: readonly string[], root: string, refusal: Re
 }
 
 const ownership = (uid: number | undefined, path: string): string =>
-  `make the user that runs the server the owner of the drive: chown -R ${userName(uid)}: ${shellWord(path)}`;
+  `make the user that runs the server the owner of the drive: chown -R ${userName(uid)}: ${shellQuote(path)}`;
 
-function refusalNow(path: string, isFolder: boolean): ReturnType<Refusal> {
+function currentAccessError(path: string, isDirectory: boolean): ReturnType<AccessCheck> {
   try {
-    accessSync(path, constants.R_OK | constants.W_OK | (isFolder ? constants.X_OK : 0));
+    accessSync(path, constants.R_OK | constants.W_OK | (isDirectory ? constants.X_OK : 0));
     return undefined;
   } catch (error) {
     return isErrno(error, 'EPERM') ? 'EPERM' : 'EACCES';
@@ -50,5 +50,5 @@ function userName(uid: number | undefined): string {
   }
 }
 
-const shellWord = (path: string): string =>
+const shellQuote = (path: string): string =>
   /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;

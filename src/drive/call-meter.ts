@@ -28,17 +28,17 @@ export interface DriveCalls {
   readonly isFull: boolean;
 }
 
-interface Tally {
+interface Counters {
   count: number;
   totalMs: number;
 }
 
-type Window = Map<string, Tally>;
+type Window = Map<string, Counters>;
 
 export class CallMeter {
   readonly #total: Window = new Map();
   #recent: Window = new Map();
-  #before: Window = new Map();
+  #previous: Window = new Map();
   #windowStartMs = 0;
   #availabilityErrors = 0;
   #timeoutErrors = 0;
@@ -47,19 +47,19 @@ export class CallMeter {
   #isFull = false;
 
   /** Why the last write failed, if the drive refused it. */
-  get refusal(): 'read-only' | 'full' | undefined {
+  get writeRejection(): 'read-only' | 'full' | undefined {
     return this.#isReadOnly ? 'read-only' : this.#isFull ? 'full' : undefined;
   }
 
   /** @param nowMs by the monotonic clock */
-  answered(name: string, elapsedMs: number, nowMs: number): void {
-    this.#turn(nowMs);
+  recordCall(name: string, elapsedMs: number, nowMs: number): void {
+    this.#rotate(nowMs);
     add(this.#total, name, elapsedMs);
     add(this.#recent, name, elapsedMs);
-    if (CHANGES.has(name)) this.#isReadOnly = this.#isFull = false;
+    if (WRITE_CALLS.has(name)) this.#isReadOnly = this.#isFull = false;
   }
 
-  failed(code: DriveErrorCode | undefined): void {
+  recordFailure(code: DriveErrorCode | undefined): void {
     switch (code) {
       case 'drive-not-found':
       case 'drive-foreign':
@@ -85,9 +85,9 @@ export class CallMeter {
   }
 
   report(waiting: number, nowMs: number): DriveCalls {
-    this.#turn(nowMs);
+    this.#rotate(nowMs);
     const recent: Window = new Map();
-    for (const window of [this.#before, this.#recent]) {
+    for (const window of [this.#previous, this.#recent]) {
       for (const [name, { count, totalMs }] of window) {
         const sum = recent.get(name) ?? { count: 0, totalMs: 0 };
         recent.set(name, { count: sum.count + count, totalMs: sum.totalMs + totalMs });
@@ -105,17 +105,17 @@ export class CallMeter {
     };
   }
 
-  #turn(nowMs: number): void {
+  #rotate(nowMs: number): void {
     if (nowMs - this.#windowStartMs < WINDOW_MS) return;
     // A long pause leaves nothing that is recent.
-    this.#before = nowMs - this.#windowStartMs < 2 * WINDOW_MS ? this.#recent : new Map<string, Tally>();
+    this.#previous = nowMs - this.#windowStartMs < 2 * WINDOW_MS ? this.#recent : new Map<string, Counters>();
     this.#recent = new Map();
     this.#windowStartMs = nowMs;
   }
 }
 
 /** Write calls: a successful one shows that the drive accepts writes again. */
-const CHANGES: ReadonlySet<string> = new Set(['WriteAll', 'WriteMetadata', 'RenameData', 'CreateFile', 'MakeVol']);
+const WRITE_CALLS: ReadonlySet<string> = new Set(['WriteAll', 'WriteMetadata', 'RenameData', 'CreateFile', 'MakeVol']);
 
 function add(window: Window, name: string, elapsedMs: number): void {
   const tally = window.get(name);

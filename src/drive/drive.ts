@@ -26,12 +26,12 @@ export interface DriveInfo {
   readonly isRootDevice: boolean;
   /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
-  /** Set while the drive has the file at `KNOCK_PATH`. */
+  /** Set while the drive has the file at `LIVENESS_PROBE_PATH`. */
   readonly isKnocked?: true;
 }
 
 /** In the system volume. Another server creates it to find out whether the drive is in use; see local/claims.ts. */
-export const KNOCK_PATH = 'mts/knock';
+export const LIVENESS_PROBE_PATH = 'mts/knock';
 
 /**
  * Only `online` drives accept calls. `offline`: the drive or its node is unavailable. `faulty`: it returns I/O errors
@@ -151,7 +151,7 @@ export interface WalkEntry {
   readonly meta?: Uint8Array;
 }
 
-/** Neighbouring frames of a part file; see docs of bitrot in src/format. */
+/** Adjacent frames of a part file; see docs of bitrot in src/format. */
 export interface FrameRun {
   /** Of the whole part file. */
   readonly fileSizeBytes: number;

@@ -3,7 +3,7 @@
  * a missing file: a missing file makes the store forget data, a faulty drive only makes it try another.
  */
 import { StorageError, toError, type DriveErrorCode } from '../base/index.js';
-import { accessAdvice } from './access.js';
+import { accessHint } from './access.js';
 
 const CODES: Readonly<Record<string, DriveErrorCode>> = {
   ENOENT: 'file-not-found',
@@ -22,7 +22,7 @@ const CODES: Readonly<Record<string, DriveErrorCode>> = {
   ELOOP: 'file-name-invalid',
 };
 
-const ADVICE: Partial<Record<DriveErrorCode, string>> = {
+const HINTS: Partial<Record<DriveErrorCode, string>> = {
   'drive-full': 'free some space or inodes',
   'drive-read-only': 'remount the drive read-write; a file system often becomes read-only after an I/O error',
   'drive-faulty': 'look for I/O errors in the kernel log and check the drive',
@@ -69,7 +69,7 @@ export function driveFailure(error: unknown, action: string, drive: string): Err
   const name = errnoOf(error);
   if (name === undefined) return toError(error);
   const code = CODES[name] ?? 'drive-faulty';
-  const advice = code === 'file-access-denied' ? accessAdvice(pathsOf(error), drive) : ADVICE[code];
+  const advice = code === 'file-access-denied' ? accessHint(pathsOf(error), drive) : HINTS[code];
   const message = `cannot ${action} on drive ${drive}: ${name}${advice === undefined ? '' : `; ${advice}`}`;
   return new StorageError(code, message, { drive });
 }

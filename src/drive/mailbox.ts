@@ -9,40 +9,40 @@ export interface OutgoingBatch<Batch> {
   readonly transfers: readonly ArrayBuffer[];
 }
 
-/** Batches by the number of the drive's line. */
-export type BatchEnvelope<Batch> = readonly (readonly [line: number, batch: Batch])[];
+/** Batches by the number of the drive's channel. */
+export type BatchEnvelope<Batch> = readonly (readonly [channel: number, batch: Batch])[];
 
 export class Mailbox<Batch> {
-  #lines = new Map<number, () => OutgoingBatch<Batch>>();
-  #isHurried = false;
+  #channels = new Map<number, () => OutgoingBatch<Batch>>();
+  #isFlushScheduled = false;
 
   constructor(private readonly port: { postMessage(post: BatchEnvelope<Batch>, transfers: ArrayBuffer[]): void }) {}
 
-  /** Calls `write` for the line's batch at the end of this turn of the event loop, or at the next `send`. */
-  plan(line: number, write: () => OutgoingBatch<Batch>): void {
-    if (this.#lines.size === 0) setImmediate(() => this.send());
-    this.#lines.set(line, write);
+  /** Calls `write` for the channel's batch at the end of this turn of the event loop, or at the next `send`. */
+  schedule(channel: number, write: () => OutgoingBatch<Batch>): void {
+    if (this.#channels.size === 0) setImmediate(() => this.send());
+    this.#channels.set(channel, write);
   }
 
   /** Sends as soon as the current promise callbacks have run, instead of at the end of the turn. */
   flushSoon(): void {
-    if (this.#isHurried) return;
-    this.#isHurried = true;
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     process.nextTick(() => {
-      this.#isHurried = false;
+      this.#isFlushScheduled = false;
       this.send();
     });
   }
 
   send(): void {
-    if (this.#lines.size === 0) return;
-    const lines = this.#lines;
-    this.#lines = new Map();
+    if (this.#channels.size === 0) return;
+    const channels = this.#channels;
+    this.#channels = new Map();
     const post: [number, Batch][] = [];
     const transfers: ArrayBuffer[] = [];
-    for (const [line, write] of lines) {
+    for (const [channel, write] of channels) {
       const outgoing = write();
-      post.push([line, outgoing.batch]);
+      post.push([channel, outgoing.batch]);
       transfers.push(...outgoing.transfers);
     }
     this.port.postMessage(post, transfers);

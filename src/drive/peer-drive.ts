@@ -12,7 +12,7 @@ interface PeerDriveOptions extends RemoteDriveOptions {
 }
 
 /** Interval at which a drive that is unavailable over the direct connection is attached again. */
-const ATTACH_AGAIN_MS = 1000;
+const REATTACH_MS = 1000;
 
 export class PeerDrive extends RemoteDrive {
   readonly #options: PeerDriveOptions;
@@ -85,7 +85,7 @@ export class PeerDrive extends RemoteDrive {
     if (id === undefined) return undefined;
     if (this.#options.direct.peer !== this.#directPeer) this.#replaceDirect(id);
     if (this.#direct.state === 'online') return this.#direct;
-    if (performance.now() - this.#attachedMs >= ATTACH_AGAIN_MS) this.#attachDirect(id);
+    if (performance.now() - this.#attachedMs >= REATTACH_MS) this.#attachDirect(id);
     return undefined;
   }
 

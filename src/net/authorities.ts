@@ -4,7 +4,8 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 /** Returns PEM certificates; invalid or unreadable ones are skipped. */
-export const loadCaCertificates = (folder: string): Promise<readonly string[]> => certificatesAt(join(folder, 'CAs'));
+export const loadCaCertificates = (directory: string): Promise<readonly string[]> =>
+  certificatesAt(join(directory, 'CAs'));
 
 /** The PEM certificates in a file or in a directory's files; invalid or unreadable ones are skipped. */
 export async function certificatesAt(path: string): Promise<readonly string[]> {

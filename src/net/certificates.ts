@@ -28,14 +28,14 @@ export interface Certificate extends KeyPair {
  * not match.
  * @param password for encrypted private keys
  */
-export async function loadCertificate(folder: string, password?: string): Promise<Certificate | undefined> {
-  const pair = await loadPair(folder, password);
+export async function loadCertificate(directory: string, password?: string): Promise<Certificate | undefined> {
+  const pair = await loadPair(directory, password);
   if (pair === undefined) return undefined;
   const others: KeyPair[] = [];
   const unused: string[] = [];
-  for (const host of await foldersIn(folder)) {
+  for (const host of await directoriesIn(directory)) {
     try {
-      const other = await loadPair(join(folder, host), password);
+      const other = await loadPair(join(directory, host), password);
       if (other !== undefined) others.push(other);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
@@ -45,14 +45,14 @@ export async function loadCertificate(folder: string, password?: string): Promis
   return { ...pair, ...(others.length > 0 && { others }), ...(unused.length > 0 && { unused }) };
 }
 
-async function loadPair(folder: string, password: string | undefined): Promise<KeyPair | undefined> {
-  const certPath = join(folder, 'public.crt');
-  const keyPath = join(folder, 'private.key');
-  const [cert, key] = await Promise.all([readIfThere(certPath), readIfThere(keyPath)]);
+async function loadPair(directory: string, password: string | undefined): Promise<KeyPair | undefined> {
+  const certPath = join(directory, 'public.crt');
+  const keyPath = join(directory, 'private.key');
+  const [cert, key] = await Promise.all([readIfExists(certPath), readIfExists(keyPath)]);
   if (cert === undefined && key === undefined) return undefined;
   if (cert === undefined || key === undefined) {
     throw new UsageError(
-      `${folder} has ${cert === undefined ? 'private.key but no public.crt' : 'public.crt but no private.key'}`,
+      `${directory} has ${cert === undefined ? 'private.key but no public.crt' : 'public.crt but no private.key'}`,
       'provide both files for TLS, or neither for plain HTTP',
     );
   }
@@ -75,8 +75,8 @@ function withoutPassword(key: Buffer, password: string | undefined): Buffer {
 }
 
 /** Excludes `CAs`, where MinIO keeps trusted CAs, and Kubernetes' entries beside mounted files (`..data`). */
-async function foldersIn(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true });
+async function directoriesIn(directory: string): Promise<string[]> {
+  const entries = await readdir(directory, { withFileTypes: true });
   return entries
     .filter((entry) => !entry.isFile() && entry.name !== 'CAs' && !entry.name.startsWith('..'))
     .map(({ name }) => name)
@@ -84,11 +84,11 @@ async function foldersIn(folder: string): Promise<string[]> {
 }
 
 /** For an explicitly configured directory, where plain HTTP is not intended: throws a UsageError if it has none. */
-export async function requireCertificate(folder: string, password?: string): Promise<Certificate> {
-  const certificate = await loadCertificate(folder, password);
+export async function requireCertificate(directory: string, password?: string): Promise<Certificate> {
+  const certificate = await loadCertificate(directory, password);
   if (certificate !== undefined) return certificate;
   throw new UsageError(
-    `public.crt and private.key were not found in ${folder}`,
+    `public.crt and private.key were not found in ${directory}`,
     'correct the certificate directory, or omit it to use plain HTTP',
   );
 }
@@ -126,7 +126,7 @@ export function certificateFault({ cert }: Certificate, nowMs: number): string |
   return Date.parse(validFrom) > nowMs ? `is not valid before ${new Date(validFrom).toISOString()}` : undefined;
 }
 
-async function readIfThere(path: string): Promise<Buffer | undefined> {
+async function readIfExists(path: string): Promise<Buffer | undefined> {
   try {
     return await readFile(path);
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
  * The client behind a request: its address and whether it uses TLS. This is the only code that reads forwarded headers
- * (`X-Forwarded-*`, `X-Real-IP`, `Forwarded`). Anyone can send them, so they are believed only from a trusted proxy.
+ * (`X-Forwarded-*`, `X-Real-IP`, `Forwarded`). Anyone can send them, so they are accepted only from a trusted proxy.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';

@@ -11,7 +11,7 @@ export interface ParseError extends NodeJS.ErrnoException {
 
 const REQUEST_LINE = /^[A-Z]+ [!-~\u0080-\u00ff]+ HTTP\/1\.[01]\r\n/;
 /** The listeners that Node's HTTP server adds to a connection. */
-const OF_THE_PARSER = /^(?:bound )?(?:socketOn|onSocket)/;
+const PARSER_LISTENER = /^(?:bound )?(?:socketOn|onSocket)/;
 
 /** The packet with an encoded target; undefined unless it starts with a request line that needs encoding. */
 export function withEncodedTarget({ code, rawPacket }: ParseError): Buffer | undefined {
@@ -34,7 +34,7 @@ export function detachParser(socket: Socket): boolean {
   if (freeParser === undefined) return false;
   for (const event of socket.eventNames())
     for (const listener of socket.listeners(event))
-      if (OF_THE_PARSER.test(listener.name)) socket.off(event, listener as () => void);
+      if (PARSER_LISTENER.test(listener.name)) socket.off(event, listener as () => void);
   // Bytes that are put back must wait for the next parser.
   Object.assign(socket, { readableFlowing: null });
   freeParser((socket as Socket & { readonly parser: unknown }).parser, null, socket);

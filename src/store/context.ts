@@ -191,7 +191,7 @@ export async function locate(
       // A drive that is still applying a change is not damaged.
       const isBusy = (slot: number): boolean =>
         set.drives[slot] !== undefined &&
-        context.driveQueues.underWay(set.drives[slot], `${bucket}/${path}`) !== undefined;
+        context.driveQueues.pendingChange(set.drives[slot], `${bucket}/${path}`) !== undefined;
       if (!slots.every(isBusy)) context.notices.damaged(set, bucket, path, 'normal');
     };
     return findVersion(
@@ -201,7 +201,7 @@ export async function locate(
   };
   const [only] = pools;
   if (only !== undefined && pools.length === 1) return look(setFor(only, ref.path));
-  const { results, moving } = await lookInPools(context, (pool) =>
+  const { results, moving } = await queryPools(context, (pool) =>
     look(setFor(pool, ref.path)).catch((error: unknown) => {
       if (!isEmptiedPool(context, pool.index)) throw error;
       return undefined;
@@ -214,11 +214,11 @@ export async function locate(
   }
   const failure = results.find((result) => result.status === 'rejected');
   // A pool that did not respond can have newer versions than a source pool, or the copy that a change has to reach.
-  const isInDoubt =
+  const isUncertain =
     newest === undefined ||
     moving.includes(newest.set.poolIndex) ||
     (moving.length > 0 && options.isForChange === true);
-  if (failure !== undefined && isInDoubt) throw failure.reason;
+  if (failure !== undefined && isUncertain) throw failure.reason;
   return newest;
 }
 
@@ -232,7 +232,7 @@ function isLater(one: Version, other: Version): boolean {
  * The result of each pool, in their order. Pools that objects are moving out of are read first: a version that is gone
  * from there is in its destination by then.
  */
-async function lookInPools<T>(
+async function queryPools<T>(
   context: StoreContext,
   look: (pool: Pool) => Promise<T>,
 ): Promise<{ readonly results: readonly PromiseSettledResult<T>[]; readonly moving: readonly number[] }> {
@@ -241,7 +241,7 @@ async function lookInPools<T>(
     const { pools } = searched(context);
     const moving = movingPools(leaving);
     const first = pools.map((pool) => (moving.includes(pool.index) ? look(pool) : undefined));
-    if (moving.length > 0) await Promise.allSettled(first.filter((looking) => looking !== undefined));
+    if (moving.length > 0) await Promise.allSettled(first.filter((lookup) => lookup !== undefined));
     const results = await Promise.allSettled(pools.map((pool, index) => first[index] ?? look(pool)));
     if (movingPools(await context.leavingPools()).every((index) => moving.includes(index))) return { results, moving };
   }
@@ -255,9 +255,9 @@ export async function nextModTime(context: StoreContext, { bucket, key, path }: 
   const nowNs = context.clock.nextModTimeNs();
   if (context.deployment.pools.length === 1) return nowNs;
   const isMoving = movingPools(await context.leavingPools()).length > 0;
-  const looking = locate(context, { bucket, key, path }, { inline: false });
+  const lookup = locate(context, { bucket, key, path }, { inline: false });
   // Unless objects move, an offline pool is too unlikely to have the key to stop the writes to the others.
-  const latestNs = (await (isMoving ? looking : orUndefined(looking, 'read-quorum')))?.version.modTimeNs;
+  const latestNs = (await (isMoving ? lookup : orUndefined(lookup, 'read-quorum')))?.version.modTimeNs;
   return latestNs === undefined || latestNs < nowNs ? nowNs : latestNs + 1n;
 }
 
@@ -386,6 +386,6 @@ export async function checkPrecondition(
   const { bucket, key, path } = ref;
   const current = await locate(context, { bucket, key, path }, { inline: false });
   const version = current?.version;
-  const isThere = version?.kind === 'object' && !isPurged(version.metaSys);
-  await precondition(isThere ? { ...version, key, isLatest: true } : undefined);
+  const exists = version?.kind === 'object' && !isPurged(version.metaSys);
+  await precondition(exists ? { ...version, key, isLatest: true } : undefined);
 }

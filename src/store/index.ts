@@ -30,7 +30,7 @@ export type { StoredVersion } from './read/drive-shard.js';
 export { EtagCheck, etagOf } from './read/etag-check.js';
 export { heldStripes, salvagedRanges } from './read/held-stripes.js';
 export { areStripesProven, checkStripe } from './read/parity.js';
-export { lostCopyError, requireOnDrives, whereOnTier } from './read/tiers.js';
+export { lostCopyError, requireOnDrives, describeTier } from './read/tiers.js';
 export type { RecordedChange } from './replication/change-recorder.js';
 export { walkSet, type WalkedKey } from './list/walk-set.js';
 export type { ScanHook } from './scan/hooks.js';

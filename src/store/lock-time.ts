@@ -13,15 +13,15 @@ export class LockTime {
 
   /** The time for checking whether a retention has expired. */
   earliestMs(): number {
-    return Math.min(this.clock.now(), this.#passedMs());
+    return Math.min(this.clock.now(), this.#elapsedMs());
   }
 
   /** The time at which a new retention starts. */
   latestMs(): number {
-    return Math.max(this.clock.now(), this.#passedMs());
+    return Math.max(this.clock.now(), this.#elapsedMs());
   }
 
-  #passedMs(): number {
+  #elapsedMs(): number {
     return this.#startMs + this.clock.monotonicMs();
   }
 }

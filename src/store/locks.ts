@@ -50,7 +50,7 @@ export function keepingLock<T extends Pick<ObjectInfo, 'metaUser'>>(current: Obj
 }
 
 /** Throws object-locked if the version is protected. The caller holds the object's lock. */
-export function refuseLocked(
+export function rejectIfLocked(
   { lockTime }: Pick<StoreContext, 'lockTime'>,
   { bucket, key }: ObjectRef,
   found: FoundVersion | undefined,
@@ -68,6 +68,6 @@ export function refuseLocked(
 }
 
 /** Like refuseLocked, for the version that a write with this ID would replace. */
-export async function refuseReplacing(context: StoreContext, ref: ObjectRef, versionId: string): Promise<void> {
-  refuseLocked(context, ref, await locate(context, { ...ref, versionId }, { inline: false }));
+export async function rejectIfReplacingLocked(context: StoreContext, ref: ObjectRef, versionId: string): Promise<void> {
+  rejectIfLocked(context, ref, await locate(context, { ...ref, versionId }, { inline: false }));
 }

@@ -22,8 +22,8 @@ export function objectInfo(ref: ObjectRef, found: FoundVersion): ObjectInfo {
   const info = versionInfo(ref, found);
   if (info.kind === 'object' && !isPurged(info.metaSys)) return info;
   const { bucket, key } = ref;
-  const why = info.kind === 'object' ? 'is pending delete replication' : 'is a delete marker';
-  throw new StorageError('delete-marker', `${bucket}/${key} is deleted: version ${info.versionId} ${why}`, {
+  const reason = info.kind === 'object' ? 'is pending delete replication' : 'is a delete marker';
+  throw new StorageError('delete-marker', `${bucket}/${key} is deleted: version ${info.versionId} ${reason}`, {
     bucket,
     key,
     versionId: info.versionId,

@@ -5,17 +5,17 @@ import { fileNameProblem, IS_WINDOWS } from '../platform/index.js';
 
 /** Throws object-name-invalid or object-name-too-long for a key that no drive could store. */
 export function checkObjectName(bucket: string, key: string): void {
-  const invalid = (why: string): never => {
+  const invalid = (reason: string): never => {
     throw new StorageError(
       'object-name-invalid',
-      `The key ${JSON.stringify(key.slice(0, 200))} cannot be stored: ${why}`,
+      `The key ${JSON.stringify(key.slice(0, 200))} cannot be stored: ${reason}`,
       { bucket, key },
     );
   };
-  const tooLong = (why: string): never => {
+  const tooLong = (reason: string): never => {
     throw new StorageError(
       'object-name-too-long',
-      `The key ${JSON.stringify(`${key.slice(0, 60)}...`)} is too long: ${why}`,
+      `The key ${JSON.stringify(`${key.slice(0, 60)}...`)} is too long: ${reason}`,
       { bucket, key },
     );
   };

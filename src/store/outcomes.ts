@@ -73,17 +73,17 @@ export async function gather<T>(
  * all only if `decide` then throws read-quorum. A missing response is undefined.
  */
 export async function decideInTime<T, Decision>(
-  questions: readonly Promise<Outcome<T>>[],
+  requests: readonly Promise<Outcome<T>>[],
   quorum: number,
   grace: Omit<TimeoutPolicy, 'isWaitedFor'>,
-  decide: (answers: readonly (Outcome<T> | undefined)[]) => Decision,
+  decide: (responses: readonly (Outcome<T> | undefined)[]) => Decision,
 ): Promise<Decision> {
-  const inTime = await gather(questions, quorum, { ...grace, isWaitedFor: () => true });
+  const inTime = await gather(requests, quorum, { ...grace, isWaitedFor: () => true });
   try {
     return decide(inTime);
   } catch (error) {
     if (!inTime.includes(undefined) || !isStorageError(error, 'read-quorum')) throw error;
-    return decide(await Promise.all(questions));
+    return decide(await Promise.all(requests));
   }
 }
 

@@ -94,7 +94,7 @@ export type Decision =
   /** Proven by enough drives. `isFinal`: no outstanding response can change the decision. */
   | { readonly kind: 'absent'; readonly isFinal: boolean }
   /** Too few drives responded, or no version is on enough of them. */
-  | { readonly kind: 'unknown'; readonly why: string };
+  | { readonly kind: 'unknown'; readonly reason: string };
 
 /**
  * Decides which version a set holds under an ID (undefined: the latest). A version that may yet prove to have been
@@ -103,7 +103,7 @@ export type Decision =
  */
 export function decideVersion(responses: readonly DriveVersions[], versionId: string | undefined): Decision {
   const size = responses.length;
-  const unknown = responses.filter((say) => say === 'unknown').length;
+  const unknown = responses.filter((report) => report === 'unknown').length;
   let largest = 0;
   let deleted: Set<XlVersionEntry> | undefined;
   for (const group of groupVersions(responses, versionId)) {
@@ -123,17 +123,19 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
     if (count + unknown >= needs.write) {
       return {
         kind: 'unknown',
-        why: `found on ${count} of ${size} drives, ${needs.read} required, ${unknown} unavailable`,
+        reason: `found on ${count} of ${size} drives, ${needs.read} required, ${unknown} unavailable`,
       };
     }
   }
   const isHeld = (entry: XlVersionEntry): boolean => isWanted(entry, versionId) && deleted?.has(entry) !== true;
-  const absent = responses.filter((say) => say === 'absent' || (say !== 'unknown' && !say.some(isHeld))).length;
+  const absent = responses.filter(
+    (report) => report === 'absent' || (report !== 'unknown' && !report.some(isHeld)),
+  ).length;
   if (absent >= halfOf(size)) return { kind: 'absent', isFinal: largest + unknown < halfOf(size) };
   const holders = size - absent - unknown;
   return {
     kind: 'unknown',
-    why: `missing on ${absent} of ${size} drives, ${holders} have versions without quorum, ${unknown} unavailable`,
+    reason: `missing on ${absent} of ${size} drives, ${holders} have versions without quorum, ${unknown} unavailable`,
   };
 }
 
@@ -142,8 +144,8 @@ export function decideVersion(responses: readonly DriveVersions[], versionId: st
  * permanently. undefined if some drive still has the version that owns the data.
  */
 export function decideFreeVersion(responses: readonly DriveVersions[], versionId: string): AgreedVersion | undefined {
-  const entries = responses.flatMap((say, slot) =>
-    typeof say === 'string' ? [] : say.map((entry): Holder => ({ slot, entry })),
+  const entries = responses.flatMap((report, slot) =>
+    typeof report === 'string' ? [] : report.map((entry): Holder => ({ slot, entry })),
   );
   const holders = entries.filter(({ entry: { header } }) => header.isFreeVersion && header.versionId === versionId);
   const [data] = holders.map(({ entry }) => tieredObject(entry));
@@ -163,7 +165,7 @@ export function hasNewerVersion(
 }
 
 /**
- * True if the decision passes over a version that half of the drives hold. Listings show such a version, and it is
+ * True if the decision skips a version that half of the drives hold. Listings show such a version, and it is
  * usually about to reach its read quorum or to be removed.
  */
 export function skipsListedVersion(
@@ -183,11 +185,11 @@ export function skipsListedVersion(
  * explain the responses: they are all the same, or too few for a write.
  */
 export function splitOf(responses: readonly DriveVersions[], versionId: string | undefined): string | undefined {
-  const states = responses.map((say) => {
-    if (typeof say === 'string') return say;
-    const entry = say.find((held) => isWanted(held, versionId));
+  const states = responses.map((report) => {
+    if (typeof report === 'string') return report;
+    const entry = report.find((held) => isWanted(held, versionId));
     const version = entry && decodeOrUndefined(entry);
-    return [say.length, entry && identityOf(entry), version && contentOf(version)].join(' ');
+    return [report.length, entry && identityOf(entry), version && contentOf(version)].join(' ');
   });
   const known = states.filter((state) => state !== 'unknown');
   return known.length >= majorityOf(responses.length) && new Set(known).size > 1 ? states.join(';') : undefined;
@@ -213,9 +215,9 @@ function isWanted(entry: XlVersionEntry, versionId: string | undefined): boolean
  */
 function* groupVersions(responses: readonly DriveVersions[], versionId: string | undefined): Generator<Group> {
   let newestNs: bigint | undefined;
-  for (const say of responses) {
-    if (typeof say === 'string') continue;
-    for (const entry of say) {
+  for (const report of responses) {
+    if (typeof report === 'string') continue;
+    for (const entry of report) {
       const { modTimeNs } = entry.header;
       if ((newestNs === undefined || modTimeNs > newestNs) && isWanted(entry, versionId)) newestNs = modTimeNs;
     }
@@ -227,9 +229,9 @@ function* groupVersions(responses: readonly DriveVersions[], versionId: string |
 
 function groupWhere(responses: readonly DriveVersions[], isMeant: (entry: XlVersionEntry) => boolean): Group[] {
   const groups = new Map<string, Group>();
-  responses.forEach((say, slot) => {
-    if (typeof say === 'string') return;
-    for (const entry of say) {
+  responses.forEach((report, slot) => {
+    if (typeof report === 'string') return;
+    for (const entry of report) {
       if (!isMeant(entry)) continue;
       const name = identityOf(entry);
       const group = groups.get(name);

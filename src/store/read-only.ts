@@ -32,10 +32,10 @@ type Changes = Pick<
   | 'addScanHook'
 >;
 
-/** `why` completes the refusal, e.g. "the server was started with --read-only; ...". */
-export function readOnlyStore(store: Store, why: string): Store {
-  const changes = refusedChanges(why, store.jobs);
-  const refuse = refusal(why);
+/** `reason` completes the refusal, e.g. "the server was started with --read-only; ...". */
+export function readOnlyStore(store: Store, reason: string): Store {
+  const changes = rejectedChanges(reason, store.jobs);
+  const refuse = readOnlyError(reason);
   const refused = {
     startDecommission: refuse,
     cancelDecommission: refuse,
@@ -52,8 +52,8 @@ export function readOnlyStore(store: Store, why: string): Store {
 }
 
 /** Rejects every change with `store-read-only`; background tasks become no-ops. */
-export function refusedChanges(why: string, jobs?: Jobs): Changes {
-  const refuse = refusal(why);
+export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
+  const refuse = readOnlyError(reason);
   return {
     // An FS drive has no versions.
     records: {
@@ -93,6 +93,6 @@ export function refusedChanges(why: string, jobs?: Jobs): Changes {
   };
 }
 
-function refusal(why: string): () => Promise<never> {
-  return () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`));
+function readOnlyError(reason: string): () => Promise<never> {
+  return () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${reason}`));
 }

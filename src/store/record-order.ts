@@ -48,9 +48,10 @@ export function latestRecord(entries: readonly XlVersionEntry[], setSize: number
   const [most] = open;
   if (most === undefined) return undefined;
   // Signatures also differ if an old release wrote the version, and xl.json has no checksum.
-  const isAlike = open.every(({ revision }) => revision.digest === most.revision.digest);
+  const isMatching = open.every(({ revision }) => revision.digest === most.revision.digest);
   // Two revisions have one number only if a change failed.
-  if (isAlike || open.every(({ revision }) => revision.isNumbered)) return { entry: most.entry, version: most.version };
+  if (isMatching || open.every(({ revision }) => revision.isNumbered))
+    return { entry: most.entry, version: most.version };
   const isOnMajority = most.count >= majorityOf(setSize);
   const lock = strongestLock(most, open, isOnMajority);
   const hasLock = ({ version }: Candidate): boolean =>
@@ -60,10 +61,10 @@ export function latestRecord(entries: readonly XlVersionEntry[], setSize: number
 }
 
 function candidatesOf(entries: readonly XlVersionEntry[]): Candidate[] {
-  return [...groupBy(entries, (entry) => entryIdentity(entry).join()).values()].flatMap((alike) => {
-    for (const entry of alike) {
+  return [...groupBy(entries, (entry) => entryIdentity(entry).join()).values()].flatMap((matching) => {
+    for (const entry of matching) {
       const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
-      if (version !== undefined) return { entry, version, revision: revisionOf(version), count: alike.length };
+      if (version !== undefined) return { entry, version, revision: revisionOf(version), count: matching.length };
     }
     return [];
   });

@@ -26,7 +26,7 @@ export function sameVersions(a: readonly XlVersionEntry[], b: readonly XlVersion
 }
 
 /** A key's versions in several pools, newest first. Of two copies, reads use the newer, or the earlier pool's. */
-export function unitedVersions(byPool: readonly (readonly XlVersionEntry[])[]): XlVersionEntry[] {
+export function mergedVersions(byPool: readonly (readonly XlVersionEntry[])[]): XlVersionEntry[] {
   const byId = new Map<string, XlVersionEntry>();
   for (const entry of byPool.flat()) {
     const known = byId.get(entry.header.versionId);

@@ -162,7 +162,7 @@ export function createStore(options: StoreOptions): Store {
     visitorsOf: (scan) => openVisitors(hooks, scan, settings, context.log),
   });
   return {
-    makeBucket: activity.changing((bucket, make) => buckets.make(bucket, make)),
+    makeBucket: activity.changing((bucket, make) => buckets.create(bucket, make)),
     listBuckets: () => buckets.list(),
     capacity: async (bucket) =>
       bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
@@ -177,11 +177,11 @@ export function createStore(options: StoreOptions): Store {
       if (documents.has('LifecycleConfigXML')) activity.change();
     },
     deleteBucket: activity.changing(async (bucket, remove) => {
-      checked.forget(bucket);
+      checked.invalidate(bucket);
       await buckets.remove(bucket, remove);
       quotas.bucketDeleted(bucket);
       tiering.notify(bucket, '');
-      checked.forget(bucket);
+      checked.invalidate(bucket);
     }),
 
     put: activity.changing(tiering.following('write', admission.put)),
@@ -218,8 +218,8 @@ export function createStore(options: StoreOptions): Store {
       return report;
     },
     forgetBucket(bucket) {
-      checked.forget(bucket);
-      settings.forget(bucket);
+      checked.invalidate(bucket);
+      settings.invalidate(bucket);
       void quotas.bucketChanged(bucket);
     },
     reported: {

@@ -39,7 +39,7 @@ function node(endpoint: string) {
   const away = (): StorageError => new StorageError('drive-not-found', 'm2:9000 does not answer');
   const peer: Pick<Peer, 'node' | 'state' | 'clockOffsetMs' | 'roundTripMs' | 'call' | 'open'> = {
     node: endpoint,
-    state: { kind: 'connected', why: '' },
+    state: { kind: 'connected', reason: '' },
     clockOffsetMs: 12,
     roundTripMs: 3,
     call: (name, payload) =>

@@ -9,6 +9,7 @@ const sources = ['src', 'commands']
 it.each([
   ['src/base/error-text.ts', /instanceof Error \? [\w.]+ : (new Error\()?String\(/],
   ['src/base/duration.ts', /\bms\|s\|m\|h\b/],
+  ['src/wire/jwt.ts', /typ: 'JWT'|createHmac\('sha512'/],
   ['src/base/signing-key.ts', /`AWS4\$\{/],
   [
     'src/base/parallel.ts',

@@ -3,7 +3,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { accessAdvice } from '../../src/drive/access.js';
+import { accessHint } from '../../src/drive/access.js';
 
 const isRoot = process.getuid?.() === 0;
 
@@ -21,20 +21,20 @@ describe('the fix for denied file access', () => {
   const refused = (path: string): 'EACCES' | undefined => (path.startsWith(folder) ? 'EACCES' : undefined);
 
   it('is chmod of the topmost blocking directory if the server owns it', () => {
-    expect(accessAdvice(moved, root, refused)).toBe(
+    expect(accessHint(moved, root, refused)).toBe(
       `the file mode denies access; run: chmod -R u+rwX '${root}/bucket/it'\\''s mine'`,
     );
   });
 
   it.runIf(isRoot)('is chown if another user owns it', { tags: ['system'] }, () => {
     chownSync(folder, 1234, 1234);
-    expect(accessAdvice(moved, root, refused)).toMatch(
+    expect(accessHint(moved, root, refused)).toMatch(
       new RegExp(`: chown -R ${userInfo().username}: '${root}/bucket/it'.*s mine'$`),
     );
   });
 
   it('is to clear the immutable attribute if even the owner is denied', () => {
     const marked = (path: string): 'EPERM' | undefined => (path.startsWith(folder) ? 'EPERM' : undefined);
-    expect(accessAdvice(moved, root, marked)).toMatch(/immutable attribute is set; run: chattr -R -i '/);
+    expect(accessHint(moved, root, marked)).toMatch(/immutable attribute is set; run: chattr -R -i '/);
   });
 });

@@ -20,8 +20,8 @@ describe('a mailbox', () => {
     const { box, posts, sent } = mailbox();
     const buffer = new ArrayBuffer(1);
     let text = '';
-    box.plan(1, () => ({ batch: text, transfers: [buffer] }));
-    box.plan(2, () => ({ batch: 'other', transfers: [] }));
+    box.schedule(1, () => ({ batch: text, transfers: [buffer] }));
+    box.schedule(2, () => ({ batch: 'other', transfers: [] }));
     text = 'as it is then';
     await turnsEnd();
     expect(posts).toEqual([
@@ -36,19 +36,19 @@ describe('a mailbox', () => {
   it('sends before the end of the turn on flushSoon, including what promise callbacks add', async () => {
     const { box, posts } = mailbox();
     await turnsEnd();
-    box.plan(1, () => ({ batch: 'one', transfers: [] }));
+    box.schedule(1, () => ({ batch: 'one', transfers: [] }));
     box.flushSoon();
     await Promise.resolve();
-    box.plan(2, () => ({ batch: 'two', transfers: [] }));
+    box.schedule(2, () => ({ batch: 'two', transfers: [] }));
     await new Promise((resolve) => process.nextTick(resolve));
     expect(posts.map((post) => post.length)).toEqual([2]);
   });
 
   it('sends immediately on request, and nothing twice', async () => {
     const { box, posts } = mailbox();
-    box.plan(1, () => ({ batch: 'one', transfers: [] }));
+    box.schedule(1, () => ({ batch: 'one', transfers: [] }));
     box.send();
-    box.plan(1, () => ({ batch: 'two', transfers: [] }));
+    box.schedule(1, () => ({ batch: 'two', transfers: [] }));
     await turnsEnd();
     await turnsEnd();
     expect(posts).toEqual([[[1, 'one']], [[1, 'two']]]);

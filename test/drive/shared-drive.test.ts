@@ -18,7 +18,7 @@ describeDrive('SharedDrive', async () => {
   const node = await listeningNode('node');
   serveDrives(node.server, {
     find: (path) => (path === folder ? own : undefined),
-    openGuest: (path) => new LocalDrive(path),
+    openUnattached: (path) => new LocalDrive(path),
   });
   const peer = connectionTo(node);
   await stateOf(peer, 'connected');
@@ -26,7 +26,7 @@ describeDrive('SharedDrive', async () => {
     peer,
     endpoint: folder,
     path: folder,
-    folder,
+    directory: folder,
     tracer: new Tracer(),
     startThread: (data) => new DriveThreads(1).start(data),
   });

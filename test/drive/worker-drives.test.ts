@@ -38,7 +38,7 @@ async function host(drive: Drive): Promise<Host> {
         }),
       handleStream: (name, handler) => node.server.handleStream(name, handler),
     },
-    { find: () => drive, openGuest: (path) => new LocalDrive(path) },
+    { find: () => drive, openUnattached: (path) => new LocalDrive(path) },
   );
   closing.push(() => node.close());
   return { node, calls };
@@ -64,7 +64,7 @@ const shared = (peer: Peer): Promise<SharedDrive> =>
       peer,
       endpoint: folder,
       path: folder,
-      folder,
+      directory: folder,
       tracer: new Tracer(),
       startThread: (data) => threads.start(data),
     }),

@@ -243,7 +243,7 @@ export class SimulatedPeer implements Peer {
   readonly clockOffsetMs = 0;
   readonly roundTripMs = 1;
   readonly #listeners = new Set<(state: PeerState) => void>();
-  #state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
+  #state: PeerState = { kind: 'connecting', reason: 'the connection is being established' };
   #open: Connection | undefined;
   #count = 0;
   #isClosed = false;
@@ -276,7 +276,7 @@ export class SimulatedPeer implements Peer {
   close(): Promise<void> {
     this.#isClosed = true;
     this.#open?.closeDialer('this node is shutting down');
-    this.#set({ kind: 'closed', why: 'this node is shutting down' });
+    this.#set({ kind: 'closed', reason: 'this node is shutting down' });
     return Promise.resolve();
   }
 
@@ -380,7 +380,7 @@ export class SimulatedPeer implements Peer {
   disconnected(connection: Connection, why: string): void {
     if (this.#open !== connection) return;
     this.#open = undefined;
-    this.#set({ kind: 'unreachable', why });
+    this.#set({ kind: 'unreachable', reason: why });
     if (!this.#isClosed) this.#dial(this.network.world.chance.between(50, 100));
   }
 
@@ -443,17 +443,17 @@ export class SimulatedPeer implements Peer {
           service?.incarnation.isPaused === true;
         if (isSilent) {
           world.schedule(PEER_TIMEOUTS.connectMs, 'no answer to dialing', () => {
-            this.#set({ kind: 'unreachable', why: 'no answer' });
+            this.#set({ kind: 'unreachable', reason: 'no answer' });
             this.#dial(world.chance.between(100, 2000));
           });
         } else if (service === undefined || service.incarnation.isDead) {
-          this.#set({ kind: 'unreachable', why: 'connection refused' });
+          this.#set({ kind: 'unreachable', reason: 'connection refused' });
           this.#dial(world.chance.between(100, 2000));
         } else {
           world.schedule(2 * this.network.latencyMs(), 'connected', () => {
             if (service.incarnation.isDead || this.#isClosed) return this.#dial(100);
             this.#open = new Connection(this.network, this, service, ++this.#count);
-            this.#set({ kind: 'connected', why: '' });
+            this.#set({ kind: 'connected', reason: '' });
           });
         }
       },
@@ -462,13 +462,13 @@ export class SimulatedPeer implements Peer {
   }
 
   #set(state: PeerState): void {
-    if (state.kind === this.#state.kind && state.why === this.#state.why) return;
+    if (state.kind === this.#state.kind && state.reason === this.#state.reason) return;
     this.#state = state;
     for (const listener of [...this.#listeners]) listener(state);
   }
 
   #away(): PeerError {
-    return new PeerError('unreachable', `node ${this.node} cannot be reached: ${this.#state.why}`);
+    return new PeerError('unreachable', `node ${this.node} cannot be reached: ${this.#state.reason}`);
   }
 }
 

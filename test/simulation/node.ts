@@ -103,7 +103,7 @@ export class NodeProcess {
     });
     this.table = table;
     serveLocks(service, table);
-    serveDrives(service, { find: (path) => this.#own.get(path), openGuest: (path) => this.#openLocal(path) });
+    serveDrives(service, { find: (path) => this.#own.get(path), openUnattached: (path) => this.#openLocal(path) });
     network.services.set(self, service);
     const known = new Set<string>();
     for (const { name, isThisNode } of layout.nodes) {

@@ -16,13 +16,13 @@ export function startThread(world: World, disk: () => Disk, data: ThreadData): D
   const toDrive = new Line<ResponseBatch>(world, `${data.root} answers`, () => world.chance.between(0.01, 0.1));
   world.schedule(0, `${data.root} starts`, () => {
     const answering = new Responder((write) => setImmediate(() => toDrive.send(write().batch)), data);
-    toThread.listen((batch) => answering.take(batch));
+    toThread.listen((batch) => answering.receive(batch));
   });
   return {
     on: (event: string, listener: never) => {
       if (event === 'message') toDrive.listen(listener);
     },
-    plan: (write) => setImmediate(() => toThread.send(write().batch)),
+    schedule: (write) => setImmediate(() => toThread.send(write().batch)),
     terminate: () => {
       toThread.close();
       toDrive.close();

@@ -76,7 +76,7 @@ export class DriveMonitor {
     const isKnown = !drive.isLocal && isUp(drive);
     let failure: unknown;
     const info = isKnown ? undefined : await drive.info().catch((error: unknown) => void (failure = error));
-    if (info?.isKnocked === true && drive.isLocal) await this.options.claims?.answer(drive);
+    if (info?.isKnocked === true && drive.isLocal) await this.options.claims?.respondToProbe(drive);
     const isUpNow = failure === undefined && isUp(drive);
     if (isUpNow && this.#down.delete(drive.endpoint))
       this.log.info(`drive ${drive.endpoint} is back online`, { drive: drive.endpoint });

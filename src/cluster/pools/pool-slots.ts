@@ -166,7 +166,7 @@ export class PoolSlots {
     const info = await drive.info().catch(() => undefined);
     if (info !== undefined) this.#devices[position] = info.deviceId;
     if (done.condition !== 'ok') return done;
-    await this.context.claims?.mark(drive);
+    await this.context.claims?.recordOwner(drive);
     this.#sets[plan.slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, id));
     // If the drive went offline meanwhile, these results are invalid. It is checked again when it is back.
     return drive.state === 'online' ? done : { ...done, condition: 'offline' };
@@ -177,8 +177,8 @@ export class PoolSlots {
     const { claims } = this.context;
     const drive = this.drives.all[position];
     if (claims === undefined || drive === undefined || !isOwn(this.layout.drives[position])) return;
-    if (drive.id === undefined) await claims.take(drive);
-    else await this.drives.withFresh(position, (fresh) => claims.take(fresh));
+    if (drive.id === undefined) await claims.acquire(drive);
+    else await this.drives.withFresh(position, (fresh) => claims.acquire(fresh));
   }
 
   /**

@@ -2,7 +2,7 @@
  * Ensures one server per drive. A claim is a socket in Linux's abstract namespace, named after the device and inode of
  * the drive's directory: links and bind mounts share the name, copies do not, the kernel releases it on exit, and no
  * file system is kept busy. Processes in different network namespaces (containers) do not see each other's sockets, so
- * a file on the drive also names its server. A server that finds another's file there creates a knock file, which the
+ * a file on the drive also names its server. A server that finds another's file there creates a liveness probe file, which the
  * other server removes if it is still running.
  */
 import { randomUUID } from 'node:crypto';
@@ -13,16 +13,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { isProcessRunning, isStorageError, UsageError, type Log } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { KNOCK_PATH, type Drive } from '../drive.js';
+import { LIVENESS_PROBE_PATH, type Drive } from '../drive.js';
 
-const NOTE_PATH = 'mts/served-by.json';
-/** Servers check for the knock file every two seconds. */
-const KNOCK_LIMIT_MS = 5000;
-const KNOCK_PAUSE_MS = 200;
-const ASK_LIMIT_MS = 1000;
+const OWNER_PATH = 'mts/served-by.json';
+/** Servers check for the liveness probe file every two seconds. */
+const PROBE_TIMEOUT_MS = 5000;
+const PROBE_INTERVAL_MS = 200;
+const QUERY_TIMEOUT_MS = 1000;
 
 /** Identifies the server that uses a drive. */
-interface Note {
+interface OwnerRecord {
   readonly token: string;
   readonly host: string;
   readonly process: number;
@@ -32,74 +32,74 @@ interface Note {
   readonly network: string;
 }
 
-interface Held {
+interface Claim {
   readonly name: string;
   readonly socket: Server | undefined;
-  isMarked: boolean;
+  isOwnerRecorded: boolean;
 }
 
 export class DriveClaims {
   /** By the drive's endpoint. */
-  readonly #held = new Map<string, Held>();
+  readonly #claims = new Map<string, Claim>();
   readonly #self = describeSelf();
 
   constructor(private readonly log: Log) {}
 
   /** Throws a UsageError if another server uses the drive. Idempotent; if the disk was swapped, claims the new one. */
-  async take(drive: Drive): Promise<void> {
+  async acquire(drive: Drive): Promise<void> {
     const { deviceId, folderInode } = await drive.info();
     const name = `\0mts-drive-${deviceId}-${folderInode}`;
-    if (this.#held.get(drive.endpoint)?.name === name) return;
+    if (this.#claims.get(drive.endpoint)?.name === name) return;
     await this.#drop(drive.endpoint);
     const socket = process.platform === 'linux' ? await claim(name) : undefined;
     if (process.platform === 'linux' && socket === undefined) throw inUse(drive, await holderOf(name));
-    this.#held.set(drive.endpoint, { name, socket, isMarked: false });
-    const note = await readNote(drive);
-    if (note === undefined || isGone(note, await this.#self)) return;
+    this.#claims.set(drive.endpoint, { name, socket, isOwnerRecorded: false });
+    const owner = await readOwner(drive);
+    if (owner === undefined || hasExited(owner, await this.#self)) return;
     this.log.info(
-      `drive ${drive.endpoint} was last used by a server on ${note.host}; checking whether that server is still ` +
+      `drive ${drive.endpoint} was last used by a server on ${owner.host}; checking whether that server is still ` +
         'running',
       {
         drive: drive.endpoint,
       },
     );
-    if (!(await isAnswered(drive))) return;
+    if (!(await respondsToProbe(drive))) return;
     await this.#drop(drive.endpoint);
-    throw inUse(drive, `process ${note.process} on ${note.host}`);
+    throw inUse(drive, `process ${owner.process} on ${owner.host}`);
   }
 
-  /** Writes `NOTE_PATH` on a claimed drive that has its ID. A full or read-only drive goes without. */
-  async mark(drive: Drive): Promise<void> {
-    const held = this.#held.get(drive.endpoint);
-    if (held === undefined || held.isMarked) return;
-    held.isMarked = true;
+  /** Writes `OWNER_PATH` on a claimed drive that has its ID. A full or read-only drive goes without. */
+  async recordOwner(drive: Drive): Promise<void> {
+    const held = this.#claims.get(drive.endpoint);
+    if (held === undefined || held.isOwnerRecorded) return;
+    held.isOwnerRecorded = true;
     const bytes = Buffer.from(JSON.stringify(await this.#self));
-    await drive.writeFile(SYSTEM_VOLUME, NOTE_PATH, bytes).catch(ignoreFailure);
+    await drive.writeFile(SYSTEM_VOLUME, OWNER_PATH, bytes).catch(ignoreFailure);
   }
 
-  /** Removes the knock file, which shows another server that the drive is in use. */
-  async answer(drive: Drive): Promise<void> {
-    if (this.#held.has(drive.endpoint)) await drive.remove(SYSTEM_VOLUME, KNOCK_PATH).catch(ignoreFailure);
+  /** Removes the liveness probe file, which shows another server that the drive is in use. */
+  async respondToProbe(drive: Drive): Promise<void> {
+    if (this.#claims.has(drive.endpoint)) await drive.remove(SYSTEM_VOLUME, LIVENESS_PROBE_PATH).catch(ignoreFailure);
   }
 
   async release(drives: readonly Drive[]): Promise<void> {
     await Promise.all(
       drives.map(async (drive) => {
-        if (!this.#held.has(drive.endpoint)) return;
-        if (drive.state === 'online') await drive.remove(SYSTEM_VOLUME, NOTE_PATH).catch(ignoreFailure);
+        if (!this.#claims.has(drive.endpoint)) return;
+        if (drive.state === 'online') await drive.remove(SYSTEM_VOLUME, OWNER_PATH).catch(ignoreFailure);
         await this.#drop(drive.endpoint);
       }),
     );
   }
 
   async #drop(endpoint: string): Promise<void> {
-    const socket = this.#held.get(endpoint)?.socket;
-    this.#held.delete(endpoint);
+    const socket = this.#claims.get(endpoint)?.socket;
+    this.#claims.delete(endpoint);
     if (socket !== undefined) await new Promise((resolve) => socket.close(resolve));
   }
 }
 
-async function describeSelf(): Promise<Note> {
+async function describeSelf(): Promise<OwnerRecord> {
   const [boot, network] = await Promise.all([
     readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => ''),
     readlink('/proc/self/ns/net').catch(() => ''),
@@ -124,7 +124,7 @@ function claim(name: string): Promise<Server | undefined> {
 
 async function holderOf(name: string): Promise<string> {
   return new Promise((resolve) => {
-    const socket = connect(name).setEncoding('utf8').setTimeout(ASK_LIMIT_MS);
+    const socket = connect(name).setEncoding('utf8').setTimeout(QUERY_TIMEOUT_MS);
     let text = '';
     socket.on('data', (piece: string) => (text += piece));
     socket.on('timeout', () => socket.destroy());
@@ -133,31 +133,33 @@ async function holderOf(name: string): Promise<string> {
   });
 }
 
-async function readNote(drive: Drive): Promise<Note | undefined> {
+async function readOwner(drive: Drive): Promise<OwnerRecord | undefined> {
   try {
-    const note = JSON.parse(Buffer.from(await drive.readFile(SYSTEM_VOLUME, NOTE_PATH)).toString('utf8')) as Note;
-    return typeof note === 'object' ? note : undefined;
+    const owner = JSON.parse(
+      Buffer.from(await drive.readFile(SYSTEM_VOLUME, OWNER_PATH)).toString('utf8'),
+    ) as OwnerRecord;
+    return typeof owner === 'object' ? owner : undefined;
   } catch (error) {
     if (isStorageError(error) || error instanceof SyntaxError) return undefined;
     throw error;
   }
 }
 
-/** True if the note's server has certainly exited: it would still hold the socket, or the machine has rebooted. */
-function isGone(note: Note, self: Note): boolean {
-  if (self.network !== '' && note.boot === self.boot) return note.network === self.network;
-  return note.host === self.host && (self.network !== '' || !isProcessRunning(note.process));
+/** True if the recorded owner has certainly exited: it would still hold the socket, or the machine has rebooted. */
+function hasExited(owner: OwnerRecord, self: OwnerRecord): boolean {
+  if (self.network !== '' && owner.boot === self.boot) return owner.network === self.network;
+  return owner.host === self.host && (self.network !== '' || !isProcessRunning(owner.process));
 }
 
-/** Creates the knock file and returns whether a server removed it. False on a drive that no server can write to. */
-async function isAnswered(drive: Drive): Promise<boolean> {
+/** Creates the liveness probe file and returns whether a server removed it. False on a drive that no server can write to. */
+async function respondsToProbe(drive: Drive): Promise<boolean> {
   try {
-    await drive.writeFile(SYSTEM_VOLUME, KNOCK_PATH, new Uint8Array());
-    for (let waitedMs = 0; waitedMs < KNOCK_LIMIT_MS; waitedMs += KNOCK_PAUSE_MS) {
-      await sleep(KNOCK_PAUSE_MS);
-      if (!(await isThere(drive))) return true;
+    await drive.writeFile(SYSTEM_VOLUME, LIVENESS_PROBE_PATH, new Uint8Array());
+    for (let waitedMs = 0; waitedMs < PROBE_TIMEOUT_MS; waitedMs += PROBE_INTERVAL_MS) {
+      await sleep(PROBE_INTERVAL_MS);
+      if (!(await probeExists(drive))) return true;
     }
-    await drive.remove(SYSTEM_VOLUME, KNOCK_PATH);
+    await drive.remove(SYSTEM_VOLUME, LIVENESS_PROBE_PATH);
     return false;
   } catch (error) {
     ignoreFailure(error);
@@ -165,9 +167,9 @@ async function isAnswered(drive: Drive): Promise<boolean> {
   }
 }
 
-async function isThere(drive: Drive): Promise<boolean> {
+async function probeExists(drive: Drive): Promise<boolean> {
   try {
-    await drive.readFile(SYSTEM_VOLUME, KNOCK_PATH);
+    await drive.readFile(SYSTEM_VOLUME, LIVENESS_PROBE_PATH);
     return true;
   } catch (error) {
     if (isStorageError(error, 'file-not-found')) return false;

@@ -13,7 +13,7 @@ import { DriveThreads } from './drive-threads.js';
 import type { DriveThread } from './thread-link.js';
 
 /** A drive whose disk is not identified within this time gets its own thread. */
-const LOOK_MS = 1000;
+const STAT_TIMEOUT_MS = 1000;
 /** A single thread would stall on every blocking file call; one per core would take CPU from request handling. */
 const threadsPerDisk = (processes: number): number =>
   Math.min(Math.max(2, Math.floor(availableParallelism() / 2 / processes)), THREADS_PER_DISK_MAX);
@@ -33,10 +33,10 @@ export class DiskThreads {
    * Finds the disks that these directories are on, or will be on once they are created.
    * @param processes how many processes like this one share the CPU cores
    */
-  static async of(folders: readonly string[], processes = 1): Promise<DiskThreads> {
+  static async of(directories: readonly string[], processes = 1): Promise<DiskThreads> {
     const disks = new Map<string, number>();
-    const looks = folders.map(async (folder) => disks.set(folder, await diskOf(folder)));
-    await Promise.race([Promise.allSettled(looks), pause(LOOK_MS, undefined)]);
+    const looks = directories.map(async (directory) => disks.set(directory, await diskOf(directory)));
+    await Promise.race([Promise.allSettled(looks), pause(STAT_TIMEOUT_MS, undefined)]);
     return new DiskThreads(new Map(disks), threadsPerDisk(processes));
   }
 
@@ -49,11 +49,11 @@ export class DiskThreads {
   }
 }
 
-async function diskOf(folder: string): Promise<number> {
+async function diskOf(directory: string): Promise<number> {
   try {
-    return (await stat(folder)).dev;
+    return (await stat(directory)).dev;
   } catch (error) {
-    if (!isErrno(error, 'ENOENT') || folder === dirname(folder)) throw error;
-    return diskOf(dirname(folder));
+    if (!isErrno(error, 'ENOENT') || directory === dirname(directory)) throw error;
+    return diskOf(dirname(directory));
   }
 }

@@ -16,16 +16,16 @@ const YOUNG_HEAP_MB = 12;
 export class DriveThreads {
   readonly #threads: SharedThread[] = [];
 
-  /** At most `most` threads run. */
-  constructor(private readonly most: number) {}
+  /** At most `threadCountMax` threads run. */
+  constructor(private readonly threadCountMax: number) {}
 
   /** Assigns one more drive to a thread. */
   start(data: ThreadData): DriveThread {
     const thread =
-      this.#threads.length < this.most
+      this.#threads.length < this.threadCountMax
         ? this.#add()
         : this.#threads.reduce((least, one) => (one.driveCount < least.driveCount ? one : least));
-    return new DriveLine(thread, data);
+    return new DriveChannel(thread, data);
   }
 
   #add(): SharedThread {
@@ -35,14 +35,14 @@ export class DriveThreads {
   }
 }
 
-/** A thread, with a numbered line for each of its drives. */
+/** A thread, with a numbered channel for each of its drives. */
 class SharedThread {
   readonly worker: Worker;
   readonly mailbox: Mailbox<RequestBatch>;
-  readonly #lines = new Map<number, (batch: ResponseBatch) => void>();
-  /** The lines that keep the process alive. */
-  readonly #held = new Set<number>();
-  #lastLine = 0;
+  readonly #channels = new Map<number, (batch: ResponseBatch) => void>();
+  /** The channels that keep the process alive. */
+  readonly #referenced = new Set<number>();
+  #lastChannel = 0;
   #driveCount = 0;
 
   constructor(private readonly onEmpty: () => void) {
@@ -50,7 +50,7 @@ class SharedThread {
     // Each drive listens for the thread's exit.
     this.worker.setMaxListeners(0);
     this.worker.on('message', (post: BatchEnvelope<ResponseBatch>) => {
-      for (const [line, batch] of post) this.#lines.get(line)?.(batch);
+      for (const [channel, batch] of post) this.#channels.get(channel)?.(batch);
     });
     this.mailbox = new Mailbox(this.worker);
   }
@@ -60,28 +60,28 @@ class SharedThread {
   }
 
   open(data: ThreadData): number {
-    const line = ++this.#lastLine;
+    const channel = ++this.#lastChannel;
     this.#driveCount++;
-    this.#held.add(line);
+    this.#referenced.add(channel);
     this.worker.ref();
-    this.worker.postMessage({ line, data });
-    return line;
+    this.worker.postMessage({ channel, data });
+    return channel;
   }
 
-  listen(line: number, listener: (batch: ResponseBatch) => void): void {
-    this.#lines.set(line, listener);
+  listen(channel: number, listener: (batch: ResponseBatch) => void): void {
+    this.#channels.set(channel, listener);
   }
 
-  release(line: number): void {
-    this.#held.delete(line);
-    if (this.#held.size === 0) this.worker.unref();
+  release(channel: number): void {
+    this.#referenced.delete(channel);
+    if (this.#referenced.size === 0) this.worker.unref();
   }
 
-  async close(line: number): Promise<void> {
-    this.#lines.delete(line);
-    this.release(line);
+  async close(channel: number): Promise<void> {
+    this.#channels.delete(channel);
+    this.release(channel);
     if (--this.#driveCount > 0) {
-      this.worker.postMessage({ line });
+      this.worker.postMessage({ channel });
       return;
     }
     this.onEmpty();
@@ -89,14 +89,14 @@ class SharedThread {
   }
 }
 
-class DriveLine implements DriveThread {
-  readonly #line: number;
+class DriveChannel implements DriveThread {
+  readonly #channel: number;
 
   constructor(
     private readonly thread: SharedThread,
     data: ThreadData,
   ) {
-    this.#line = thread.open(data);
+    this.#channel = thread.open(data);
   }
 
   on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
@@ -107,12 +107,12 @@ class DriveLine implements DriveThread {
     listener: ((batch: ResponseBatch) => void) | ((error: Error) => void) | (() => void),
   ): unknown {
     return event === 'message'
-      ? this.thread.listen(this.#line, listener as (batch: ResponseBatch) => void)
+      ? this.thread.listen(this.#channel, listener as (batch: ResponseBatch) => void)
       : this.thread.worker.on(event, listener as () => void);
   }
 
-  plan(write: () => OutgoingBatch<RequestBatch>): void {
-    this.thread.mailbox.plan(this.#line, write);
+  schedule(write: () => OutgoingBatch<RequestBatch>): void {
+    this.thread.mailbox.schedule(this.#channel, write);
   }
 
   flushSoon(): void {
@@ -120,10 +120,10 @@ class DriveLine implements DriveThread {
   }
 
   terminate(): Promise<unknown> {
-    return this.thread.close(this.#line);
+    return this.thread.close(this.#channel);
   }
 
   unref(): void {
-    this.thread.release(this.#line);
+    this.thread.release(this.#channel);
   }
 }

@@ -13,16 +13,16 @@ const hung = new Set<Thread>();
 /** Keeps this thread from delaying the exit of the process. */
 export function abandonThread(thread: Thread): void {
   thread.unref();
-  if (hung.size === 0) process.on('exit', endAtOnce);
+  if (hung.size === 0) process.on('exit', terminateProcess);
   hung.add(thread);
   thread.on('exit', () => {
     hung.delete(thread);
-    if (hung.size === 0) process.off('exit', endAtOnce);
+    if (hung.size === 0) process.off('exit', terminateProcess);
   });
 }
 
 /** Service managers treat termination by SIGTERM as a clean exit, and by any other signal as a failure. */
-function endAtOnce(exitCode: number): void {
+function terminateProcess(exitCode: number): void {
   process.removeAllListeners('SIGTERM');
   process.kill(process.pid, exitCode === 0 ? 'SIGTERM' : 'SIGKILL');
 }

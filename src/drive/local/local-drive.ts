@@ -64,14 +64,14 @@ export class LocalDrive implements Drive {
   #lastNumber = 0;
 
   /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
-  constructor(folder: string, options: LocalDriveOptions = {}) {
+  constructor(directory: string, options: LocalDriveOptions = {}) {
     const thread = (options.startThread ?? startOwnThread)({
-      root: folder,
+      root: directory,
       arena: arenaMemory(),
       isReadOnly: options.isReadOnly ?? false,
     });
     this.#isReadOnly = options.isReadOnly === true;
-    this.endpoint = options.name ?? folder;
+    this.endpoint = options.name ?? directory;
     this.#order = new StagedOrder(this.endpoint);
     this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer);
   }
@@ -96,9 +96,9 @@ export class LocalDrive implements Drive {
   async info(): Promise<DriveInfo> {
     const { refusesWrites: found, ...info } = await this.#link.call('info', []);
     if (this.#isReadOnly) return info;
-    if (found === undefined && this.#link.refusal !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
+    if (found === undefined && this.#link.writeRejection !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
       await (this.#retrying ??= this.#retryWrite().finally(() => (this.#retrying = undefined)));
-    const refusesWrites = found ?? this.#link.refusal;
+    const refusesWrites = found ?? this.#link.writeRejection;
     return refusesWrites === undefined ? info : { ...info, refusesWrites };
   }
 
@@ -176,7 +176,7 @@ export class LocalDrive implements Drive {
     if (occupiedBy !== undefined) return { changed: false, occupiedBy };
     this.#settled.delete(transaction);
     const result = await this.#link.call('stage', [transaction, volume, path, this.#pack(change)]);
-    if (!result.changed && this.#order.isEmpty(transaction)) this.#noteSettled(transaction);
+    if (!result.changed && this.#order.isEmpty(transaction)) this.#recordSettled(transaction);
     return result;
   }
 
@@ -184,7 +184,7 @@ export class LocalDrive implements Drive {
     this.#order.commit(transaction);
     try {
       const isSettled = await this.#link.call('commit', [transaction, leavesTrace]);
-      if (isSettled) this.#noteSettled(transaction);
+      if (isSettled) this.#recordSettled(transaction);
     } catch (error) {
       // The caller leaves the transaction to recovery.
       this.#order.leave(transaction);
@@ -263,7 +263,7 @@ export class LocalDrive implements Drive {
     return { [Symbol.asyncIterator]: () => walkBatches(this.#link, ++this.#lastNumber, volume, options) };
   }
 
-  #noteSettled(transaction: string): void {
+  #recordSettled(transaction: string): void {
     if (this.#settled.size < SETTLED_MAX) this.#settled.add(transaction);
   }
 

@@ -29,7 +29,7 @@ export interface DriveThread {
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
   /** Calls `write` for the batch to send at the end of this turn of the event loop. */
-  plan(write: () => OutgoingBatch<RequestBatch>): void;
+  schedule(write: () => OutgoingBatch<RequestBatch>): void;
   /** Sends what is planned without waiting for the end of the turn. */
   flushSoon?(): void;
   terminate(): Promise<unknown>;
@@ -85,8 +85,8 @@ export class ThreadLink {
     return this.#meter.report(this.#pending.size, performance.now());
   }
 
-  get refusal(): CallMeter['refusal'] {
-    return this.#meter.refusal;
+  get writeRejection(): CallMeter['writeRejection'] {
+    return this.#meter.writeRejection;
   }
 
   /** Copies bytes into the batch that the next calls travel in. */
@@ -96,7 +96,7 @@ export class ThreadLink {
 
   /** Makes a call and returns its result. */
   call<Name extends CallName>(name: Name, args: Calls[Name]['args']): Promise<Calls[Name]['result']> {
-    const refusal = this.#refusal();
+    const refusal = this.#rejection();
     if (refusal !== undefined) return Promise.reject(refusal);
     return this.#send(name, args);
   }
@@ -142,7 +142,7 @@ export class ThreadLink {
 
   #push(request: Request): void {
     // Send at the end of the turn, so that the requests triggered by its responses share one message.
-    if (this.#requests.push(request) === 1) this.worker.plan(() => this.#write());
+    if (this.#requests.push(request) === 1) this.worker.schedule(() => this.#write());
   }
 
   #write(): OutgoingBatch<RequestBatch> {
@@ -161,7 +161,7 @@ export class ThreadLink {
       this.#watchDeadline();
     }
     const nowMs = performance.now();
-    for (const answer of batch.answers) this.#settle(answer, batch.buffers, nowMs);
+    for (const response of batch.answers) this.#settle(response, batch.buffers, nowMs);
   }
 
   #settle([id, kind, value]: DriveResponse, buffers: readonly ArrayBuffer[], nowMs: number): void {
@@ -185,8 +185,8 @@ export class ThreadLink {
   /** Records a call's duration and outcome for metrics and traces. */
   #count({ name, path, deadlineAtMs }: Pending, nowMs: number, failure: Failure | undefined): void {
     const elapsedMs = nowMs - (deadlineAtMs - this.deadlineMs);
-    if (failure === undefined) this.#meter.answered(MINIO_CALLS[name], elapsedMs, nowMs);
-    else this.#meter.failed(failure.code);
+    if (failure === undefined) this.#meter.recordCall(MINIO_CALLS[name], elapsedMs, nowMs);
+    else this.#meter.recordFailure(failure.code);
     if (path === undefined) return;
     this.tracer?.publish({
       kind: 'storage',
@@ -198,7 +198,7 @@ export class ThreadLink {
     });
   }
 
-  #refusal(): StorageError | undefined {
+  #rejection(): StorageError | undefined {
     if (this.#end !== undefined) return this.#end;
     if (this.#closed !== undefined) return this.#error('drive-not-found', `drive ${this.drive} was closed`);
     if (this.#isHung)
@@ -235,7 +235,7 @@ export class ThreadLink {
       this.#pending.delete(id);
       this.#isHung = true;
       this.#probeUntilOnline();
-      this.#meter.failed('drive-timeout');
+      this.#meter.recordFailure('drive-timeout');
       pending.reject(
         this.#error(
           'drive-timeout',

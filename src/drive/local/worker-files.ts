@@ -12,7 +12,7 @@ import { walkBatches } from './local-walk.js';
 import { ThreadLink, type DriveThread } from './thread-link.js';
 
 export interface WorkerFilesOptions {
-  readonly folder: string;
+  readonly directory: string;
   readonly endpoint: string;
   readonly tracer: Tracer;
   readonly startThread: (data: ThreadData) => DriveThread;
@@ -22,8 +22,8 @@ export class WorkerFiles {
   readonly #link: ThreadLink;
   #lastNumber = 0;
 
-  constructor({ folder, endpoint, tracer, startThread }: WorkerFilesOptions) {
-    const thread = startThread({ root: folder, arena: arenaMemory(), isReadOnly: true, writesParts: true });
+  constructor({ directory, endpoint, tracer, startThread }: WorkerFilesOptions) {
+    const thread = startThread({ root: directory, arena: arenaMemory(), isReadOnly: true, writesParts: true });
     this.#link = new ThreadLink(thread, endpoint, DEADLINE_MS, tracer);
   }
 

@@ -53,7 +53,7 @@ export type ReaderPayload = readonly [
   ...DriveAddress,
   reader: number,
   volume: string,
-  folder: string,
+  directory: string,
   dataDir: string,
   onlyPart?: number | null,
 ];

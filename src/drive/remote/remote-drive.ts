@@ -243,7 +243,7 @@ export class RemoteDrive implements Drive {
         );
       }
     } catch (error) {
-      throw this.#named(error);
+      throw this.#toDriveError(error);
     }
     signal?.throwIfAborted();
   }
@@ -268,25 +268,25 @@ export class RemoteDrive implements Drive {
       if (this.#isClosed && !CLEANUP_CALLS.has(name))
         throw new StorageError('drive-not-found', `drive ${this.endpoint} was closed`);
       for (const text of args) if (typeof text === 'string') checkUnicode(text);
-      const answer = await peer.call(`drive.${name}`, [path, this.#id ?? null, ...args], { deadlineMs, ...options });
-      const [state, value] = answer as StatefulResponse;
+      const response = await peer.call(`drive.${name}`, [path, this.#id ?? null, ...args], { deadlineMs, ...options });
+      const [state, value] = response as StatefulResponse;
       this.#reportedState = state;
       const nowMs = performance.now();
-      this.#meter.answered(MINIO_CALLS[name], nowMs - startedMs, nowMs);
+      this.#meter.recordCall(MINIO_CALLS[name], nowMs - startedMs, nowMs);
       return value ?? undefined;
     } catch (error) {
-      throw this.#named(error);
+      throw this.#toDriveError(error);
     } finally {
       this.#waiting--;
     }
   }
 
   /** Converts an error to a StorageError of this drive, named by its endpoint. */
-  #named(error: unknown): unknown {
+  #toDriveError(error: unknown): unknown {
     if (!isStorageError(error) && !(error instanceof PeerError)) return error;
     const { message } = error;
     const code = error instanceof PeerError ? codeOf(error) : error.code;
-    this.#meter.failed(code as Parameters<CallMeter['failed']>[0]);
+    this.#meter.recordFailure(code as Parameters<CallMeter['recordFailure']>[0]);
     const state = STATE_OF[code];
     if (state !== undefined) this.#reportedState = state;
     return new StorageError(code, message, { drive: this.endpoint, cause: error });

@@ -24,13 +24,13 @@ export interface ServedDrives {
    * Opens the drive's directory again without an ID, to inspect what is mounted there. Used for callers that know no
    * ID, when the drive has one that the disk does not carry.
    */
-  openGuest(path: string): Drive;
+  openUnattached(path: string): Drive;
 }
 
 /** How often drive states are polled for subscribers. */
-const LOOK_MS = 500;
-/** How long a guest drive stays open for its caller's next call. */
-const GUEST_IDLE_MS = 5000;
+const POLL_MS = 500;
+/** How long an unattached drive stays open for its caller's next call. */
+const UNATTACHED_IDLE_MS = 5000;
 
 /** Registers the operations of drives. */
 export function serveDrives(service: PeerService, drives: ServedDrives): void {
@@ -63,7 +63,7 @@ export function serveDrives(service: PeerService, drives: ServedDrives): void {
       const { state } = host.owned(address);
       if (state !== lastSent) await stream.send(state);
       lastSent = state;
-      await pause(LOOK_MS, signal);
+      await pause(POLL_MS, signal);
     }
   });
 }
@@ -121,7 +121,7 @@ class PartFile {
 
 class DriveHost {
   readonly #sessions = new WeakMap<Caller, Session>();
-  readonly #guests = new Map<string, { readonly drive: Drive; uses: number; timer: NodeJS.Timeout | undefined }>();
+  readonly #unattached = new Map<string, { readonly drive: Drive; uses: number; timer: NodeJS.Timeout | undefined }>();
 
   constructor(private readonly drives: ServedDrives) {}
 
@@ -144,12 +144,12 @@ class DriveHost {
   async plain(name: PlainCall, { payload, caller }: IncomingCall): Promise<unknown> {
     const [path, id, ...args] = payload as readonly [...DriveAddress, ...unknown[]];
     if (id !== null && ENDS_WRITING.has(name)) return this.#afterWriting(name, this.owned([path, id]), args, caller);
-    if (id !== null) return stated(this.owned([path, id]), (drive) => invoke(drive, name, args));
+    if (id !== null) return withState(this.owned([path, id]), (drive) => invoke(drive, name, args));
     const own = this.drives.find(path);
-    // A faulty drive may hang, and its guests would hang too.
+    // A faulty drive may hang, and its unattached instances would hang too.
     if (own?.id === undefined || own.state === 'online' || own.state === 'faulty')
-      return stated(own ?? this.owned([path, id]), (drive) => invoke(drive, name, args));
-    return this.#asGuest(path, (drive) => stated(drive, () => invoke(drive, name, args)));
+      return withState(own ?? this.owned([path, id]), (drive) => invoke(drive, name, args));
+    return this.#withUnattached(path, (drive) => withState(drive, () => invoke(drive, name, args)));
   }
 
   /** If the connection breaks, a transaction that is not staged yet is removed, and a staged one is left to recovery. */
@@ -161,7 +161,7 @@ class DriveHost {
     let isStaged = false;
     let isDone = false;
     try {
-      const response = await stated(drive, () => invoke(drive, name, args));
+      const response = await withState(drive, () => invoke(drive, name, args));
       isStaged = name === 'stage' && (response[1] as StageResult).occupiedBy === undefined;
       isDone = name !== 'stage';
       return response;
@@ -180,7 +180,7 @@ class DriveHost {
     if (drive.reserveData === undefined)
       throw new StorageError('drive-not-found', `drive ${path} is not a drive of this node`, { drive: path });
     add(this.#session(caller).unstaged, drive, transaction);
-    return stated(drive, async () => drive.reserveData?.(transaction, dataDir));
+    return withState(drive, async () => drive.reserveData?.(transaction, dataDir));
   }
 
   /** The caller passed this transaction on for a writer that has disconnected. */
@@ -215,15 +215,15 @@ class DriveHost {
       );
     }
     const open = file;
-    return stated(drive, () => work(open, call));
+    return withState(drive, () => work(open, call));
   }
 
   openData({ payload, caller }: IncomingCall): unknown {
-    const [path, id, number, volume, folder, dataDir, onlyPart] = payload as ReaderPayload;
+    const [path, id, number, volume, directory, dataDir, onlyPart] = payload as ReaderPayload;
     const drive = this.owned([path, id]);
     this.#session(caller).readers.set(number, {
       drive,
-      reader: drive.openData(volume, folder, dataDir, onlyPart ?? undefined),
+      reader: drive.openData(volume, directory, dataDir, onlyPart ?? undefined),
     });
     return [drive.state, null];
   }
@@ -289,26 +289,30 @@ class DriveHost {
     return session;
   }
 
-  async #asGuest<T>(path: string, work: (drive: Drive) => Promise<T>): Promise<T> {
-    const guest = this.#guests.get(path) ?? { drive: this.drives.openGuest(path), uses: 0, timer: undefined };
-    this.#guests.set(path, guest);
-    clearTimeout(guest.timer);
-    guest.uses++;
+  async #withUnattached<T>(path: string, work: (drive: Drive) => Promise<T>): Promise<T> {
+    const unattached = this.#unattached.get(path) ?? {
+      drive: this.drives.openUnattached(path),
+      uses: 0,
+      timer: undefined,
+    };
+    this.#unattached.set(path, unattached);
+    clearTimeout(unattached.timer);
+    unattached.uses++;
     try {
-      return await work(guest.drive);
+      return await work(unattached.drive);
     } finally {
-      if (--guest.uses === 0) {
-        guest.timer = setTimeout(() => {
-          this.#guests.delete(path);
-          void guest.drive.close();
-        }, GUEST_IDLE_MS);
-        guest.timer.unref();
+      if (--unattached.uses === 0) {
+        unattached.timer = setTimeout(() => {
+          this.#unattached.delete(path);
+          void unattached.drive.close();
+        }, UNATTACHED_IDLE_MS);
+        unattached.timer.unref();
       }
     }
   }
 }
 
-async function stated(drive: Drive, work: (drive: Drive) => Promise<unknown>): Promise<StatefulResponse> {
+async function withState(drive: Drive, work: (drive: Drive) => Promise<unknown>): Promise<StatefulResponse> {
   const value = await work(drive);
   return [drive.state, value];
 }

@@ -7,8 +7,8 @@ import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
 import { Responder } from './responder.js';
 
 /** Adds a drive, or removes it if `data` is absent. */
-interface Opening {
-  readonly line: number;
+interface OpenMessage {
+  readonly channel: number;
   readonly data?: ThreadData;
 }
 
@@ -19,17 +19,17 @@ assert(parentPort !== null, 'this module is the entry of a worker thread');
 const mailbox = new Mailbox<ResponseBatch>(parentPort);
 const drives = new Map<number, Responder>();
 
-parentPort.on('message', (message: Opening | BatchEnvelope<RequestBatch>) => {
-  if ('line' in message) {
-    const { line, data } = message;
-    if (data === undefined) drives.delete(line);
-    else drives.set(line, new Responder((write) => mailbox.plan(line, write), data));
+parentPort.on('message', (message: OpenMessage | BatchEnvelope<RequestBatch>) => {
+  if ('channel' in message) {
+    const { channel, data } = message;
+    if (data === undefined) drives.delete(channel);
+    else drives.set(channel, new Responder((write) => mailbox.schedule(channel, write), data));
     mailbox.send();
     return;
   }
   let sentMs = performance.now();
-  for (const [line, batch] of message) {
-    drives.get(line)?.take(batch);
+  for (const [channel, batch] of message) {
+    drives.get(channel)?.receive(batch);
     if (performance.now() - sentMs < WAIT_MS_MAX) continue;
     mailbox.send();
     sentMs = performance.now();

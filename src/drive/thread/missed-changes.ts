@@ -19,20 +19,20 @@ import type { Removals } from './files/removals.js';
 import type { DriveRoot } from './files/root.js';
 
 /** Beyond this many entries, healing object by object takes about as long as healing the whole drive. */
-const NOTES_MAX = 100_000;
+const ENTRIES_MAX = 100_000;
 const ALL = 'all';
 
 export class MissedChangeLog {
-  readonly #folder: string;
+  readonly #directory: string;
   /** Entry counts by slot, once counted. */
   readonly #counts = new Map<number, number>();
 
   constructor(
     private readonly root: DriveRoot,
     private readonly removals: Removals,
-    private readonly notesMax = NOTES_MAX,
+    private readonly entriesMax = ENTRIES_MAX,
   ) {
-    this.#folder = `${root.path}/${SYSTEM_VOLUME}/mts/missed`;
+    this.#directory = `${root.path}/${SYSTEM_VOLUME}/mts/missed`;
   }
 
   /** Clears the cached counts, because another file system may be mounted now. */
@@ -40,23 +40,23 @@ export class MissedChangeLog {
     this.#counts.clear();
   }
 
-  note(slots: readonly number[], { volume, path }: ChangedName): void {
+  add(slots: readonly number[], { volume, path }: ChangedName): void {
     this.root.check();
     const content = path === '' ? checkName(volume) : `${checkName(volume)}/${checkPath(path)}`;
-    const name = noteName({ volume, path });
+    const name = entryName({ volume, path });
     guarded(`record a missed write to ${content}`, this.root.path, () => {
-      for (const slot of slots) this.#noteFor(slot, name, content);
+      for (const slot of slots) this.#addToSlot(slot, name, content);
     });
   }
 
   list(limit: number): MissedChanges[] {
     this.root.check();
     return guarded('list heal journal entries', this.root.path, () =>
-      namesIn(this.#folder).flatMap((slotName): MissedChanges[] => {
+      namesIn(this.#directory).flatMap((slotName): MissedChanges[] => {
         const slot = Number(slotName);
         if (!Number.isInteger(slot)) return [];
         const known = limit === 0 ? this.#counts.get(slot) : undefined;
-        const names = known === undefined ? namesIn(`${this.#folder}/${slotName}`) : [];
+        const names = known === undefined ? namesIn(`${this.#directory}/${slotName}`) : [];
         const count = known ?? names.length;
         this.#counts.set(slot, count);
         if (count === 0) return [];
@@ -64,7 +64,7 @@ export class MissedChangeLog {
         return [
           {
             slot,
-            isAll: count > this.notesMax,
+            isAll: count > this.entriesMax,
             count,
             changes: notes.slice(0, limit).flatMap((name) => this.#read(slot, name)),
           },
@@ -74,57 +74,57 @@ export class MissedChangeLog {
   }
 
   /** The slots that have an entry for this name or have overflowed. */
-  by(changed: ChangedName): number[] {
+  slotsOf(changed: ChangedName): number[] {
     this.root.check();
-    const name = noteName(changed);
-    const isThere = (slot: string, file: string): boolean =>
-      lstatSync(`${this.#folder}/${slot}/${file}`, { throwIfNoEntry: false }) !== undefined;
+    const name = entryName(changed);
+    const exists = (slot: string, file: string): boolean =>
+      lstatSync(`${this.#directory}/${slot}/${file}`, { throwIfNoEntry: false }) !== undefined;
     return guarded('check the heal journal', this.root.path, () =>
-      namesIn(this.#folder).flatMap((slot) => (isThere(slot, name) || isThere(slot, ALL) ? [Number(slot)] : [])),
+      namesIn(this.#directory).flatMap((slot) => (exists(slot, name) || exists(slot, ALL) ? [Number(slot)] : [])),
     );
   }
 
-  async forget(slot: number, names: readonly ChangedName[] | 'all'): Promise<void> {
+  async remove(slot: number, names: readonly ChangedName[] | 'all'): Promise<void> {
     this.root.check();
-    const folder = this.#slotFolder(slot);
+    const directory = this.#slotDirectory(slot);
     this.#counts.delete(slot);
-    if (names === 'all') return this.removals.tree(folder);
+    if (names === 'all') return this.removals.tree(directory);
     guarded('remove heal journal entries', this.root.path, () => {
-      for (const changed of names) unlinkIfThere(`${folder}/${noteName(changed)}`);
+      for (const changed of names) unlinkIfThere(`${directory}/${entryName(changed)}`);
     });
   }
 
-  #noteFor(slot: number, wanted: string, content: string): void {
-    const folder = this.#slotFolder(slot);
-    const count = this.#counts.get(slot) ?? namesIn(folder).length;
-    if (count > this.notesMax) return;
-    const name = count === this.notesMax ? ALL : wanted;
+  #addToSlot(slot: number, wanted: string, content: string): void {
+    const directory = this.#slotDirectory(slot);
+    const count = this.#counts.get(slot) ?? namesIn(directory).length;
+    if (count > this.entriesMax) return;
+    const name = count === this.entriesMax ? ALL : wanted;
     try {
-      createLink(content, `${folder}/${name}`);
+      createLink(content, `${directory}/${name}`);
       this.#counts.set(slot, count + 1);
     } catch (error) {
       if (isErrno(error, 'EEXIST')) return;
       if (!isErrno(error, 'ENOENT')) throw error;
-      mkdirSync(folder, { recursive: true });
-      createLink(content, `${folder}/${name}`);
+      mkdirSync(directory, { recursive: true });
+      createLink(content, `${directory}/${name}`);
       this.#counts.set(slot, 1);
     }
   }
 
   #read(slot: number, name: string): ChangedName[] {
-    const content = readLink(`${this.#slotFolder(slot)}/${name}`);
+    const content = readLink(`${this.#slotDirectory(slot)}/${name}`);
     // Not a journal entry, or removed in the meantime.
     if (content === undefined) return [];
     const end = content.indexOf('/');
     return [end < 0 ? { volume: content, path: '' } : { volume: content.slice(0, end), path: content.slice(end + 1) }];
   }
 
-  #slotFolder(slot: number): string {
-    return `${this.#folder}/${checkName(String(slot))}`;
+  #slotDirectory(slot: number): string {
+    return `${this.#directory}/${checkName(String(slot))}`;
   }
 }
 
-function noteName({ volume, path }: ChangedName): string {
+function entryName({ volume, path }: ChangedName): string {
   const content = path === '' ? volume : `${volume}/${path}`;
   return createHash('sha256').update(content).digest('hex').slice(0, 32);
 }

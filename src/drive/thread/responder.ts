@@ -18,12 +18,12 @@ export class Responder {
   readonly #batchBuffer = new BatchBuffer();
   readonly #root: string;
   readonly #calls: ThreadCalls;
-  #answers: DriveResponse[] = [];
+  #responses: DriveResponse[] = [];
   #transfers: ArrayBuffer[] = [];
 
-  /** @param plan schedules sending the responses, at the latest at the end of the turn */
+  /** @param schedule schedules sending the responses, at the latest at the end of the turn */
   constructor(
-    private readonly plan: (write: () => OutgoingBatch<ResponseBatch>) => void,
+    private readonly schedule: (write: () => OutgoingBatch<ResponseBatch>) => void,
     { root, arena, isReadOnly, writesParts }: ThreadData,
   ) {
     this.#root = root;
@@ -32,7 +32,7 @@ export class Responder {
     this.#announce();
   }
 
-  take({ requests, buffers }: RequestBatch): void {
+  receive({ requests, buffers }: RequestBatch): void {
     const running = requests.map((request) => this.#handle(request, buffers));
     // They outlive a sync, so only a full collection would free them, which V8 starts at 64 MB in each thread.
     const large = buffers.filter(({ byteLength }) => byteLength >= LARGE_BUFFER_BYTES);
@@ -46,7 +46,7 @@ export class Responder {
   #handle(request: Request, buffers: readonly ArrayBuffer[]): Promise<void> | undefined {
     const id = request[0];
     try {
-      const result = this.#calls.answer(request, buffers);
+      const result = this.#calls.execute(request, buffers);
       if (result instanceof Promise)
         return result.then(
           (value) => this.#succeed(id, value),
@@ -64,28 +64,28 @@ export class Responder {
     this.#announce();
     if (value instanceof WalkResponse) {
       this.#transfers.push(value.batch.metas.buffer, value.batch.sizes.buffer);
-      this.#answers.push([id, 'value', value.batch]);
-    } else if (value instanceof Uint8Array) this.#answers.push([id, 'bytes', this.#batchBuffer.add(value)]);
-    else this.#answers.push([id, 'value', value]);
+      this.#responses.push([id, 'value', value.batch]);
+    } else if (value instanceof Uint8Array) this.#responses.push([id, 'bytes', this.#batchBuffer.add(value)]);
+    else this.#responses.push([id, 'value', value]);
   }
 
   #fail(id: number, error: unknown): void {
     if (id === 0) return;
     this.#announce();
-    this.#answers.push([id, 'failure', describe(driveFailure(error, 'handle a call', this.#root))]);
+    this.#responses.push([id, 'failure', describe(driveFailure(error, 'handle a call', this.#root))]);
   }
 
   #announce(): void {
-    if (this.#answers.length === 0) this.plan(() => this.#write());
+    if (this.#responses.length === 0) this.schedule(() => this.#write());
   }
 
   #write(): OutgoingBatch<ResponseBatch> {
     const buffers = this.#batchBuffer.seal();
     const outgoing = {
-      batch: { answers: this.#answers, buffers, state: this.#calls.state },
+      batch: { answers: this.#responses, buffers, state: this.#calls.state },
       transfers: [...buffers, ...this.#transfers],
     };
-    this.#answers = [];
+    this.#responses = [];
     this.#transfers = [];
     return outgoing;
   }

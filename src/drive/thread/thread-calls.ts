@@ -18,7 +18,7 @@ import { SpareFiles } from './files/spare-files.js';
 import { Syncs } from './files/syncs.js';
 import { WorkArea } from './files/work-area.js';
 import { MissedChangeLog } from './missed-changes.js';
-import { adoptOldFolder } from './old/old-folders.js';
+import { adoptOldDirectory } from './old/old-directories.js';
 import { readObjectMeta } from './old/old-objects.js';
 import { DataReaders } from './parts/data-readers.js';
 import { PartMoves } from './parts/part-moves.js';
@@ -108,7 +108,7 @@ export class ThreadCalls {
   }
 
   /** Carries out one call, after which `buffers` may be freed. Bytes in the result are valid until the next call. */
-  answer(request: Request, buffers: readonly ArrayBuffer[]): unknown {
+  execute(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
     if (this.isReadOnly && WRITING.has(name) && !(this.writesParts && WRITING_PARTS.has(name)))
       throw new StorageError('drive-read-only', `drive ${this.#root.path} was opened read-only`, {
@@ -150,11 +150,11 @@ export class ThreadCalls {
       case 'closeWalk':
         return this.#walks.close(...args);
       default:
-        return this.#answerSeldom(request, buffers);
+        return this.#executeInfrequent(request, buffers);
     }
   }
 
-  #answerSeldom(request: Request, buffers: readonly ArrayBuffer[]): unknown {
+  #executeInfrequent(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
     switch (name) {
       case 'readFile':
@@ -174,13 +174,13 @@ export class ThreadCalls {
       case 'moveData':
         return this.#partMoves.moveData(...args);
       case 'noteMissed':
-        return this.#missed.note(...args);
+        return this.#missed.add(...args);
       case 'listMissed':
         return this.#missed.list(...args);
       case 'missedBy':
-        return this.#missed.by(...args);
+        return this.#missed.slotsOf(...args);
       case 'forgetMissed':
-        return this.#missed.forget(...args);
+        return this.#missed.remove(...args);
       case 'listStaged':
         return this.#listStaged(...args);
       case 'info':
@@ -221,7 +221,7 @@ export class ThreadCalls {
   }
 
   #stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
-    const adopted = adoptOldFolder(this.#root, this.#volumes, volume, path);
+    const adopted = adoptOldDirectory(this.#root, this.#volumes, volume, path);
     const stage = (): Promise<StageResult> => this.#transactions.stage(transaction, volume, path, change);
     return adopted === undefined ? stage() : adopted.then(stage);
   }
@@ -229,10 +229,10 @@ export class ThreadCalls {
   #readXlMeta(volume: string, path: string, inline: boolean): Uint8Array {
     const root = this.#root;
     root.check();
-    const folder = root.resolve(volume, path);
+    const directory = root.resolve(volume, path);
     return root.inVolume(volume, `read ${volume}/${path}/xl.meta`, () => {
-      if (inline) return readObjectMeta(root, folder, WHOLE_FILE_BYTES);
-      const bytes = readObjectMeta(root, folder, INDEX_PIECE_BYTES, indexLength);
+      if (inline) return readObjectMeta(root, directory, WHOLE_FILE_BYTES);
+      const bytes = readObjectMeta(root, directory, INDEX_PIECE_BYTES, indexLength);
       return bytes.subarray(0, indexLength(bytes));
     });
   }

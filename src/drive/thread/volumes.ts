@@ -16,11 +16,11 @@ import { basename, dirname } from 'node:path';
 import { compareKeys, StorageError } from '../../base/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
 import { renameSync } from '../../platform/index.js';
-import { KNOCK_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
+import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { hasEntry } from './files/entries.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
-import { pruneFolders, renameInto } from './files/object-folder.js';
+import { pruneDirectories, renameInto } from './files/object-folder.js';
 import type { Removals } from './files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from './files/root.js';
 import type { SpareFiles } from './files/spare-files.js';
@@ -56,7 +56,7 @@ export class Volumes {
     root.check();
     return guarded('read file system usage', root.path, () => {
       const fs = statfsSync(root.path);
-      const { dev: deviceId, ino: folderInode } = statSync(root.path);
+      const { dev: deviceId, ino: directoryInode } = statSync(root.path);
       return {
         totalBytes: fs.blocks * fs.bsize,
         freeBytes: fs.bavail * fs.bsize,
@@ -64,10 +64,10 @@ export class Volumes {
         totalInodes: fs.files,
         freeInodes: fs.ffree,
         deviceId,
-        folderInode,
+        folderInode: directoryInode,
         isRootDevice: deviceId === statSync('/').dev,
         ...writeAccess(root.tmp),
-        ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${KNOCK_PATH}`) && { isKnocked: true }),
+        ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${LIVENESS_PROBE_PATH}`) && { isKnocked: true }),
       };
     });
   }
@@ -77,7 +77,7 @@ export class Volumes {
     const { root } = this;
     root.check();
     try {
-      spares.spend('system-creation', () => mkdirSync(root.folderOf(volume)));
+      spares.withSpace('system-creation', () => mkdirSync(root.folderOf(volume)));
       await this.syncs.folder(root.path);
     } catch (error) {
       if (isErrno(error, 'EEXIST'))
@@ -115,20 +115,20 @@ export class Volumes {
   async delete(volume: string, force: boolean): Promise<void> {
     const { root } = this;
     root.check();
-    const folder = root.folderOf(volume);
+    const directory = root.folderOf(volume);
     try {
       if (force) {
         // What cannot be removed now stays for the next start.
-        this.#moveToTrash(folder).catch(() => undefined);
+        this.#moveToTrash(directory).catch(() => undefined);
       } else {
         const leaving: string[] = [];
-        if (this.#holdsFile(folder, leaving)) {
+        if (this.#containsFile(directory, leaving)) {
           throw new StorageError('volume-not-empty', `volume ${volume} on drive ${root.path} is not empty`, {
             drive: root.path,
           });
         }
         for (const dataDir of leaving) this.#moveOutUntilClosed(dataDir);
-        removeEmptyFolders(folder);
+        removeEmptyDirectories(directory);
       }
       await this.syncs.folder(root.path);
     } catch (error) {
@@ -176,8 +176,10 @@ export class Volumes {
   listDir(volume: string, path: string): string[] {
     const { root } = this;
     root.check();
-    const folder = path === '' ? root.folderOf(volume) : root.resolve(volume, path);
-    const found = root.inVolume(volume, `list ${volume}/${path}`, () => readdirSync(folder, { withFileTypes: true }));
+    const directory = path === '' ? root.folderOf(volume) : root.resolve(volume, path);
+    const found = root.inVolume(volume, `list ${volume}/${path}`, () =>
+      readdirSync(directory, { withFileTypes: true }),
+    );
     const names = found.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
     return names.sort(compareKeys);
   }
@@ -186,7 +188,7 @@ export class Volumes {
     const { root } = this;
     root.check();
     const target = root.resolve(volume, path);
-    const volumeFolder = root.folderOf(volume);
+    const volumeDirectory = root.folderOf(volume);
     try {
       try {
         unlinkSync(target);
@@ -194,18 +196,18 @@ export class Volumes {
         if (!isErrno(error, 'EISDIR', 'EPERM')) throw error;
         await this.#moveToTrash(target);
       }
-      pruneFolders(dirname(target), volumeFolder);
+      pruneDirectories(dirname(target), volumeDirectory);
     } catch (error) {
       throw root.failureIn(volume, `remove ${volume}/${path}`, error);
     }
   }
 
   /** Data dirs of deleted objects that are still being read do not count; they are added to `leaving`. */
-  #holdsFile(folder: string, leaving: string[]): boolean {
-    return hasEntry(folder, (entry) => {
+  #containsFile(directory: string, leaving: string[]): boolean {
+    return hasEntry(directory, (entry) => {
       if (!entry.isDirectory()) return true;
-      const path = `${folder}/${entry.name}`;
-      if (!this.readers.isLeaving(path)) return this.#holdsFile(path, leaving);
+      const path = `${directory}/${entry.name}`;
+      if (!this.readers.isLeaving(path)) return this.#containsFile(path, leaving);
       leaving.push(path);
       return false;
     });
@@ -226,16 +228,16 @@ export class Volumes {
   }
 
   /** Hides a directory with one rename, then removes it incrementally; after a crash, listStaged removes the rest. */
-  #moveToTrash(folder: string): Promise<void> {
+  #moveToTrash(directory: string): Promise<void> {
     const trash = randomUUID();
     const into = this.area.path(trash, 'trash');
-    this.area.create(trash, () => renameSync(folder, into));
+    this.area.create(trash, () => renameSync(directory, into));
     this.area.forget(trash);
     return this.removals.tree(into);
   }
 }
 
-function removeEmptyFolders(folder: string): void {
-  for (const name of readdirSync(folder)) removeEmptyFolders(`${folder}/${name}`);
-  rmdirSync(folder);
+function removeEmptyDirectories(directory: string): void {
+  for (const name of readdirSync(directory)) removeEmptyDirectories(`${directory}/${name}`);
+  rmdirSync(directory);
 }

@@ -90,11 +90,11 @@ export async function dial(
       address.socketPath === undefined ? channelOf(socket) : LOCAL_CHANNEL,
     );
     socket.write(handshake.dialingProof);
-    const answer = await readExactly(socket, STATUS_BYTES, limit);
-    const handshakeStatus = answer[0] ?? 0;
+    const reply = await readExactly(socket, STATUS_BYTES, limit);
+    const handshakeStatus = reply[0] ?? 0;
     if (
       handshakeStatus === HANDSHAKE_STATUS.credentials ||
-      !isSameProof(answer.subarray(1), handshake.responderProof(handshakeStatus))
+      !isSameProof(reply.subarray(1), handshake.responderProof(handshakeStatus))
     ) {
       throw new RefusedError('the peer has different root credentials, or traffic between the nodes is being modified');
     }
@@ -148,14 +148,14 @@ function upgrade(
       response.resume();
       request.destroy();
       if (response.statusCode === 307 && redirectsLeft > 0) resolve(upgrade(address, hello, signal, redirectsLeft - 1));
-      else reject(refusalOf(response));
+      else reject(rejectionOf(response));
     });
     request.on('error', (error) => reject(signal.aborted ? new Error('the peer did not respond in time') : error));
     request.end();
   });
 }
 
-function refusalOf({ statusCode, headers }: IncomingMessage): Error {
+function rejectionOf({ statusCode, headers }: IncomingMessage): Error {
   if (statusCode === 426)
     return new RefusedError(
       `the peer uses internode protocol version ${String(headers[HELLO_HEADER])}, but this node uses version ` +

@@ -21,9 +21,9 @@ export interface DialedEvents {
   /** The peer's cluster information arrived. */
   clusterInfo(clusterInfo: unknown): void;
   /** The peer is closing the connection for this reason. */
-  refused(why: string): void;
-  closed(why: string): void;
-  clockSeen(aheadMs: number, roundTripMs: number): void;
+  refused(reason: string): void;
+  closed(reason: string): void;
+  clockSampled(aheadMs: number, roundTripMs: number): void;
 }
 
 export class DialedConnection {
@@ -48,8 +48,8 @@ export class DialedConnection {
       frame: (kind, id, body) => this.#frame(kind, id, body),
       memoryFor: (kind, id, bytes) => this.#memoryFor(kind, id, bytes),
       giveBack: () => {},
-      closed: (why) => this.#closed(why),
-      clockSeen: (aheadMs, roundTripMs) => events.clockSeen(aheadMs, roundTripMs),
+      closed: (reason) => this.#closed(reason),
+      clockSampled: (aheadMs, roundTripMs) => events.clockSampled(aheadMs, roundTripMs),
     });
   }
 
@@ -58,13 +58,13 @@ export class DialedConnection {
   }
 
   /** Sends the reason, then closes the connection. */
-  refuse(why: string): void {
-    this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(why) });
-    this.#channel.finish(why);
+  refuse(reason: string): void {
+    this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(reason) });
+    this.#channel.finish(reason);
   }
 
-  close(why: string): void {
-    this.#channel.close(why);
+  close(reason: string): void {
+    this.#channel.close(reason);
   }
 
   call(operation: string, payload: unknown, options: CallOptions & { readonly deadlineMs: number }): Promise<unknown> {
@@ -81,7 +81,7 @@ export class DialedConnection {
       }
       if (totalLength(into) >= BULK_BYTES_MIN) this.#channel.flushSoon();
       const deadlineAtMs = this.#clock.monotonicMs() + deadlineMs;
-      const unlisten = signal === undefined ? undefined : onAbort(signal, () => this.#giveUp(id, reasonOf(signal)));
+      const unlisten = signal === undefined ? undefined : onAbort(signal, () => this.#cancel(id, reasonOf(signal)));
       this.#calls.set(id, { operation, deadlineMs, deadlineAtMs, into, resolve, reject, unlisten });
       this.#watch(deadlineAtMs);
     });
@@ -162,7 +162,7 @@ export class DialedConnection {
   }
 
   /** Fails a call locally and cancels it on the peer. */
-  #giveUp(id: number, error: Error): void {
+  #cancel(id: number, error: Error): void {
     this.#abandon(id);
     this.#settle(id, (call) => call.reject(error));
   }
@@ -189,7 +189,7 @@ export class DialedConnection {
     let nextMs = Infinity;
     for (const [id, { operation, deadlineMs, deadlineAtMs }] of this.#calls) {
       if (deadlineAtMs <= nowMs)
-        this.#giveUp(
+        this.#cancel(
           id,
           new PeerError('late', `node ${this.node} did not respond to ${operation} within ${deadlineMs} ms`),
         );
@@ -198,12 +198,12 @@ export class DialedConnection {
     if (nextMs < Infinity) this.#watch(nextMs);
   }
 
-  #closed(why: string): void {
+  #closed(reason: string): void {
     clearTimeout(this.#timer);
-    const error = new PeerError('unreachable', `the connection to node ${this.node} was lost: ${why}`);
+    const error = new PeerError('unreachable', `the connection to node ${this.node} was lost: ${reason}`);
     for (const id of [...this.#calls.keys()]) this.#settle(id, (call) => call.reject(error));
     for (const stream of [...this.#streams.values()]) stream.fail(error);
-    this.events.closed(why);
+    this.events.closed(reason);
   }
 
   #overloaded(): PeerError {

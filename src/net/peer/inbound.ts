@@ -15,12 +15,12 @@ export interface Handlers {
 
 export interface InboundEvents {
   /** Checks the caller's cluster information; returns the reason to reject it, or this node's information. */
-  clusterInfo(clusterInfo: unknown): { readonly why: string } | { readonly own: unknown };
+  clusterInfo(clusterInfo: unknown): { readonly reason: string } | { readonly own: unknown };
   /** The caller rejected this node. */
-  refused(why: string): void;
+  refused(reason: string): void;
   /** A handler failed unexpectedly. */
   failed(operation: string, error: unknown): void;
-  closed(why: string): void;
+  closed(reason: string): void;
 }
 
 /** Creates its signal on first use: most calls end without needing one. */
@@ -70,14 +70,14 @@ export class InboundConnection {
       message: (kind, id, head, data) => this.#message(kind, id, head, data),
       frame: (kind, id, body) => this.#frame(kind, id, body),
       memoryFor: (kind, _id, bytes) => this.#memory(kind, bytes),
-      giveBack: (_kind, memory) => this.#giveBack(memory),
-      closed: (why) => this.#end(why),
-      clockSeen: () => {},
+      giveBack: (_kind, memory) => this.#release(memory),
+      closed: (reason) => this.#end(reason),
+      clockSampled: () => {},
     });
   }
 
-  close(why: string): void {
-    this.#channel.close(why);
+  close(reason: string): void {
+    this.#channel.close(reason);
   }
 
   #message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void {
@@ -106,9 +106,9 @@ export class InboundConnection {
 
   #agree(clusterInfo: unknown): void {
     const result = this.events.clusterInfo(clusterInfo);
-    if ('why' in result) {
-      this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(result.why) });
-      this.#channel.finish(result.why);
+    if ('reason' in result) {
+      this.#channel.send({ kind: KIND.refuse, id: 0, head: encodeValue(result.reason) });
+      this.#channel.finish(result.reason);
       return;
     }
     this.#isAgreed = true;
@@ -119,7 +119,7 @@ export class InboundConnection {
     const { operation, payload } = this.#begin(id, head);
     const handler = this.handlers.calls.get(operation);
     if (handler === undefined || this.#incoming.size >= CALLS_MAX || this.#heldBytes > INCOMING_BYTES_MAX) {
-      this.#giveBack(data);
+      this.#release(data);
       this.#fail(
         id,
         handler === undefined ? this.#unknown(operation) : new PeerError('late', 'this node has too many queued calls'),
@@ -138,8 +138,8 @@ export class InboundConnection {
     Promise.resolve(result).then(
       (value) => {
         this.#incoming.delete(id);
-        this.#giveBack(data);
-        if (!incoming.isAborted) this.#answer(id, value);
+        this.#release(data);
+        if (!incoming.isAborted) this.#respond(id, value);
         else if (value instanceof DataResponse) value.release();
       },
       (error: unknown) => {
@@ -179,13 +179,13 @@ export class InboundConnection {
       () => {
         if (!this.#incoming.has(id)) return;
         stream.end();
-        stream.over();
+        stream.closeSending();
       },
       (error: unknown) => {
         if (!this.#incoming.has(id)) return;
         if (!isExpected(error)) this.events.failed(operation, error);
         this.#channel.send({ kind: KIND.failure, id, head: encodeFailure(error), inOrder: true });
-        stream.over();
+        stream.closeSending();
       },
     );
   }
@@ -198,7 +198,7 @@ export class InboundConnection {
     return { operation: value[0], payload: value[1] as unknown };
   }
 
-  #answer(id: number, value: unknown): void {
+  #respond(id: number, value: unknown): void {
     let isSent: boolean;
     if (value instanceof DataResponse)
       isSent = this.#channel.send({
@@ -232,18 +232,18 @@ export class InboundConnection {
     return sharedMemory.take(bytes);
   }
 
-  #giveBack(memory: Uint8Array): void {
+  #release(memory: Uint8Array): void {
     if (memory.length === 0) return;
     this.#heldBytes -= memory.length;
     sharedMemory.give(memory);
   }
 
-  #end(why: string): void {
+  #end(reason: string): void {
     this.#closed.abort();
     for (const incoming of [...this.#incoming.values()]) {
       incoming.abort();
-      incoming.stream?.fail(new PeerError('unreachable', `node ${this.#caller.node}: ${why}`));
+      incoming.stream?.fail(new PeerError('unreachable', `node ${this.#caller.node}: ${reason}`));
     }
-    this.events.closed(why);
+    this.events.closed(reason);
   }
 }

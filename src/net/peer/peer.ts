@@ -15,12 +15,12 @@ export type ConnectionKind = 'control' | 'data';
 
 /**
  * `connected`: both connections are up. `refused`: one side rejected the other (credentials, versions, clocks, cluster
- * information); it is retried, and `why` names the difference. `unreachable`: the peer does not respond.
+ * information); it is retried, and `reason` names the difference. `unreachable`: the peer does not respond.
  */
 export interface PeerState {
   readonly kind: 'connected' | 'connecting' | 'unreachable' | 'refused' | 'closed';
   /** A human-readable reason; empty while connected. */
-  readonly why: string;
+  readonly reason: string;
 }
 
 export interface CallOptions {
@@ -65,7 +65,7 @@ export interface Peer {
   call(operation: string, payload: unknown, options?: CallOptions): Promise<unknown>;
   /** Fails through the stream, never by throwing. There is no deadline but the connection's. */
   open(operation: string, payload: unknown, options?: Pick<CallOptions, 'signal' | 'connectionKind'>): PeerStream;
-  /** Reports every change of `state.kind` or `state.why`. Returns a function that unsubscribes. */
+  /** Reports every change of `state.kind` or `state.reason`. Returns a function that unsubscribes. */
   onChange(listener: (state: PeerState) => void): () => void;
   /** Fails all calls as `unreachable` and stops reconnecting. */
   close(): Promise<void>;

@@ -35,7 +35,7 @@ class RemotePeer implements Peer {
   readonly #links: Readonly<Record<ConnectionKind, Link>>;
   readonly #listeners = new Set<(state: PeerState) => void>();
   readonly #samples: ClockSample[] = [];
-  #state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
+  #state: PeerState = { kind: 'connecting', reason: 'the connection is being established' };
   #isClosed = false;
   #isSkewed = false;
 
@@ -45,8 +45,8 @@ class RemotePeer implements Peer {
     this.#timeouts = { ...PEER_TIMEOUTS, ...options.timeouts };
     const link = (connectionKind: ConnectionKind): Link =>
       new Link(connectionKind, options, this.#timeouts, {
-        changed: () => this.#look(),
-        clockSeen: (aheadMs, roundTripMs) => this.#clockSeen({ aheadMs, roundTripMs }),
+        changed: () => this.#updateState(),
+        clockSampled: (aheadMs, roundTripMs) => this.#addClockSample({ aheadMs, roundTripMs }),
       });
     const data = link('data');
     this.#links = { control: options.hasOneConnection === true ? data : link('control'), data };
@@ -98,7 +98,7 @@ class RemotePeer implements Peer {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([this.#links.control.close(), this.#links.data.close()]);
-    this.#look();
+    this.#updateState();
     this.#listeners.clear();
   }
 
@@ -109,26 +109,26 @@ class RemotePeer implements Peer {
   }
 
   #unreachableError(isNewer: boolean): PeerError {
-    const why = isNewer ? 'the connection used by this operation was lost' : this.#state.why;
-    return new PeerError('unreachable', `node ${this.node} cannot be reached: ${why}`);
+    const reason = isNewer ? 'the connection used by this operation was lost' : this.#state.reason;
+    return new PeerError('unreachable', `node ${this.node} cannot be reached: ${reason}`);
   }
 
   /** Derives the state from those of the links, and reports a change. */
-  #look(): void {
+  #updateState(): void {
     const state = this.#isClosed
-      ? { kind: 'closed' as const, why: 'this node is shutting down' }
+      ? { kind: 'closed' as const, reason: 'this node is shutting down' }
       : worse(this.#links.control.state, this.#links.data.state);
     const before = this.#state;
-    if (state.kind === before.kind && state.why === before.why) return;
+    if (state.kind === before.kind && state.reason === before.reason) return;
     this.#state = state;
     const { log } = this.#options;
     if (state.kind === 'connected') log.info(`node ${this.node} is connected`);
     else if (state.kind === 'refused' || state.kind === 'unreachable')
-      log.warn(`node ${this.node} is ${state.kind}: ${state.why}`);
+      log.warn(`node ${this.node} is ${state.kind}: ${state.reason}`);
     for (const listener of [...this.#listeners]) listener(state);
   }
 
-  #clockSeen(sample: ClockSample): void {
+  #addClockSample(sample: ClockSample): void {
     if (this.#samples.push(sample) > PINGS_KEPT) this.#samples.shift();
     const aheadMs = this.#bestSample?.aheadMs ?? 0;
     const isSkewed = Math.abs(aheadMs) >= this.#timeouts.clockWarnMs;
@@ -154,12 +154,12 @@ function worse(a: PeerState, b: PeerState): PeerState {
 
 interface LinkEvents {
   changed(): void;
-  clockSeen(aheadMs: number, roundTripMs: number): void;
+  clockSampled(aheadMs: number, roundTripMs: number): void;
 }
 
 /** The link of one connection kind: dials, holds the connection while it lasts, dials again. */
 class Link {
-  state: PeerState = { kind: 'connecting', why: 'the connection is being established' };
+  state: PeerState = { kind: 'connecting', reason: 'the connection is being established' };
   /** Set while both sides' cluster information agrees. */
   connection: DialedConnection | undefined;
   processId: string | undefined;
@@ -203,7 +203,7 @@ class Link {
       const options = { ...this.options, key: this.#key };
       const dialing = dial(options.address, this.connectionKind, options, this.timeouts, signal);
       const { socket, hello, keys } = await (options.address.socketPath === undefined ? countDial(dialing) : dialing);
-      const why = await new Promise<Error>((resolve) => {
+      const cause = await new Promise<Error>((resolve) => {
         const { clock, clusterInfo = NO_CLUSTER_INFO, address } = this.options;
         let refusal: Error | undefined;
         const channel = {
@@ -224,7 +224,7 @@ class Link {
             isServed = true;
             this.connection = connection;
             this.processId = hello.processId;
-            this.#set({ kind: 'connected', why: '' });
+            this.#set({ kind: 'connected', reason: '' });
           },
           refused: (reason) => {
             refusal = new RefusedError(reason);
@@ -232,22 +232,22 @@ class Link {
           },
           closed: (reason) => {
             if (this.connection === connection) this.connection = undefined;
-            signal.removeEventListener('abort', hangUp);
+            signal.removeEventListener('abort', disconnect);
             resolve(refusal ?? new Error(reason));
           },
-          clockSeen: (aheadMs, roundTripMs) => this.events.clockSeen(aheadMs, roundTripMs),
+          clockSampled: (aheadMs, roundTripMs) => this.events.clockSampled(aheadMs, roundTripMs),
         });
-        const hangUp = (): void => connection.close('this node is shutting down');
-        signal.addEventListener('abort', hangUp, { once: true });
+        const disconnect = (): void => connection.close('this node is shutting down');
+        signal.addEventListener('abort', disconnect, { once: true });
         // If the socket broke in the meantime, the channel still reports the close.
         connection.sendClusterInfo(clusterInfo.own());
       });
-      throw why;
+      throw cause;
     } catch (error) {
-      const why = errorMessage(error);
+      const reason = errorMessage(error);
       const { key, formerKey = key } = this.options;
       if (error instanceof RefusedError) this.#key = this.#key === key ? formerKey : key;
-      this.#set({ kind: error instanceof RefusedError ? 'refused' : 'unreachable', why });
+      this.#set({ kind: error instanceof RefusedError ? 'refused' : 'unreachable', reason });
     }
     return isServed;
   }

@@ -28,15 +28,15 @@ import type { CallHandler, ClusterInfo, PeerService, StreamHandler } from './pee
 import { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 
 /** Limit on unauthenticated connections: each holds a socket until it authenticates or times out. */
-const UNPROVED_MAX = 256;
+const UNAUTHENTICATED_MAX = 256;
 /** How long a rejected client has to read the rejection. */
-const SEND_OFF_MS = 2000;
+const LINGER_MS = 2000;
 /** The same difference with the same node is logged once in this time. */
-const LOG_AGAIN_MS = 60_000;
+const LOG_INTERVAL_MS = 60_000;
 const LOGGED_MAX = 1000;
 /** Log lines per address in that time for unauthenticated clients, which can claim any name. */
-const STRANGERS_LINES_MAX = 16;
-const STRANGERS_MAX = 100;
+const LOG_LINES_PER_ADDRESS_MAX = 16;
+const LOGGED_ADDRESSES_MAX = 100;
 
 /** What both sides of all connections of one node share. */
 export interface NodeOptions {
@@ -63,11 +63,11 @@ export class PeerServer implements PeerService {
   readonly #calls = new Map<string, CallHandler>();
   readonly #streams = new Map<string, StreamHandler>();
   readonly #connections = new Set<InboundConnection>();
-  readonly #unproved = new Set<Socket>();
+  readonly #handshaking = new Set<Socket>();
   readonly #logged = new Map<string, number>();
-  /** Lines logged for unauthenticated clients since `#strangersSinceMs`, by address. */
-  readonly #unauthenticated = new Map<string, Set<string>>();
-  #strangersSinceMs = -Infinity;
+  /** Lines logged for unauthenticated clients since `#logWindowStartMs`, by address. */
+  readonly #loggedByAddress = new Map<string, Set<string>>();
+  #logWindowStartMs = -Infinity;
   #isClosed = false;
 
   constructor(options: NodeOptions) {
@@ -96,33 +96,33 @@ export class PeerServer implements PeerService {
   upgrade(request: IncomingMessage, socket: Duplex, early: Buffer, channel?: string): void {
     // A client that disconnects during the handshake is not a server error.
     socket.on('error', () => socket.destroy());
-    if (!(socket instanceof Socket) || this.#isClosed || this.#unproved.size >= UNPROVED_MAX) {
+    if (!(socket instanceof Socket) || this.#isClosed || this.#handshaking.size >= UNAUTHENTICATED_MAX) {
       socket.destroy();
       return;
     }
-    this.#unproved.add(socket);
+    this.#handshaking.add(socket);
     socket.setTimeout(0);
     if (early.length > 0) socket.unshift(early);
-    this.#greet(request, socket, channel)
+    this.#authenticate(request, socket, channel)
       .catch(() => socket.destroy())
-      .finally(() => this.#unproved.delete(socket));
+      .finally(() => this.#handshaking.delete(socket));
   }
 
   /** Closes all connections and rejects new ones. */
   close(): void {
     this.#isClosed = true;
-    for (const socket of this.#unproved) socket.destroy();
+    for (const socket of this.#handshaking) socket.destroy();
     for (const connection of [...this.#connections]) connection.close('this node is shutting down');
   }
 
-  async #greet(request: IncomingMessage, socket: Socket, channel = channelOf(socket)): Promise<void> {
+  async #authenticate(request: IncomingMessage, socket: Socket, channel = channelOf(socket)): Promise<void> {
     const { node, processId, key, formerKey = key, clock } = this.#options;
     const header = request.headers[HELLO_HEADER];
     const text = typeof header === 'string' ? header : '';
     const hello = parseHello(text);
     if (hello === undefined) return refuse(socket, '400 Bad Request');
     if (hello.version !== PEER_VERSION) {
-      this.#warnOfStranger(
+      this.#warnUnauthenticated(
         socket,
         `node ${hello.node} uses internode protocol version ${hello.version}, but this node uses version ` +
           `${PEER_VERSION}: run the same release on all nodes`,
@@ -130,7 +130,7 @@ export class PeerServer implements PeerService {
       return refuse(socket, '426 Upgrade Required');
     }
     if (hello.to !== node) {
-      this.#warnOfStranger(
+      this.#warnUnauthenticated(
         socket,
         `node ${hello.node} expected ${hello.to} at this address, but this node is ${node}: all nodes must ` +
           'list the same hosts in their endpoints',
@@ -151,14 +151,14 @@ export class PeerServer implements PeerService {
     );
     const hellos = { dialing: text, answering: own };
     const proof = await readExactly(socket, PROOF_BYTES, AbortSignal.timeout(this.#timeouts.connectMs));
-    const proved = [key, formerKey]
+    const authenticated = [key, formerKey]
       .map((one) => new Handshake(one, hellos, channel))
       .find(({ dialingProof }) => isSameProof(proof, dialingProof));
-    const handshake = proved ?? new Handshake(key, hellos, channel);
-    const handshakeStatus = this.#handshakeStatus(socket, hello, proved !== undefined, clock.now());
+    const handshake = authenticated ?? new Handshake(key, hellos, channel);
+    const handshakeStatus = this.#handshakeStatus(socket, hello, authenticated !== undefined, clock.now());
     if (handshakeStatus !== HANDSHAKE_STATUS.welcome) {
       // An unauthenticated client gets no proof that it could attack offline.
-      return sendOff(
+      return sendAndClose(
         socket,
         Buffer.concat([
           Buffer.of(handshakeStatus),
@@ -173,9 +173,9 @@ export class PeerServer implements PeerService {
     this.#accept(hello, socket, handshake);
   }
 
-  #handshakeStatus(socket: Socket, hello: Hello, isProved: boolean, nowMs: number): number {
-    if (!isProved) {
-      this.#warnOfStranger(
+  #handshakeStatus(socket: Socket, hello: Hello, isAuthenticated: boolean, nowMs: number): number {
+    if (!isAuthenticated) {
+      this.#warnUnauthenticated(
         socket,
         `node ${hello.node} was refused: it has different root credentials, or traffic between the nodes is ` +
           'being modified',
@@ -204,12 +204,12 @@ export class PeerServer implements PeerService {
       { socket, keys: { in: keys?.dialing, out: keys?.answering }, timeouts: this.#timeouts, clock, pings: false },
       {
         clusterInfo: (theirs) => {
-          const why = clusterInfo.check(hello.node, theirs);
-          if (why === undefined) return { own: clusterInfo.own() };
-          this.#warn(`node ${hello.node} was refused: ${why}`);
-          return { why };
+          const reason = clusterInfo.check(hello.node, theirs);
+          if (reason === undefined) return { own: clusterInfo.own() };
+          this.#warn(`node ${hello.node} was refused: ${reason}`);
+          return { reason };
         },
-        refused: (why) => this.#warn(`node ${hello.node} refused this node: ${why}`),
+        refused: (reason) => this.#warn(`node ${hello.node} refused this node: ${reason}`),
         failed: (operation, error) =>
           log.error(`${operation} for node ${hello.node} failed`, {
             error: errorStack(error),
@@ -221,24 +221,24 @@ export class PeerServer implements PeerService {
   }
 
   /** Logs a few distinct lines per address; beyond more addresses than a cluster has nodes, one line for all. */
-  #warnOfStranger(socket: Socket, message: string): void {
+  #warnUnauthenticated(socket: Socket, message: string): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - this.#strangersSinceMs >= LOG_AGAIN_MS) {
-      this.#strangersSinceMs = nowMs;
-      this.#unauthenticated.clear();
+    if (nowMs - this.#logWindowStartMs >= LOG_INTERVAL_MS) {
+      this.#logWindowStartMs = nowMs;
+      this.#loggedByAddress.clear();
     }
     const address = socket.remoteAddress ?? 'an unknown address';
-    const lines = this.#unauthenticated.get(address) ?? new Set<string>();
-    if (lines.has(message) || lines.size > STRANGERS_LINES_MAX) return;
-    if (lines.size === 0 && this.#unauthenticated.size >= STRANGERS_MAX) {
+    const lines = this.#loggedByAddress.get(address) ?? new Set<string>();
+    if (lines.has(message) || lines.size > LOG_LINES_PER_ADDRESS_MAX) return;
+    if (lines.size === 0 && this.#loggedByAddress.size >= LOGGED_ADDRESSES_MAX) {
       this.#warn(
-        `internode connections from more than ${STRANGERS_MAX} addresses that are not cluster nodes were ` +
+        `internode connections from more than ${LOGGED_ADDRESSES_MAX} addresses that are not cluster nodes were ` +
           'refused recently; suppressing further messages',
       );
       return;
     }
-    this.#unauthenticated.set(address, lines.add(message));
-    if (lines.size <= STRANGERS_LINES_MAX) this.#warn(message);
+    this.#loggedByAddress.set(address, lines.add(message));
+    if (lines.size <= LOG_LINES_PER_ADDRESS_MAX) this.#warn(message);
     else
       this.#warn(
         `internode connections from ${address} were refused for multiple reasons; suppressing further messages ` +
@@ -248,7 +248,7 @@ export class PeerServer implements PeerService {
 
   #warn(message: string): void {
     const nowMs = this.#options.clock.monotonicMs();
-    if (nowMs - (this.#logged.get(message) ?? -Infinity) < LOG_AGAIN_MS) return;
+    if (nowMs - (this.#logged.get(message) ?? -Infinity) < LOG_INTERVAL_MS) return;
     if (this.#logged.size >= LOGGED_MAX) this.#logged.clear();
     this.#logged.set(message, nowMs);
     this.#options.log.warn(message);
@@ -277,17 +277,17 @@ export function describeSkew(aheadMs: number): string {
 }
 
 function refuse(socket: Duplex, status: string): void {
-  sendOff(
+  sendAndClose(
     socket,
     `HTTP/1.1 ${status}\r\nConnection: close\r\n${HELLO_HEADER}: ${PEER_VERSION}\r\nContent-Length: 0\r\n\r\n`,
   );
 }
 
 /** Sends a last message, then briefly discards further input, which if unread would keep the socket open forever. */
-function sendOff(socket: Duplex, word: string | Uint8Array): void {
-  const timer = setTimeout(() => socket.destroy(), SEND_OFF_MS);
+function sendAndClose(socket: Duplex, message: string | Uint8Array): void {
+  const timer = setTimeout(() => socket.destroy(), LINGER_MS);
   timer.unref();
   socket.once('close', () => clearTimeout(timer));
-  socket.end(word);
+  socket.end(message);
   socket.resume();
 }

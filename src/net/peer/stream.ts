@@ -13,21 +13,21 @@ export class ChannelStream implements PeerStream {
   #waiting: Uint8Array[] = [];
   /** Received, and not credited yet. */
   #heldBytes = 0;
-  #takenBytes = 0;
+  #consumedBytes = 0;
   /** Sent, and not credited yet. */
   #sentBytes = 0;
   #isEnded = false;
-  #isOver = false;
+  #isClosed = false;
   #failure: Error | undefined;
   #wakeReader: (() => void) | undefined;
   #wakeSenders: (() => void)[] = [];
 
-  /** @param forget called once, when nothing more can arrive */
+  /** @param onClosed called once, when nothing more can arrive */
   constructor(
     private readonly channel: Channel,
     private readonly id: number,
     private readonly node: string,
-    private readonly forget: () => void,
+    private readonly onClosed: () => void,
   ) {}
 
   async send(value: unknown): Promise<void> {
@@ -35,7 +35,7 @@ export class ChannelStream implements PeerStream {
     while (this.#failure === undefined && this.#sentBytes >= STREAM_WINDOW_BYTES)
       await new Promise<void>((resolve) => this.#wakeSenders.push(resolve));
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#isOver) throw new PeerError('unreachable', `node ${this.node} has ended the stream`);
+    if (this.#isClosed) throw new PeerError('unreachable', `node ${this.node} has ended the stream`);
     this.#sentBytes += head.length;
     if (!this.channel.send({ kind: KIND.item, id: this.id, head, inOrder: true }))
       throw new PeerError('late', `the send queue for node ${this.node} is full`);
@@ -47,7 +47,7 @@ export class ChannelStream implements PeerStream {
   }
 
   cancel(): void {
-    if (this.#isOver || this.#failure !== undefined) return;
+    if (this.#isClosed || this.#failure !== undefined) return;
     this.channel.drop(this.id);
     this.channel.sendFrame(KIND.cancel, this.id, new Uint8Array(0));
     this.fail(new PeerError('unreachable', `the stream with node ${this.node} was cancelled`));
@@ -83,29 +83,29 @@ export class ChannelStream implements PeerStream {
     this.#wake();
   }
 
-  /** The other side sends no more values. With `isOver`, it accepts none either. */
-  ended(isOver: boolean): void {
+  /** The other side sends no more values. With `isClosed`, it accepts none either. */
+  ended(isClosed: boolean): void {
     this.#isEnded = true;
     this.#wakeReader?.();
-    if (!isOver) return;
-    this.over();
+    if (!isClosed) return;
+    this.closeSending();
   }
 
   /** Nothing can be sent any more. */
-  over(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+  closeSending(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#wake();
-    this.forget();
+    this.onClosed();
   }
 
   /** Ends both directions with an error, after the values already received. */
   fail(error: Error): void {
-    if (this.#failure !== undefined || this.#isOver) return;
+    if (this.#failure !== undefined || this.#isClosed) return;
     this.#failure = error;
     this.#wakeReader?.();
     this.#wake();
-    this.forget();
+    this.onClosed();
   }
 
   #wake(): void {
@@ -115,12 +115,12 @@ export class ChannelStream implements PeerStream {
   }
 
   #credit(bytes: number): void {
-    this.#takenBytes += bytes;
-    if (this.#takenBytes < CREDIT_BYTES || this.#isOver || this.#failure !== undefined) return;
+    this.#consumedBytes += bytes;
+    if (this.#consumedBytes < CREDIT_BYTES || this.#isClosed || this.#failure !== undefined) return;
     const body = Buffer.allocUnsafe(4);
-    body.writeUInt32BE(this.#takenBytes);
-    this.#heldBytes -= this.#takenBytes;
-    this.#takenBytes = 0;
+    body.writeUInt32BE(this.#consumedBytes);
+    this.#heldBytes -= this.#consumedBytes;
+    this.#consumedBytes = 0;
     this.channel.sendFrame(KIND.credit, this.id, body);
   }
 }

@@ -83,7 +83,7 @@ function withEtagCheck(exported: VersionSource<ObjectInfo>, source: SourceStore)
         yield chunk;
       }
       const isLast = range.start + range.length === version.size;
-      if (isLast && !check.isFine() && (await source.isConsistent?.(bucket, key, version.versionId)) !== true)
+      if (isLast && !check.matches() && (await source.isConsistent?.(bucket, key, version.versionId)) !== true)
         throw new StorageError('checksum-mismatch', 'the source data does not match its ETag');
     },
   };

@@ -38,7 +38,7 @@ export async function writeIdentity(identity: NewIdentity, nowMs: number): Promi
   const drive = new LocalDrive(identity.path);
   const claims = new DriveClaims(silentLog);
   try {
-    await claims.take(drive);
+    await claims.acquire(drive);
     return await writeClaimed(identity, nowMs);
   } finally {
     await claims.release([drive]);

@@ -70,7 +70,7 @@ export async function readChecked(
     if (isStorageError(error, 'content-corrupt')) return false;
     throw error;
   }
-  return check.isFine();
+  return check.matches();
 }
 
 /**

@@ -3,7 +3,7 @@ import { isStorageError, mapInOrder, orUndefined, StorageError } from '../../bas
 import { nsToMs, withoutTier, type ObjectVersion } from '../../format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../content/index.js';
 import type { TransferTotals } from '../../operations/index.js';
-import { etagOf, lostCopyError, whereOnTier, type SalvagedVersion, type StoredVersion } from '../../store/index.js';
+import { etagOf, lostCopyError, describeTier, type SalvagedVersion, type StoredVersion } from '../../store/index.js';
 import { clientRead, type RescueRead } from './content.js';
 import type { KeysFor } from '../content/keys.js';
 import { latestOf, rescuedKeys, type KeyInSet, type KeysOptions, type RescuedKey } from './keys.js';
@@ -232,7 +232,7 @@ async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<Co
 async function copyOne(candidate: Candidate, isLatest: boolean, options: CopyOptions): Promise<CopyResult> {
   const info = await infoOf(candidate, options);
   const version = candidate.salvaged.version as ObjectVersion;
-  const obstacle = whereOnTier(version);
+  const obstacle = describeTier(version);
   if (obstacle !== undefined) return unsaved(info, 'failed', obstacle);
   try {
     const { sink, progress } = options;
@@ -249,7 +249,7 @@ async function copyOne(candidate: Candidate, isLatest: boolean, options: CopyOpt
 
 async function copyPartial(candidate: Candidate, isLatest: boolean, options: CopyOptions): Promise<CopyResult> {
   const { version } = readOf(candidate);
-  const obstacle = whereOnTier(version);
+  const obstacle = describeTier(version);
   if (options.sink.writePartial === undefined || obstacle !== undefined)
     return {
       ...(await lost(candidate, options)),

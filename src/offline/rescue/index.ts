@@ -2,7 +2,7 @@
 export { clientRead, readChecked } from './content.js';
 export { clientSize } from '../../content/index.js';
 export { tierAloneOf } from '../../format/index.js';
-export { whereOnTier } from '../../store/index.js';
+export { describeTier } from '../../store/index.js';
 export type { ObjectVersion } from '../../format/index.js';
 export { contentKeysFrom } from '../content/keys.js';
 export { copyBucket, dryRunSink, plannedVersions, type CopyResult, type CopySink } from './copy.js';

@@ -1,6 +1,6 @@
 /** Counts every version of every object in all sets by its state. */
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { whereOnTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
+import { describeTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
 import type { Rescue } from './open.js';
 import { DamageMap } from './damage-map.js';
@@ -120,7 +120,7 @@ function count(counts: Counts, { verdict, version }: SalvagedVersion): void {
   counts[verdict]++;
   if (version.kind !== 'object' || verdict === 'leftover') return;
   if (verdict === 'lost') counts.lostBytes += version.size;
-  else if (whereOnTier(version) !== undefined) counts.tiered++;
+  else if (describeTier(version) !== undefined) counts.tiered++;
   else counts.readableBytes += version.size;
 }
 

@@ -3,7 +3,7 @@
  * One pass over the bytes; nothing is written.
  */
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { heldStripes, checkStripe, whereOnTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
+import { heldStripes, checkStripe, describeTier, type SalvageState, type SalvagedVersion } from '../../store/index.js';
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
 import type { Rescue } from './open.js';
 
@@ -60,7 +60,7 @@ export async function verifyDrives(rescue: Rescue, options: VerifyOptions): Prom
         for (const salvaged of keyInSet.versions) {
           const found = await verifyVersion(keyInSet, salvaged);
           sum.versions++;
-          const isTiered = salvaged.version.kind === 'object' && whereOnTier(salvaged.version) !== undefined;
+          const isTiered = salvaged.version.kind === 'object' && describeTier(salvaged.version) !== undefined;
           if (isTiered) sum.tiered++;
           else sum.bytes += salvaged.version.kind === 'object' ? salvaged.version.size : 0;
           if (found.isUnproven) sum.unproven++;
@@ -113,7 +113,7 @@ async function verifyVersion({ bucket, path }: KeyInSet, salvaged: SalvagedVersi
     version.kind !== 'object' ||
     version.size === 0 ||
     salvaged.verdict === 'leftover' ||
-    whereOnTier(version) !== undefined
+    describeTier(version) !== undefined
   )
     return nothing;
   const { dataShards, parityShards } = version.erasure;

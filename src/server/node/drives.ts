@@ -21,7 +21,7 @@ export class NodeDrives {
     if (options.peers !== undefined)
       serveDrives(options.peers.server, {
         find: (path) => this.#own.get(path),
-        openGuest: (path) => this.#openLocal(path, path),
+        openUnattached: (path) => this.#openLocal(path, path),
       });
   }
 
@@ -36,7 +36,7 @@ export class NodeDrives {
   }
 
   /** Opens another instance of a drive, by its name in the layout. */
-  openGuest(name: string): Drive {
+  openUnattached(name: string): Drive {
     const drives = this.options.layout.pools.flatMap((pool) => pool.drives);
     const endpoint = drives.find((drive) => drive.name === name);
     assert(endpoint !== undefined, 'request workers ask for drives of the layout');

@@ -104,7 +104,7 @@ export class Peers {
   /** The unreachable nodes, with reasons; empty if all are connected. */
   missing(): string {
     return [...this.#peers.values()]
-      .flatMap((peer) => (peer.state.kind === 'connected' ? [] : [`${peer.node}: ${peer.state.why}`]))
+      .flatMap((peer) => (peer.state.kind === 'connected' ? [] : [`${peer.node}: ${peer.state.reason}`]))
       .join('; ');
   }
 

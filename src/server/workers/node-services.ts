@@ -27,7 +27,7 @@ export function serveWorkers(
   { opened, drives, locker, store, announceBucket, targets, replication, sites }: NodeContext,
 ): void {
   // Serves the drives of all nodes. Workers name them as on the command line.
-  serveDrives(service, { find: opened.findDrive, openGuest: (name) => drives.openGuest(name) });
+  serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
   serveQuotas(service, store.quotas);
   service.handle('bucket.changed', async ({ payload }) => {

@@ -84,7 +84,7 @@ export class WorkerDrives {
         const current = (): Peer | undefined => this.#peers.get(endpoints.get(name)?.node?.name ?? '');
         const peer = current();
         return peer === undefined
-          ? new SharedDrive({ ...viaNode(name), folder: path, tracer, startThread: (data) => threads.start(data) })
+          ? new SharedDrive({ ...viaNode(name), directory: path, tracer, startThread: (data) => threads.start(data) })
           : new PeerDrive({
               ...viaNode(name),
               direct: {
@@ -111,7 +111,7 @@ export class WorkerDrives {
     this.#server.handle(RECONNECT_CALL, tools.isDraining);
     serveDrives(this.#server, {
       find: (path) => opened.findDrive(names.get(path) ?? ''),
-      openGuest: (path) => new RemoteDrive(viaNode(names.get(path) ?? '')),
+      openUnattached: (path) => new RemoteDrive(viaNode(names.get(path) ?? '')),
     });
     return opened;
   }

@@ -30,8 +30,8 @@ import { withOldFiles } from './old-bucket-files.js';
 import type { SystemObjects } from '../system-objects.js';
 
 /** Maximum number of buckets with cached settings; the others are reloaded on demand. */
-const KNOWN_MAX = 10_000;
-const KNOWN_BYTES_MAX = 64 * 1024 * 1024;
+const CACHED_MAX = 10_000;
+const CACHED_BYTES_MAX = 64 * 1024 * 1024;
 
 const NO_LOCK: BucketSettings['documents'] = new Map([['ObjectLockConfigXML', new Uint8Array()]]);
 
@@ -50,7 +50,7 @@ interface Loaded {
   readonly settings: BucketSettings;
 }
 
-interface Known {
+interface CacheEntry {
   readonly loaded: Revalidated<Loaded>;
   /** Size of the documents; 0 while they are being read. */
   bytes: number;
@@ -58,8 +58,8 @@ interface Known {
 
 export class BucketSettingsFile {
   /** By bucket. */
-  readonly #known = new Map<string, Known>();
-  #knownBytes = 0;
+  readonly #cache = new Map<string, CacheEntry>();
+  #cachedBytes = 0;
 
   constructor(private readonly options: BucketSettingsOptions) {}
 
@@ -100,8 +100,8 @@ export class BucketSettingsFile {
   }
 
   /** True if the bucket has a settings object, like every bucket created since 2020. Throws read-quorum. */
-  async isThere(bucket: string): Promise<boolean> {
-    this.forget(bucket);
+  async exists(bucket: string): Promise<boolean> {
+    this.invalidate(bucket);
     return (await this.#loaded(bucket)).metadata !== undefined;
   }
 
@@ -112,18 +112,18 @@ export class BucketSettingsFile {
 
   /** Invalidates a deleted bucket's settings, here and on the other servers. */
   async remove(bucket: string): Promise<void> {
-    this.forget(bucket);
+    this.invalidate(bucket);
     await this.options.announce?.(bucket);
   }
 
   /** Invalidates a bucket's cached settings. */
-  forget(bucket: string): void {
-    this.#knownBytes -= this.#known.get(bucket)?.bytes ?? 0;
-    this.#known.delete(bucket);
+  invalidate(bucket: string): void {
+    this.#cachedBytes -= this.#cache.get(bucket)?.bytes ?? 0;
+    this.#cache.delete(bucket);
   }
 
   async #replaceDocuments(bucket: string, documents: BucketSettings['documents'], updatedMs?: number): Promise<void> {
-    if (this.options.announce !== undefined) this.forget(bucket);
+    if (this.options.announce !== undefined) this.invalidate(bucket);
     const { metadata, settings } = await this.#loaded(bucket);
     checkObjectLock(bucket, settings, documents);
     const before = metadata ?? {
@@ -139,17 +139,17 @@ export class BucketSettingsFile {
   }
 
   async #write(bucket: string, metadata: BucketMetadata): Promise<void> {
-    this.forget(bucket);
+    this.invalidate(bucket);
     await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata));
     const written = loaded(metadata);
-    const known = this.#remember(bucket);
-    known.loaded.set(written);
-    this.#count(bucket, known, written);
+    const cached = this.#addToCache(bucket);
+    cached.loaded.set(written);
+    this.#count(bucket, cached, written);
     await this.options.announce?.(bucket);
   }
 
   #loaded(bucket: string): Promise<Loaded> {
-    return (this.#known.get(bucket) ?? this.#remember(bucket)).loaded.get();
+    return (this.#cache.get(bucket) ?? this.#addToCache(bucket)).loaded.get();
   }
 
   async #load(bucket: string): Promise<Loaded> {
@@ -169,28 +169,31 @@ export class BucketSettingsFile {
     }
   }
 
-  #remember(bucket: string): Known {
-    this.forget(bucket);
-    for (const oldest of this.#known.keys()) {
-      if (this.#known.size < KNOWN_MAX && this.#knownBytes <= KNOWN_BYTES_MAX) break;
-      this.forget(oldest);
+  #addToCache(bucket: string): CacheEntry {
+    this.invalidate(bucket);
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size < CACHED_MAX && this.#cachedBytes <= CACHED_BYTES_MAX) break;
+      this.invalidate(oldest);
     }
     const { clock, announce } = this.options;
     const read = async (): Promise<Loaded> => {
       const result = await this.#load(bucket);
-      this.#count(bucket, known, result);
+      this.#count(bucket, cached, result);
       return result;
     };
-    const known: Known = { loaded: new Revalidated(read, clock, announce ? CACHE_AGE_MAX_MS : Infinity), bytes: 0 };
-    this.#known.set(bucket, known);
-    return known;
+    const cached: CacheEntry = {
+      loaded: new Revalidated(read, clock, announce ? CACHE_AGE_MAX_MS : Infinity),
+      bytes: 0,
+    };
+    this.#cache.set(bucket, cached);
+    return cached;
   }
 
-  #count(bucket: string, known: Known, { settings }: Loaded): void {
-    if (this.#known.get(bucket) !== known) return;
+  #count(bucket: string, cached: CacheEntry, { settings }: Loaded): void {
+    if (this.#cache.get(bucket) !== cached) return;
     const bytes = [...settings.documents.values()].reduce((sum, document) => sum + document.length, 0);
-    this.#knownBytes += bytes - known.bytes;
-    known.bytes = bytes;
+    this.#cachedBytes += bytes - cached.bytes;
+    cached.bytes = bytes;
   }
 }
 

@@ -31,7 +31,7 @@ export interface BucketsOptions {
 
 const RESPONSES = ['volume-not-found', 'volume-exists', 'volume-not-empty', 'file-not-found'] as const;
 
-type MakeOptions = Parameters<ObjectStore['makeBucket']>[1];
+type CreateOptions = Parameters<ObjectStore['makeBucket']>[1];
 
 export class Buckets {
   constructor(private readonly options: BucketsOptions) {}
@@ -50,17 +50,17 @@ export class Buckets {
   }
 
   /** Throws bucket-exists, bucket-name-invalid, write-quorum, storage-full. */
-  async make(bucket: string, options: MakeOptions): Promise<void> {
+  async create(bucket: string, options: CreateOptions): Promise<void> {
     checkNewBucketName(bucket);
-    return this.options.exclusively(bucket, () => this.#make(bucket, options));
+    return this.options.exclusively(bucket, () => this.#create(bucket, options));
   }
 
-  async #make(bucket: string, options: MakeOptions): Promise<void> {
+  async #create(bucket: string, options: CreateOptions): Promise<void> {
     const { context, settings } = this.options;
     const sets = await this.#sets();
     if (await this.#exists(sets, bucket)) {
       // An interrupted creation may have reached only some of the sets.
-      for (const set of sets) await makeDirectories(set, bucket);
+      for (const set of sets) await createDirectories(set, bucket);
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     }
     // A deletion may have been interrupted, or made by MinIO, which keeps the uploads.
@@ -68,11 +68,11 @@ export class Buckets {
     const newestUploadMs = await removeUploads(context, bucket);
     if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs);
     await settings.create(bucket, { createdMs: context.clock.now(), ...options });
-    const made: Drive[] = [];
+    const created: Drive[] = [];
     try {
-      for (const set of sets) await makeDirectories(set, bucket, made);
+      for (const set of sets) await createDirectories(set, bucket, created);
     } catch (error) {
-      await Promise.allSettled(made.map((drive) => drive.deleteVolume(bucket, { force: false })));
+      await Promise.allSettled(created.map((drive) => drive.deleteVolume(bucket, { force: false })));
       // The settings stay: a slow drive may still create its directory, and the next creation replaces them.
       await settings.remove(bucket);
       throw error;
@@ -82,7 +82,7 @@ export class Buckets {
 
   /** Stricter than `check`, because a creation replaces the settings. Throws write-quorum, read-quorum. */
   async #exists(sets: readonly ErasureSet[], bucket: string): Promise<boolean> {
-    let isDoubtful = false;
+    let isUncertain = false;
     for (const set of sets) {
       const outcomes = await onMostDrives(set, (drive) => drive.statVolume(bucket));
       const { having, without } = byDirectory(outcomes);
@@ -91,10 +91,10 @@ export class Buckets {
       const presence = await bucketPresence(set, bucket, having, without);
       if (presence === 'present') return true;
       const absent = without.filter((drive) => !set.isHealing(drive)).length;
-      isDoubtful ||= having.length > 0 && set.size - absent >= halfOf(set.size);
+      isUncertain ||= having.length > 0 && set.size - absent >= halfOf(set.size);
     }
     // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
-    return isDoubtful && this.options.settings.isThere(bucket);
+    return isUncertain && this.options.settings.exists(bucket);
   }
 
   async #removeSettings(sets: readonly ErasureSet[], bucket: string): Promise<void> {
@@ -104,7 +104,7 @@ export class Buckets {
 
   /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
   async import(bucket: string, settings: BucketSettings): Promise<void> {
-    await orUndefined(this.make(bucket, {}), 'bucket-exists');
+    await orUndefined(this.create(bucket, {}), 'bucket-exists');
     await this.options.settings.restore(bucket, settings);
   }
 
@@ -115,11 +115,11 @@ export class Buckets {
   async list(): Promise<BucketInfo[]> {
     const { settings } = this.options;
     const found = new Map<string, VolumeInfo>();
-    const doubtful = new Map<string, VolumeInfo>();
+    const uncertain = new Map<string, VolumeInfo>();
     for (const set of await this.#sets()) {
       const outcomes = await onMostDrives(set, (drive) => drive.listVolumes());
-      const answered = outcomes.flatMap(({ drive, value }) => (drive && value ? [drive] : []));
-      if (answered.length < halfOf(set.size))
+      const responded = outcomes.flatMap(({ drive, value }) => (drive && value ? [drive] : []));
+      if (responded.length < halfOf(set.size))
         throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
       const holders = new Map<string, { readonly volume: VolumeInfo; readonly drives: Drive[] }>();
       for (const { value = [], drive } of outcomes) {
@@ -129,13 +129,13 @@ export class Buckets {
       }
       for (const [name, { volume, drives }] of holders) {
         if (found.has(name)) continue;
-        const without = answered.filter((drive) => !drives.includes(drive));
+        const without = responded.filter((drive) => !drives.includes(drive));
         const presence = await bucketPresence(set, name, drives, without);
-        if (presence !== 'absent') (presence === 'present' ? found : doubtful).set(name, volume);
+        if (presence !== 'absent') (presence === 'present' ? found : uncertain).set(name, volume);
       }
     }
-    for (const [name, volume] of doubtful)
-      if (!found.has(name) && (await orUndefined(settings.isThere(name), 'read-quorum')) !== false)
+    for (const [name, volume] of uncertain)
+      if (!found.has(name) && (await orUndefined(settings.exists(name), 'read-quorum')) !== false)
         found.set(name, volume);
     return Promise.all(
       [...found.values()]
@@ -151,7 +151,7 @@ export class Buckets {
   async check(bucket: string): Promise<void> {
     if (!isBucketName(bucket))
       throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
-    let isDoubtful = false;
+    let isUncertain = false;
     for (const set of await this.#sets()) {
       let seen = 0;
       let enough: () => void = () => undefined;
@@ -169,9 +169,9 @@ export class Buckets {
       if (presence === 'present') return;
       if (presence === 'unknown' && having.length === 0)
         throw quorumError('read-quorum', 'Looking up the bucket', bucket, set, outcomes);
-      isDoubtful ||= presence === 'unknown';
+      isUncertain ||= presence === 'unknown';
     }
-    if (isDoubtful && (await this.options.settings.isThere(bucket))) return;
+    if (isUncertain && (await this.options.settings.exists(bucket))) return;
     throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
   }
 
@@ -183,7 +183,7 @@ export class Buckets {
   async #remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
     const { context } = this.options;
     await this.check(bucket);
-    if (options.force) await this.#refuseLocked(bucket);
+    if (options.force) await this.#rejectIfLocked(bucket);
     else if (!(await isEmpty(context, bucket)))
       throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
     if (!options.force) await settleTombstones(context, bucket, await this.options.settings.read(bucket));
@@ -209,7 +209,7 @@ export class Buckets {
             },
           );
         }
-        await noteMissed(set, outcomes, bucket, 'volume-not-found');
+        await journalMissed(set, outcomes, bucket, 'volume-not-found');
         continue;
       }
       // A write arrived in the meantime, or there is no quorum: keep the bucket, also in the sets that deleted it.
@@ -231,7 +231,7 @@ export class Buckets {
     });
   }
 
-  async #refuseLocked(bucket: string): Promise<void> {
+  async #rejectIfLocked(bucket: string): Promise<void> {
     if (!(await this.options.settings.read(bucket)).objectLockEnabled) return;
     throw new StorageError(
       'bucket-locked',
@@ -243,13 +243,13 @@ export class Buckets {
 
 /**
  * Throws write-quorum, storage-full.
- * @param made receives the drives that did not have the directory
+ * @param created receives the drives that did not have the directory
  */
-async function makeDirectories(set: ErasureSet, bucket: string, made: Drive[] = []): Promise<void> {
+async function createDirectories(set: ErasureSet, bucket: string, created: Drive[] = []): Promise<void> {
   const outcomes = await onMostDrives(set, (drive) => drive.makeVolume(bucket));
-  for (const { drive, error } of outcomes) if (drive !== undefined && error === undefined) made.push(drive);
+  for (const { drive, error } of outcomes) if (drive !== undefined && error === undefined) created.push(drive);
   const present = outcomes.filter(({ error }) => error === undefined || isStorageError(error, 'volume-exists')).length;
-  if (present >= majorityOf(set.size)) return noteMissed(set, outcomes, bucket, 'volume-exists');
+  if (present >= majorityOf(set.size)) return journalMissed(set, outcomes, bucket, 'volume-exists');
   const full = outcomes.filter(({ error }) => isStorageError(error, 'drive-full')).length;
   const code = set.size - full < majorityOf(set.size) ? 'storage-full' : 'write-quorum';
   throw quorumError(code, 'Creating the bucket', bucket, set, outcomes);
@@ -296,13 +296,13 @@ async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<
 }
 
 /** Records in the heal journal of the drives that applied a bucket change which other drives of the set missed it. */
-async function noteMissed(
+async function journalMissed(
   set: ErasureSet,
   outcomes: readonly DriveOutcome<unknown>[],
   bucket: string,
-  fine: 'volume-exists' | 'volume-not-found',
+  ok: 'volume-exists' | 'volume-not-found',
 ): Promise<void> {
-  const isDone = ({ error }: DriveOutcome<unknown>): boolean => error === undefined || isStorageError(error, fine);
+  const isDone = ({ error }: DriveOutcome<unknown>): boolean => error === undefined || isStorageError(error, ok);
   const missed = outcomes.flatMap((outcome, slot) => (isDone(outcome) ? [] : [slot]));
   if (missed.length === 0) return;
   await onMostDrives(set, (drive) => drive.noteMissed(missed, { volume: bucket, path: '' }));

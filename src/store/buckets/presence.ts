@@ -22,8 +22,8 @@ export async function bucketPresence(
   if (having.length >= half || (having.length > 0 && lacking.length === 0)) return 'present';
   if (lacking.length >= half) return 'absent';
   if (having.length === 0 || having.length + lacking.length < half) return 'unknown';
-  const notes = [...having, ...lacking].map((drive) => outcomeOf(drive.missedBy({ volume: bucket, path: '' })));
-  const outcomes = await gather(notes, half, { ...SHORT_GRACE, isWaitedFor: () => true });
+  const journals = [...having, ...lacking].map((drive) => outcomeOf(drive.missedBy({ volume: bucket, path: '' })));
+  const outcomes = await gather(journals, half, { ...SHORT_GRACE, isWaitedFor: () => true });
   if (!outcomes.every((outcome) => outcome?.ok === true)) return 'unknown';
   const behind = new Set(outcomes.flatMap(({ value }) => value));
   const areBehind = (drives: readonly Drive[]): boolean =>

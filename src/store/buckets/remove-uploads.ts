@@ -14,7 +14,7 @@ import { allUploads } from '../multipart/list-uploads.js';
 import { removeUpload, targetOf, uploadLock } from '../multipart/upload.js';
 import { onEachDrive } from '../outcomes.js';
 
-const UPLOADS_AT_ONCE = 16;
+const UPLOAD_CONCURRENCY = 16;
 
 /**
  * Returns the start of the newest upload whose bucket is unknown, if there is one. The caller holds the bucket's lock.
@@ -22,24 +22,28 @@ const UPLOADS_AT_ONCE = 16;
  */
 export async function removeUploads(context: StoreContext, bucket: string): Promise<number | undefined> {
   let newestMs: number | undefined;
-  const visits = mapInOrder(allUploads(context), UPLOADS_AT_ONCE, async ({ set, folder, version, isUnreadable }) => {
-    const record = isUnreadable ? await recordOnAnyDrive(set, folder) : version;
-    const target = targetOf(record);
-    if (target?.startsWith(`${bucket}/`) !== true && !folder.startsWith(oldUploadsFolder(bucket, '')))
-      return target === undefined ? record : undefined;
-    const ref = { bucket, key: folder, path: folder };
-    await withLock(context, uploadLock({ folder }), () => removeUpload(context, { set, folder, ref }));
-    return undefined;
-  });
+  const visits = mapInOrder(
+    allUploads(context),
+    UPLOAD_CONCURRENCY,
+    async ({ set, directory, version, isUnreadable }) => {
+      const record = isUnreadable ? await recordOnAnyDrive(set, directory) : version;
+      const target = targetOf(record);
+      if (target?.startsWith(`${bucket}/`) !== true && !directory.startsWith(oldUploadsFolder(bucket, '')))
+        return target === undefined ? record : undefined;
+      const ref = { bucket, key: directory, path: directory };
+      await withLock(context, uploadLock({ directory }), () => removeUpload(context, { set, directory, ref }));
+      return undefined;
+    },
+  );
   for await (const unnamed of visits)
     if (unnamed !== undefined) newestMs = Math.max(newestMs ?? 0, nsToMs(unnamed.modTimeNs));
   return newestMs;
 }
 
 /** A record without a read quorum can regain it when drives return. */
-async function recordOnAnyDrive(set: ErasureSet, folder: string): Promise<ObjectVersion | undefined> {
+async function recordOnAnyDrive(set: ErasureSet, directory: string): Promise<ObjectVersion | undefined> {
   const reads = await onEachDrive(set, async (drive) =>
-    parseXlMeta(await drive.readXlMeta(SYSTEM_VOLUME, folder, { inline: false })).versions.map(decodeVersion),
+    parseXlMeta(await drive.readXlMeta(SYSTEM_VOLUME, directory, { inline: false })).versions.map(decodeVersion),
   );
   return reads.flatMap(({ value = [] }) => value).find((version) => version.kind === 'object');
 }

@@ -76,7 +76,7 @@ export class FsStore implements FsReads {
   }
 
   async bucketSettings(bucket: string): Promise<BucketSettings> {
-    const folder = await this.#folderOf(bucket);
+    const directory = await this.#directoryOf(bucket);
     const read: ReadSystemObject = async (path) => {
       const file = join(this.root, SYSTEM_VOLUME, path);
       const found = await stat(file, { bigint: true }).catch(() => undefined);
@@ -87,7 +87,7 @@ export class FsStore implements FsReads {
       await withOldFiles(bucket, own === undefined ? undefined : decodeBucketMetadata(own.bytes), read),
     );
     if (settings.createdMs > 0) return settings;
-    const { birthtimeMs, ctimeMs } = await stat(folder);
+    const { birthtimeMs, ctimeMs } = await stat(directory);
     return { ...settings, createdMs: Math.trunc(birthtimeMs > 0 ? birthtimeMs : ctimeMs) };
   }
 
@@ -111,12 +111,12 @@ export class FsStore implements FsReads {
   }
 
   async list(bucket: string, options: ListOptions): Promise<ObjectListing> {
-    const folder = await this.#folderOf(bucket);
+    const directory = await this.#directoryOf(bucket);
     const { prefix, delimiter, limit } = options;
     const objects: ObjectInfo[] = [];
     const prefixes: string[] = [];
     let next: string | undefined;
-    for await (const key of fsKeys(folder, { prefix, after: options.after, rollUp: delimiter === '/' })) {
+    for await (const key of fsKeys(directory, { prefix, after: options.after, rollUp: delimiter === '/' })) {
       const end = delimiter === '' ? -1 : key.indexOf(delimiter, prefix.length);
       const rolledUp = end < 0 ? undefined : key.slice(0, end + delimiter.length);
       if (rolledUp !== undefined && (rolledUp === prefixes.at(-1) || rolledUp === options.after)) continue;
@@ -147,7 +147,7 @@ export class FsStore implements FsReads {
   }
 
   async listUploads(bucket: string, options: Parameters<ObjectStore['listUploads']>[1]): Promise<UploadListing> {
-    await this.#folderOf(bucket);
+    await this.#directoryOf(bucket);
     return pageOfUploads(await this.#uploads.all(bucket, options.prefix), options);
   }
 
@@ -161,25 +161,25 @@ export class FsStore implements FsReads {
   }
 
   /** Throws bucket-not-found. */
-  async #folderOf(bucket: string): Promise<string> {
-    const folder = join(this.root, bucket);
+  async #directoryOf(bucket: string): Promise<string> {
+    const directory = join(this.root, bucket);
     const found =
-      isBucketName(bucket) || bucket === SYSTEM_VOLUME ? await stat(folder).catch(() => undefined) : undefined;
+      isBucketName(bucket) || bucket === SYSTEM_VOLUME ? await stat(directory).catch(() => undefined) : undefined;
     if (found?.isDirectory() !== true)
       throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
-    return folder;
+    return directory;
   }
 
   async #fileOf(bucket: string, key: string, versionId: string | undefined): Promise<string> {
     const ref = objectRef(bucket, key, versionId);
-    const folder = await this.#folderOf(bucket);
+    const directory = await this.#directoryOf(bucket);
     if (ref.versionId !== undefined && ref.versionId !== NULL_VERSION_ID) throw notFoundError(ref);
-    const file = join(folder, key);
+    const file = join(directory, key);
     const found = await stat(file).catch(() => undefined);
-    const isThere = key.endsWith('/')
+    const exists = key.endsWith('/')
       ? found?.isDirectory() === true && (await readdir(file)).length === 0
       : found?.isFile() === true;
-    if (!isThere) throw notFoundError(ref);
+    if (!exists) throw notFoundError(ref);
     return file;
   }
 
@@ -189,10 +189,10 @@ export class FsStore implements FsReads {
     file: { readonly size: bigint; readonly mtimeNs: bigint },
   ): Promise<ObjectInfo> {
     const json = await this.#metadataOf(bucket, key);
-    const isFolder = key.endsWith('/');
-    const size = isFolder ? 0 : Number(file.size);
+    const isDirectory = key.endsWith('/');
+    const size = isDirectory ? 0 : Number(file.size);
     const metaUser = new Map(json?.metaUser);
-    if (!metaUser.has('etag')) metaUser.set('etag', isFolder ? EMPTY_ETAG : NO_ETAG);
+    if (!metaUser.has('etag')) metaUser.set('etag', isDirectory ? EMPTY_ETAG : NO_ETAG);
     const noted = json?.parts ?? [];
     const isFitting = noted.length > 0 && noted.reduce((sum, part) => sum + part.size, 0) === size;
     const parts: readonly ObjectPart[] = isFitting ? noted : [{ number: 1, size, actualSize: size }];

@@ -14,9 +14,9 @@ interface FsKeyQuery {
 }
 
 /** Yields keys, and rolled-up prefixes ending in `/`. Entries that disappear during the walk are skipped. */
-export async function* fsKeys(folder: string, query: FsKeyQuery, keyPrefix = ''): AsyncGenerator<string, void> {
+export async function* fsKeys(directory: string, query: FsKeyQuery, keyPrefix = ''): AsyncGenerator<string, void> {
   const { prefix, after, rollUp } = query;
-  const names = await namesIn(folder);
+  const names = await namesIn(directory);
   if (names.length === 0 && keyPrefix !== '' && keyPrefix.startsWith(prefix) && compareKeys(keyPrefix, after) > 0)
     yield keyPrefix;
   for (const name of names) {
@@ -28,19 +28,20 @@ export async function* fsKeys(folder: string, query: FsKeyQuery, keyPrefix = '')
     if (!key.startsWith(prefix) && !prefix.startsWith(key)) continue;
     const isBehind = compareKeys(key, after) <= 0;
     if (rollUp && key.startsWith(prefix) && key.length > prefix.length) {
-      if (!isBehind && !after.startsWith(key) && (await holdsKey(`${folder}/${name.slice(0, -1)}`, key))) yield key;
-    } else if (!isBehind || after.startsWith(key)) yield* fsKeys(`${folder}/${name.slice(0, -1)}`, query, key);
+      if (!isBehind && !after.startsWith(key) && (await containsKey(`${directory}/${name.slice(0, -1)}`, key)))
+        yield key;
+    } else if (!isBehind || after.startsWith(key)) yield* fsKeys(`${directory}/${name.slice(0, -1)}`, query, key);
   }
 }
 
-async function holdsKey(folder: string, keyPrefix: string): Promise<boolean> {
-  for await (const _ of fsKeys(folder, { prefix: '', after: '', rollUp: false }, keyPrefix)) return true;
+async function containsKey(directory: string, keyPrefix: string): Promise<boolean> {
+  for await (const _ of fsKeys(directory, { prefix: '', after: '', rollUp: false }, keyPrefix)) return true;
   return false;
 }
 
 /** File names, and directory names with a trailing `/`, in key order. */
-async function namesIn(folder: string): Promise<string[]> {
-  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
+async function namesIn(directory: string): Promise<string[]> {
+  const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
   return entries
     .flatMap((entry) => (entry.isDirectory() ? [`${entry.name}/`] : entry.isFile() ? [entry.name] : []))
     .sort(compareKeys);

@@ -2,7 +2,7 @@
 import { StorageError } from '../../base/index.js';
 import type { Healing } from '../heal/types.js';
 
-const refuse = (): Promise<never> =>
+const reject = (): Promise<never> =>
   Promise.reject(new StorageError('store-read-only', 'Healing is not supported on a drive without erasure coding'));
 
 export const NO_HEALING: Healing = {
@@ -27,7 +27,7 @@ export const NO_HEALING: Healing = {
   wakeScanner: () => undefined,
   usage: () => ({ lastUpdateMs: undefined, buckets: new Map() }),
   journal: () => Promise.resolve([]),
-  quarantine: { list: () => Promise.resolve([]), restore: refuse, empty: () => Promise.resolve(0) },
+  quarantine: { list: () => Promise.resolve([]), restore: reject, empty: () => Promise.resolve(0) },
   unreadable: { list: () => [], refresh: () => Promise.resolve() },
   start: () => undefined,
   close: () => Promise.resolve(),

@@ -5,7 +5,7 @@ import { StorageError, pause } from '../../base/index.js';
 import type { ClusterLayout } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, decodeFormatJson, type FormatJson } from '../../format/index.js';
 import { PoolError } from '../pools/types.js';
-import { refusedChanges } from '../read-only.js';
+import { rejectedChanges } from '../read-only.js';
 import type { Store } from '../store.js';
 import { FsStore } from './fs-store.js';
 import { NO_HEALING } from './no-healing.js';
@@ -39,12 +39,12 @@ export async function findFsDrive({ pools }: ClusterLayout): Promise<FsDrive | u
   return format && { path: only.path, format };
 }
 
-/** `why` is the reason in the error that rejects changes. */
-export function openFsStore(root: string, why: string): Store {
+/** `reason` is the reason in the error that rejects changes. */
+export function openFsStore(root: string, reason: string): Store {
   const fs = new FsStore(root);
   return {
-    ...refusedChanges(why),
-    keyVersions: () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${why}`)),
+    ...rejectedChanges(reason),
+    keyVersions: () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${reason}`)),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
     // Nothing can be written, and nothing counts the objects.

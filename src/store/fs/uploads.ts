@@ -21,7 +21,7 @@ import type { PartInfo, UploadInfo } from '../types.js';
 
 interface FsUpload {
   readonly info: UploadInfo;
-  readonly folder: string;
+  readonly directory: string;
   readonly json: FsJson;
 }
 
@@ -35,26 +35,26 @@ export class FsUploads {
   /** The uploads whose key begins with the prefix; for newer releases, only those whose key equals it. */
   async all(bucket: string, prefix: string): Promise<UploadInfo[]> {
     const found: (FsUpload | undefined)[] = [];
-    const oldFolder = this.#path(oldUploadsFolder(bucket, ''));
-    for await (const key of keysWithUploads(oldFolder, '')) {
+    const oldDirectory = this.#path(oldUploadsFolder(bucket, ''));
+    for await (const key of keysWithUploads(oldDirectory, '')) {
       if (!key.startsWith(prefix)) continue;
-      for (const { uploadId, initiatedNs } of await listed(join(oldFolder, key, UPLOADS_FILE))) {
-        found.push(await upload(key, uploadId, join(oldFolder, key, uploadId), Number(initiatedNs / 1_000_000n)));
+      for (const { uploadId, initiatedNs } of await listed(join(oldDirectory, key, UPLOADS_FILE))) {
+        found.push(await upload(key, uploadId, join(oldDirectory, key, uploadId), Number(initiatedNs / 1_000_000n)));
       }
     }
     if (prefix !== '') {
-      const folder = this.#path(uploadsFolder(bucket, prefix));
-      const names = await readdir(folder).catch(() => []);
-      for (const name of names.filter(isUuid)) found.push(await upload(prefix, name, join(folder, name)));
+      const directory = this.#path(uploadsFolder(bucket, prefix));
+      const names = await readdir(directory).catch(() => []);
+      for (const name of names.filter(isUuid)) found.push(await upload(prefix, name, join(directory, name)));
     }
     return found.flatMap((one) => one?.info ?? []);
   }
 
   /** Throws upload-not-found. */
   async find({ bucket, key, path }: ObjectRef, uploadId: string): Promise<FsUpload> {
-    const folders = isUuid(uploadId) ? [uploadsFolder(bucket, key), oldUploadsFolder(bucket, path)] : [];
-    for (const folder of folders) {
-      const found = await upload(key, uploadId, join(this.#path(folder), uploadId));
+    const directories = isUuid(uploadId) ? [uploadsFolder(bucket, key), oldUploadsFolder(bucket, path)] : [];
+    for (const directory of directories) {
+      const found = await upload(key, uploadId, join(this.#path(directory), uploadId));
       if (found !== undefined) return found;
     }
     throw new StorageError('upload-not-found', `The upload ${uploadId} of ${bucket}/${key} does not exist`, {
@@ -65,10 +65,10 @@ export class FsUploads {
   }
 
   /** In order of their numbers. */
-  async parts({ folder, json }: FsUpload): Promise<PartInfo[]> {
+  async parts({ directory, json }: FsUpload): Promise<PartInfo[]> {
     const parts = new Map<number, PartInfo>();
-    for (const name of await readdir(folder)) {
-      const file = await stat(join(folder, name), { bigint: true }).catch(() => undefined);
+    for (const name of await readdir(directory)) {
+      const file = await stat(join(directory, name), { bigint: true }).catch(() => undefined);
       if (file?.isFile() !== true) continue;
       const part = partOf(name, json, { size: Number(file.size), modTimeNs: file.mtimeNs });
       // A part that was uploaded again has a second file; the newer one wins.
@@ -105,16 +105,16 @@ function partOf(
 async function upload(
   key: string,
   uploadId: string,
-  folder: string,
+  directory: string,
   initiatedMs?: number,
 ): Promise<FsUpload | undefined> {
-  const file = join(folder, 'fs.json');
+  const file = join(directory, 'fs.json');
   const bytes = await readFile(file).catch(() => undefined);
   const json = bytes === undefined ? undefined : unlessStorageError(() => decodeFsJson(bytes), 'metadata-corrupt');
   if (json === undefined) return undefined;
   const { metaUser, metaSys } = json;
   return {
-    folder,
+    directory,
     json,
     info: { key, uploadId, initiatedMs: initiatedMs ?? Math.trunc((await stat(file)).mtimeMs), metaUser, metaSys },
   };
@@ -126,9 +126,9 @@ async function listed(file: string): Promise<ReturnType<typeof decodeUploadsJson
 }
 
 /** The keys below the directory that have an uploads.json. */
-async function* keysWithUploads(folder: string, key: string): AsyncGenerator<string, void> {
-  const entries = await readdir(join(folder, key), { withFileTypes: true }).catch(() => []);
+async function* keysWithUploads(directory: string, key: string): AsyncGenerator<string, void> {
+  const entries = await readdir(join(directory, key), { withFileTypes: true }).catch(() => []);
   if (entries.some((entry) => entry.isFile() && entry.name === UPLOADS_FILE)) yield key;
   for (const entry of entries)
-    if (entry.isDirectory()) yield* keysWithUploads(folder, key === '' ? entry.name : `${key}/${entry.name}`);
+    if (entry.isDirectory()) yield* keysWithUploads(directory, key === '' ? entry.name : `${key}/${entry.name}`);
 }

@@ -20,7 +20,7 @@ export interface BackgroundOptions {
 }
 
 export class BackgroundHeals {
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
   readonly #stopped = new AbortController();
   readonly #failures: HealFailure[] = [];
   #itemsHealed = 0;
@@ -31,8 +31,8 @@ export class BackgroundHeals {
     // Each queued object adds a listener, which would trigger Node's leak warning.
     setMaxListeners(WAITING_MAX, this.#stopped.signal);
     options.notices.listen((object) => {
-      const heal = this.#heal(object).finally(() => this.#underWay.delete(heal));
-      this.#underWay.add(heal);
+      const heal = this.#heal(object).finally(() => this.#inFlight.delete(heal));
+      this.#inFlight.add(heal);
       return heal;
     });
   }
@@ -63,7 +63,7 @@ export class BackgroundHeals {
 
   /** Resolves when no heal is queued or running. */
   async idle(): Promise<void> {
-    while (this.#underWay.size > 0) await Promise.all(this.#underWay);
+    while (this.#inFlight.size > 0) await Promise.all(this.#inFlight);
   }
 
   async close(): Promise<void> {
@@ -79,14 +79,14 @@ export class BackgroundHeals {
         if (this.#stopped.signal.aborted) throw new StorageError('aborted', 'The operation was stopped');
       }
       await queue.run(object.set, object.volume === SYSTEM_VOLUME ? 'system' : 'read', async () => {
-        notices.take(object);
+        notices.dequeue(object);
         this.count(await heal(object));
       });
     } catch (error) {
       // Stopped, or other requests hold the object's lock: the next read reports it again.
       if (!(error instanceof StorageError)) onFailure(error);
     } finally {
-      notices.take(object);
+      notices.dequeue(object);
     }
   }
 }

@@ -3,25 +3,25 @@ import type { VersionResult } from './heal-items.js';
 import { driveState } from './object-state.js';
 import type { AgreedState, Survey, SurveyedVersion } from './survey.js';
 
-export function isHealthy({ state, data, isContradictory }: SurveyedVersion, { answers }: Survey): boolean {
+export function isHealthy({ state, data, isContradictory }: SurveyedVersion, { responses }: Survey): boolean {
   return (
     state.kind === 'agreed' &&
     isContradictory !== true &&
-    answers.every((_, slot) => isFine(driveState(state.metas[slot] ?? 'unknown', data[slot])))
+    responses.every((_, slot) => needsNoAction(driveState(state.metas[slot] ?? 'unknown', data[slot])))
   );
 }
 
 /** Nothing to be done on the drive, or nothing that could be done now. */
-export function isFine(state: string): boolean {
+export function needsNoAction(state: string): boolean {
   return state === 'ok' || state === 'offline' || state === 'unknown';
 }
 
 /** Classifies a version, without changing anything. */
 export function classifyVersion(version: SurveyedVersion, look: Survey, size: number): VersionResult {
   const { state } = version;
-  if (state.kind === 'undecided') return { outcome: 'failed', reason: state.why };
-  if (state.kind === 'stray')
-    return danglingOr(version, strayWhy(state.metas.filter((meta) => meta === 'ok').length, size));
+  if (state.kind === 'undecided') return { outcome: 'failed', reason: state.reason };
+  if (state.kind === 'dangling')
+    return danglingOr(version, danglingReason(state.metas.filter((meta) => meta === 'ok').length, size));
   if (isHealthy(version, look)) return { outcome: 'ok', reason: '' };
   // Rebuilding from them would derive a wrong shard from correct ones.
   if (version.isContradictory === true)
@@ -29,8 +29,8 @@ export function classifyVersion(version: SurveyedVersion, look: Survey, size: nu
       outcome: 'failed',
       reason: 'its shards pass the bitrot check but are inconsistent; the incorrect shard cannot be identified',
     };
-  const lack = lackOf(version, state);
-  return lack === undefined ? { outcome: 'healable', reason: '' } : danglingOr(version, lack);
+  const unrecoverable = unrecoverableReason(version, state);
+  return unrecoverable === undefined ? { outcome: 'healable', reason: '' } : danglingOr(version, unrecoverable);
 }
 
 function danglingOr(version: SurveyedVersion, reason: string): VersionResult {
@@ -39,12 +39,15 @@ function danglingOr(version: SurveyedVersion, reason: string): VersionResult {
     : { outcome: 'failed', reason: `${reason}; it may exist on drives that are unreachable or have a corrupted copy` };
 }
 
-function strayWhy(holders: number, size: number): string {
+function danglingReason(holders: number, size: number): string {
   return `it exists on only ${holders} of ${size} drives, which is below read quorum`;
 }
 
 /** Why a version's data cannot be rebuilt; undefined where it can, or where there is none to rebuild. */
-function lackOf({ intactCount }: SurveyedVersion, { agreed: { version } }: AgreedState): string | undefined {
+function unrecoverableReason(
+  { intactCount }: SurveyedVersion,
+  { agreed: { version } }: AgreedState,
+): string | undefined {
   if (version.kind !== 'object' || intactCount === undefined) return undefined;
   return `only ${intactCount} intact shards remain, ${version.erasure.dataShards} are required`;
 }
@@ -57,7 +60,10 @@ export function isCertain({ state, data }: SurveyedVersion): boolean {
   return state.metas.every((meta, slot) => {
     const found = driveState(meta, data[slot]);
     return (
-      found === 'ok' || found === 'missing' || found === 'outdated' || (found === 'corrupt' && state.kind === 'stray')
+      found === 'ok' ||
+      found === 'missing' ||
+      found === 'outdated' ||
+      (found === 'corrupt' && state.kind === 'dangling')
     );
   });
 }

@@ -51,7 +51,7 @@ export class DamageNotices implements HealNotices {
   }
 
   /** Dequeues the object, so that a later report queues it again. */
-  take(object: DamagedObject): void {
+  dequeue(object: DamagedObject): void {
     if (this.#waiting.get(nameOf(object)) === object) this.#waiting.delete(nameOf(object));
   }
 }

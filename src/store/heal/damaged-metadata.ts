@@ -17,14 +17,14 @@ import { removeUnreadable } from './unreadable.js';
  */
 export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: LockHandle): Promise<boolean> {
   const { set, volume, path } = subject;
-  const damaged = look.answers.flatMap((answer, slot) => (answer.kind === 'corrupt' ? [slot] : []));
+  const damaged = look.responses.flatMap((response, slot) => (response.kind === 'corrupt' ? [slot] : []));
   const agreed = look.versions.filter(({ state }) => state.kind === 'agreed');
   if (damaged.length === 0 || agreed.length < 2 || look.versions.some(({ state }) => state.kind === 'undecided'))
     return false;
   await lock.check();
   const written = await Promise.all(
     damaged.map(async (slot) => {
-      const meta = wholeMeta(agreed, slot);
+      const meta = completeMeta(agreed, slot);
       const drive = set.drives[slot];
       return (
         meta !== undefined &&
@@ -37,7 +37,7 @@ export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: L
 }
 
 /** The xl.meta that a drive should have; undefined where inline data cannot be rebuilt. */
-function wholeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta | undefined {
+function completeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta | undefined {
   const versions: XlVersionEntry[] = [];
   const inline = new Map<string, Uint8Array>();
   for (const one of agreed) {
@@ -57,10 +57,12 @@ export const REMNANT: VersionResult = {
 };
 
 /** Slots with an unreadable xl.meta, if they are a minority and all other drives prove the object deleted. */
-export function remnantsOf({ answers }: Survey): number[] {
-  const damaged = answers.flatMap((answer, slot) => (answer.kind === 'corrupt' ? [slot] : []));
-  const isGone = answers.every((answer) => answer.kind === 'corrupt' || (answer.kind === 'absent' && answer.isProof));
-  return isGone && damaged.length < halfOf(answers.length) ? damaged : [];
+export function remnantsOf({ responses }: Survey): number[] {
+  const damaged = responses.flatMap((response, slot) => (response.kind === 'corrupt' ? [slot] : []));
+  const isGone = responses.every(
+    (response) => response.kind === 'corrupt' || (response.kind === 'absent' && response.isProof),
+  );
+  return isGone && damaged.length < halfOf(responses.length) ? damaged : [];
 }
 
 /**

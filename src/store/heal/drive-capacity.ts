@@ -5,11 +5,11 @@ import type { Drive, DriveInfo } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';
 
 export interface DriveCapacity {
-  readonly hasBytes: number;
-  readonly hasFiles: number;
+  readonly totalBytes: number;
+  readonly totalInodes: number;
   /** The lowest usage among the other drives, whose file systems may also hold unrelated files. 0 if unknown. */
-  readonly needsBytes: number;
-  readonly needsFiles: number;
+  readonly requiredBytes: number;
+  readonly requiredInodes: number;
 }
 
 /** undefined if the drive does not report its capacity. */
@@ -25,38 +25,38 @@ export async function capacityOf(set: ErasureSet, drive: Drive): Promise<DriveCa
   const least = (of: (info: DriveInfo) => number): number => (infos.length === 0 ? 0 : Math.min(...infos.map(of)));
   const { usedBytes, freeBytes, totalInodes } = own.value;
   return {
-    hasBytes: usedBytes + freeBytes,
-    hasFiles: totalInodes,
-    needsBytes: least((info) => info.usedBytes),
-    needsFiles: least((info) => info.totalInodes - info.freeInodes),
+    totalBytes: usedBytes + freeBytes,
+    totalInodes,
+    requiredBytes: least((info) => info.usedBytes),
+    requiredInodes: least((info) => info.totalInodes - info.freeInodes),
   };
 }
 
 /** Why a drive is too small, and the remedy; undefined if there is no sign that it is. */
-export function tooSmall(drive: Drive, room: DriveCapacity): string | undefined {
-  const { hasBytes, needsBytes, hasFiles, needsFiles } = room;
+export function describeTooSmall(drive: Drive, capacity: DriveCapacity): string | undefined {
+  const { totalBytes, requiredBytes, totalInodes, requiredInodes } = capacity;
   const what = `drive ${drive.endpoint} is too small for its set`;
-  if (needsBytes > hasBytes)
+  if (requiredBytes > totalBytes)
     return (
-      `${what}: it has ${formatSize(hasBytes)} and needs ${formatSize(needsBytes)} to match the other drives; ` +
+      `${what}: it has ${formatSize(totalBytes)} and needs ${formatSize(requiredBytes)} to match the other drives; ` +
       'replace it with a larger drive'
     );
   // File systems that allocate inodes dynamically report 0.
-  if (hasFiles > 0 && needsFiles > hasFiles)
+  if (totalInodes > 0 && requiredInodes > totalInodes)
     return (
-      `${what}: it has ${hasFiles} inodes and needs ${needsFiles} to match the other drives; recreate its file ` +
+      `${what}: it has ${totalInodes} inodes and needs ${requiredInodes} to match the other drives; recreate its file ` +
       'system with more inodes'
     );
   return undefined;
 }
 
-/** Like `tooSmall`, for a drive that ran out of space during its rebuild. */
-export function fullTooSoon(drive: Drive, room: DriveCapacity): string {
-  const { hasBytes, needsBytes } = room;
+/** Like `describeTooSmall`, for a drive that ran out of space during its rebuild. */
+export function describeOutOfSpace(drive: Drive, capacity: DriveCapacity): string {
+  const { totalBytes, requiredBytes } = capacity;
   return (
-    tooSmall(drive, room) ??
-    `drive ${drive.endpoint} ran out of space during healing: it has ${formatSize(hasBytes)}, and the other ` +
-      `drives of its set hold ${formatSize(needsBytes)}; delete unrelated files from it, or replace it with a ` +
+    describeTooSmall(drive, capacity) ??
+    `drive ${drive.endpoint} ran out of space during healing: it has ${formatSize(totalBytes)}, and the other ` +
+      `drives of its set hold ${formatSize(requiredBytes)}; delete unrelated files from it, or replace it with a ` +
       'larger drive'
   );
 }

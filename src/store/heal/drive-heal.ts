@@ -23,7 +23,7 @@ import { TaskRun, newRecord, tryLease, type Task, type TaskRecord, type Throttle
 import { walkRange, type RemainingRange } from '../list/walk-set.js';
 import type { FoundUpload } from '../multipart/list-uploads.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
-import { fullTooSoon, capacityOf, tooSmall } from './drive-capacity.js';
+import { describeOutOfSpace, capacityOf, describeTooSmall } from './drive-capacity.js';
 import { driveOf, type DriveProblems } from './drive-problems.js';
 import type { HealQueue } from './heal-queue.js';
 import { isHealableUpload } from './heal-upload.js';
@@ -50,7 +50,7 @@ export interface DriveHealOptions {
   readonly heal: (set: ErasureSet, volume: string, path: string, signal: AbortSignal) => Promise<HealItem[]>;
   /** Throws read-quorum. */
   readonly uploadsOf: (set: ErasureSet) => AsyncIterable<FoundUpload>;
-  readonly healUpload: (set: ErasureSet, folder: string, signal: AbortSignal) => Promise<HealItem[]>;
+  readonly healUpload: (set: ErasureSet, directory: string, signal: AbortSignal) => Promise<HealItem[]>;
   /** Called when the drive has all data, before it is marked healthy. */
   readonly onRebuilt: (set: ErasureSet, slot: number, drive: Drive) => Promise<void>;
   /**
@@ -128,10 +128,10 @@ export class DriveHeal {
       if (this.drive.state === 'online') await this.#save().catch(() => undefined);
       if (signal.aborted) throw error;
       if (error.code === 'drive-full' || error.code === 'file-access-denied') {
-        const room = error.code === 'drive-full' ? await capacityOf(this.set, this.drive) : undefined;
+        const capacity = error.code === 'drive-full' ? await capacityOf(this.set, this.drive) : undefined;
         problems.block(this.drive, {
           kind: error.code === 'drive-full' ? 'full' : 'denied',
-          reason: room === undefined ? error.message : fullTooSoon(this.drive, room),
+          reason: capacity === undefined ? error.message : describeOutOfSpace(this.drive, capacity),
         });
         return false;
       }
@@ -173,10 +173,10 @@ export class DriveHeal {
   /** Warns up front if the drive cannot hold the counted data. It is still rebuilt as far as possible. */
   async #checkCapacity(): Promise<void> {
     const { set, drive } = this;
-    const room = await capacityOf(set, drive);
-    if (room === undefined) return;
-    const needsBytes = Math.min(room.needsBytes, this.options.total().bytes / (set.size - set.defaultParity));
-    const reason = needsBytes > room.hasBytes ? tooSmall(drive, room) : undefined;
+    const capacity = await capacityOf(set, drive);
+    if (capacity === undefined) return;
+    const needsBytes = Math.min(capacity.requiredBytes, this.options.total().bytes / (set.size - set.defaultParity));
+    const reason = needsBytes > capacity.totalBytes ? describeTooSmall(drive, capacity) : undefined;
     if (reason !== undefined && !this.options.problems.isBlocked(drive))
       this.options.problems.block(drive, { kind: 'small', reason });
   }
@@ -221,13 +221,13 @@ export class DriveHeal {
     const { set } = this;
     const { uploadsOf, healUpload, workers } = this.options;
     if ((await this.#sources()) === undefined) return;
-    const results = mapInOrder(uploadsOf(set), workers(), async ({ folder, version, isUnreadable }) => {
-      const name = { volume: SYSTEM_VOLUME, path: folder };
+    const results = mapInOrder(uploadsOf(set), workers(), async ({ directory, version, isUnreadable }) => {
+      const name = { volume: SYSTEM_VOLUME, path: directory };
       if (version === undefined && !isUnreadable) return NOTHING;
       if (version !== undefined && !isHealableUpload(version))
-        return tally({ bucket: SYSTEM_VOLUME, object: folder, versionId: '', reason: OLD_UPLOAD }, this.slot);
-      const work = (): Promise<HealItem[]> => healUpload(set, folder, task.signal);
-      return withoutUnchanged(await task.paced(() => this.#healOne(name, folder, work)));
+        return tally({ bucket: SYSTEM_VOLUME, object: directory, versionId: '', reason: OLD_UPLOAD }, this.slot);
+      const work = (): Promise<HealItem[]> => healUpload(set, directory, task.signal);
+      return withoutUnchanged(await task.paced(() => this.#healOne(name, directory, work)));
     });
     for await (const result of results) this.#count(task, result);
   }
@@ -269,16 +269,16 @@ export class DriveHeal {
   async #sources(): Promise<Sources | undefined> {
     const { set } = this;
     const online = set.drives.filter((other): other is Drive => other?.state === 'online');
-    const whole = online.filter((other) => !set.isHealing(other));
-    if (whole.length === 0 && (await this.#areAllNew())) return undefined;
-    if (whole.length >= halfOf(set.size)) return { drives: whole };
+    const complete = online.filter((other) => !set.isHealing(other));
+    if (complete.length === 0 && (await this.#areAllNew())) return undefined;
+    if (complete.length >= halfOf(set.size)) return { drives: complete };
     const shortage = new StorageError(
       'read-quorum',
-      `only ${whole.length} of the ${set.size} drives in the set can be listed`,
+      `only ${complete.length} of the ${set.size} drives in the set can be listed`,
     );
     // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
     // the heal continues from all of them for as long as every object can be healed.
-    if (online.length < set.size || whole.length === 0) throw shortage;
+    if (online.length < set.size || complete.length === 0) throw shortage;
     return { drives: online, shortage };
   }
 

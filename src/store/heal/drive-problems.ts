@@ -7,51 +7,51 @@ import type { DriveProblem, HealDrive, HealItem } from './types.js';
 /** The most names tracked per drive; the others are encountered again later. */
 const NAMES_MAX = 1000;
 /** Failures before a problem is reported, because a single one may be transient. */
-const TIMES_MIN = 3;
+const FAILURES_MIN = 3;
 
-type Trouble = Pick<DriveProblem, 'kind' | 'reason'>;
+type Problem = Pick<DriveProblem, 'kind' | 'reason'>;
 
-interface Refusal extends Trouble {
+interface ObjectFailure extends Problem {
   readonly times: number;
 }
 
 export class DriveProblems {
   /** Objects and buckets that could not be healed on the drive. */
-  readonly #refused = new WeakMap<Drive, Map<string, Refusal>>();
+  readonly #failed = new WeakMap<Drive, Map<string, ObjectFailure>>();
   /** The problem that blocks the drive's rebuild, or will. */
-  readonly #blocked = new WeakMap<Drive, Trouble>();
+  readonly #blocked = new WeakMap<Drive, Problem>();
 
   constructor(private readonly log: Log) {}
 
   of(drive: Drive): DriveProblem | undefined {
-    const refusals = [...(this.#refused.get(drive)?.values() ?? [])];
-    const trouble =
-      this.#blocked.get(drive) ?? refusals.find(({ kind, times }) => kind === 'denied' || times >= TIMES_MIN);
-    return trouble && { endpoint: drive.endpoint, driveId: drive.id ?? '', kind: trouble.kind, reason: trouble.reason };
+    const failures = [...(this.#failed.get(drive)?.values() ?? [])];
+    const problem =
+      this.#blocked.get(drive) ?? failures.find(({ kind, times }) => kind === 'denied' || times >= FAILURES_MIN);
+    return problem && { endpoint: drive.endpoint, driveId: drive.id ?? '', kind: problem.kind, reason: problem.reason };
   }
 
   /** Records the per-drive results of an object or bucket heal. */
-  learn(set: ErasureSet, name: string, items: readonly HealItem[]): void {
+  recordItems(set: ErasureSet, name: string, items: readonly HealItem[]): void {
     for (const [slot, drive] of set.drives.entries()) {
       if (drive?.state !== 'online') continue;
       const own = items.flatMap((item) => driveOf(item, set, slot) ?? []);
       const failed = own.find(({ code }) => code !== undefined);
-      if (failed !== undefined || own.every(isAnswer)) this.tried(drive, name, failed);
+      if (failed !== undefined || own.every(isConclusive)) this.recordAttempt(drive, name, failed);
     }
   }
 
   /** Records the result of one heal attempt on the drive. */
-  tried(drive: Drive, name: string, failure: Pick<HealDrive, 'code' | 'reason'> | undefined): void {
-    const refused = this.#refused.get(drive) ?? new Map<string, Refusal>();
+  recordAttempt(drive: Drive, name: string, failure: Pick<HealDrive, 'code' | 'reason'> | undefined): void {
+    const failed = this.#failed.get(drive) ?? new Map<string, ObjectFailure>();
     if (failure?.code === undefined) {
-      refused.delete(name);
+      failed.delete(name);
       return;
     }
     const before = this.of(drive);
-    const times = (refused.get(name)?.times ?? 0) + 1;
+    const times = (failed.get(name)?.times ?? 0) + 1;
     const kind = failure.code === 'file-access-denied' ? 'denied' : 'failing';
-    if (times > 1 || refused.size < NAMES_MAX) refused.set(name, { kind, reason: failure.reason ?? '', times });
-    this.#refused.set(drive, refused);
+    if (times > 1 || failed.size < NAMES_MAX) failed.set(name, { kind, reason: failure.reason ?? '', times });
+    this.#failed.set(drive, failed);
     const now = this.of(drive);
     if (before === undefined && now !== undefined)
       this.log.warn(`a drive cannot be healed: ${now.reason}`, { drive: drive.endpoint });
@@ -59,16 +59,16 @@ export class DriveProblems {
 
   /** True if the drive's rebuild cannot continue. */
   isBlocked(drive: Drive): boolean {
-    const trouble = this.#blocked.get(drive);
-    return trouble !== undefined && trouble.kind !== 'small';
+    const problem = this.#blocked.get(drive);
+    return problem !== undefined && problem.kind !== 'small';
   }
 
   /** Sets the problem that keeps the drive's rebuild from continuing or finishing; undefined clears it. */
-  block(drive: Drive, trouble: Trouble | undefined): void {
+  block(drive: Drive, problem: Problem | undefined): void {
     const isKnown = this.#blocked.has(drive);
-    if (trouble === undefined) this.#blocked.delete(drive);
-    else this.#blocked.set(drive, trouble);
-    if (trouble !== undefined && !isKnown) this.log.warn(trouble.reason, { drive: drive.endpoint });
+    if (problem === undefined) this.#blocked.delete(drive);
+    else this.#blocked.set(drive, problem);
+    if (problem !== undefined && !isKnown) this.log.warn(problem.reason, { drive: drive.endpoint });
   }
 }
 
@@ -77,4 +77,4 @@ export function driveOf({ drives }: HealItem, set: ErasureSet, slot: number): He
   return drives.find((one) => one.slot === slot && one.setIndex === set.setIndex && one.poolIndex === set.poolIndex);
 }
 
-const isAnswer = ({ after }: HealDrive): boolean => after !== 'offline' && after !== 'unknown';
+const isConclusive = ({ after }: HealDrive): boolean => after !== 'offline' && after !== 'unknown';

@@ -28,7 +28,7 @@ export class Generations {
    */
   readonly #known = new Map<Drive, number>();
   /** Each drive's number of changes when its generation was last incremented. */
-  readonly #raisedAt = new WeakMap<Drive, number>();
+  readonly #incrementedAt = new WeakMap<Drive, number>();
 
   constructor(private readonly options: GenerationsOptions) {}
 
@@ -52,20 +52,20 @@ export class Generations {
   }
 
   /** Increments the generation of each local drive that has changed since the last call, through whichever node. */
-  async raise(): Promise<void> {
+  async increment(): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
       for (const [slot, drive] of set.drives.entries()) {
         if (drive?.state !== 'online' || !drive.isLocal || set.isHealing(drive) || !this.#known.has(drive)) continue;
         const changes = changesOf(drive);
-        if (changes === this.#raisedAt.get(drive)) continue;
-        if ((await outcomeOf(this.#raiseOne(set, slot, drive))).ok) this.#raisedAt.set(drive, changes);
+        if (changes === this.#incrementedAt.get(drive)) continue;
+        if ((await outcomeOf(this.#incrementOne(set, slot, drive))).ok) this.#incrementedAt.set(drive, changes);
       }
     }
   }
 
   /** Sets a rebuilt drive's generation to the one that the other drives recorded. */
   async catchUp(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
-    const { highest } = await this.#remembered(set, slot, drive);
+    const { highest } = await this.#recordedByOthers(set, slot, drive);
     if (highest > 0) await write(drive, slot, highest);
   }
 
@@ -74,28 +74,27 @@ export class Generations {
     const known = this.#known.get(drive);
     const own = await read(drive, slot);
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;
-    const { highest: remembered, isConclusive } = await this.#remembered(set, slot, drive);
+    const { highest: recorded, isConclusive } = await this.#recordedByOthers(set, slot, drive);
     // A node that starts before the others checks its drives again when they are there.
-    if (own >= remembered && !isConclusive)
-      throw new StorageError('read-quorum', 'too few drives of the set responded');
+    if (own >= recorded && !isConclusive) throw new StorageError('read-quorum', 'too few drives of the set responded');
     // Without any number it is an old copy or was replaced under MinIO. A heal settles that, if the set can spare it.
-    const isBehind = own < remembered && (own > 0 || known !== undefined || (await canSpare()));
+    const isBehind = own < recorded && (own > 0 || known !== undefined || (await canSpare()));
     if (!isBehind && (own > 0 || !(await lacksAllBuckets(set, drive)))) {
-      if (own >= remembered) return own;
-      await write(drive, slot, remembered);
-      return remembered;
+      if (own >= recorded) return own;
+      await write(drive, slot, recorded);
+      return recorded;
     }
-    const why = isBehind
+    const reason = isBehind
       ? 'its state is older than the other drives recorded, as if it was restored from a copy'
       : 'it has none of the buckets that the other drives have';
-    this.options.log.warn(`drive ${drive.endpoint} requires a full heal: ${why}`, { drive: drive.endpoint });
+    this.options.log.warn(`drive ${drive.endpoint} requires a full heal: ${reason}`, { drive: drive.endpoint });
     await healWholeDrive(set, slot, this.options.clock);
     return own;
   }
 
-  async #raiseOne(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
+  async #incrementOne(set: ErasureSet, slot: number, drive: Drive): Promise<void> {
     const own = await read(drive, slot);
-    const { highest } = await this.#remembered(set, slot, drive);
+    const { highest } = await this.#recordedByOthers(set, slot, drive);
     // The drive must be checked first: a higher number would hide what it missed.
     if (own < (this.#known.get(drive) ?? 0)) return;
     if (own < highest) {
@@ -112,7 +111,7 @@ export class Generations {
   }
 
   /** The highest generation that the other drives recorded, and whether a majority of the set responded. */
-  async #remembered(
+  async #recordedByOthers(
     set: ErasureSet,
     slot: number,
     drive: Drive,

@@ -5,7 +5,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 import { inUse, withLock, type StoreContext } from '../context.js';
 import { onEachDrive, type DriveOutcome } from '../outcomes.js';
 import { failureReason, NO_VERSION } from './heal-items.js';
-import { makeMissingFolder, type OnLostBucket } from './lost-buckets.js';
+import { createMissingDirectory, type OnLostBucket } from './lost-buckets.js';
 import type { HealDrive, HealDriveState, HealItem, HealOptions } from './types.js';
 
 type BucketContext = Pick<StoreContext, 'deployment' | 'inUse' | 'locker'>;
@@ -25,11 +25,11 @@ export async function healBucket(
   bucket: string,
   options: BucketHealOptions,
 ): Promise<HealItem> {
-  const look = await lookAtBucket(context, bucket, { ...options, isDryRun: true });
+  const look = await checkBucket(context, bucket, { ...options, isDryRun: true });
   if (options.isDryRun || (look.outcome !== 'healable' && look.outcome !== 'dangling')) return look;
   try {
     // A bucket that is being created or deleted is on only some drives, and a heal must not complete it.
-    return await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, () => lookAtBucket(context, bucket, options));
+    return await withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, () => checkBucket(context, bucket, options));
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;
     return { ...look, outcome: 'failed', reason: error.message };
@@ -37,7 +37,7 @@ export async function healBucket(
 }
 
 /** Checks the directories, and repairs them unless it is a dry run. */
-async function lookAtBucket(context: BucketContext, bucket: string, options: BucketHealOptions): Promise<HealItem> {
+async function checkBucket(context: BucketContext, bucket: string, options: BucketHealOptions): Promise<HealItem> {
   const looks = await Promise.all(
     allSets(inUse(context)).map(async (set) => ({
       set,
@@ -93,19 +93,19 @@ async function repair(
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
   // A new set has not lost any of the bucket's data.
-  const wasHere = outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size);
+  const existed = outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const wanted: HealDriveState | undefined = exists ? 'missing' : remove ? 'ok' : undefined;
   await Promise.all(
     outcomes.map(async (outcome, slot) => {
       const { drive } = outcome;
       if (drive === undefined || stateOf(outcome) !== wanted) return;
       try {
-        if (exists) await makeMissingFolder(set, slot, bucket, wasHere ? onLostBucket : undefined);
+        if (exists) await createMissingDirectory(set, slot, bucket, existed ? onLostBucket : undefined);
         else await drive.deleteVolume(bucket, { force: false });
         repaired.set(slot, undefined);
       } catch (error) {
-        const isFine = isStorageError(error, exists ? 'volume-exists' : 'volume-not-found');
-        repaired.set(slot, isFine ? undefined : error);
+        const isOk = isStorageError(error, exists ? 'volume-exists' : 'volume-not-found');
+        repaired.set(slot, isOk ? undefined : error);
       }
     }),
   );

@@ -76,12 +76,12 @@ function unreadableItem(
   now: Survey,
   result: VersionResult | undefined,
 ): HealItem[] {
-  if (isNowhere(before)) return [];
-  const drives = before.answers.map((answer, slot): HealDrive => {
-    const after = now.answers[slot] ?? answer;
+  if (isAbsentEverywhere(before)) return [];
+  const drives = before.responses.map((response, slot): HealDrive => {
+    const after = now.responses[slot] ?? response;
     return {
       ...locationOf(subject, slot),
-      before: unversionedState(answer),
+      before: unversionedState(response),
       after: unversionedState(after),
       ...('reason' in after && { reason: after.reason }),
     };
@@ -90,8 +90,8 @@ function unreadableItem(
   return [{ ...named(subject), ...NO_VERSION, drives, outcome, reason }];
 }
 
-function isNowhere({ answers }: Survey): boolean {
-  return answers.every(({ kind }) => kind === 'absent' || kind === 'offline');
+function isAbsentEverywhere({ responses }: Survey): boolean {
+  return responses.every(({ kind }) => kind === 'absent' || kind === 'offline');
 }
 
 function unversionedState({ kind }: MetaResponse): HealDrive['before'] {

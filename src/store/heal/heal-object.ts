@@ -22,24 +22,28 @@ export async function healObject({ set, ...location }: HealSubject, options: Obj
   const { confirm } = options;
   if (confirm === undefined && options.isLikely !== true) {
     const subject = { ...location, set: withCurrentDrives(set) };
-    const look = await survey(subject, options.scan);
+    const initial = await survey(subject, options.scan);
     // Most objects are healthy, and checking needs no lock.
-    const isRemnant = remnantsOf(look).length > 0;
+    const isRemnant = remnantsOf(initial).length > 0;
     if (
       options.isDryRun ||
-      (look.versions.every((version) => isHealthy(version, look)) && !(isRemnant && options.onRemnant !== undefined))
+      (initial.versions.every((version) => isHealthy(version, initial)) &&
+        !(isRemnant && options.onRemnant !== undefined))
     ) {
       return healItems(
         subject,
-        look,
-        isRemnant ? [REMNANT] : look.versions.map((version) => classifyVersion(version, look, subject.set.size)),
-        look,
+        initial,
+        isRemnant ? [REMNANT] : initial.versions.map((version) => classifyVersion(version, initial, subject.set.size)),
+        initial,
       );
     }
   }
   const work = async (lock: LockHandle): Promise<HealItem[]> => {
-    const { items, silent } = await healLocked({ ...location, set: withCurrentDrives(set) }, { ...options, lock });
-    await confirm?.(items, silent);
+    const { items, unresponsive } = await healLocked(
+      { ...location, set: withCurrentDrives(set) },
+      { ...options, lock },
+    );
+    await confirm?.(items, unresponsive);
     return items;
   };
   return withLock(location.context, `${location.volume}/${location.path}`, work, options.signal);
@@ -47,7 +51,7 @@ export async function healObject({ set, ...location }: HealSubject, options: Obj
 
 interface Healed {
   readonly items: HealItem[];
-  readonly silent: ReadonlySet<number>;
+  readonly unresponsive: ReadonlySet<number>;
 }
 
 async function healLocked(subject: HealSubject, options: LockedHealOptions): Promise<Healed> {
@@ -65,14 +69,14 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   const items = healItems(subject, before, results, now);
   const isBare =
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');
-  if (isBare && now.answers.some(({ kind }) => kind === 'corrupt')) {
+  if (isBare && now.responses.some(({ kind }) => kind === 'corrupt')) {
     // Once the dangling versions are quarantined, corrupted metadata is recognized as a deletion's remnant.
     const rest = await healLocked(subject, options);
-    return { items: [...items, ...rest.items], silent: rest.silent };
+    return { items: [...items, ...rest.items], unresponsive: rest.unresponsive };
   }
-  if (!isDamaged || options.scan !== 'normal') return { items, silent: silentSlots(now) };
+  if (!isDamaged || options.scan !== 'normal') return { items, unresponsive: unresponsiveSlots(now) };
   // The rebuild found bitrot that a size check does not detect.
-  const { items: again, silent } = await healLocked(subject, { ...options, scan: 'deep' });
+  const { items: again, unresponsive } = await healLocked(subject, { ...options, scan: 'deep' });
   const both = again.map((item) => {
     const first = items.find(({ versionId }) => versionId === item.versionId);
     const drives = item.drives.map((drive, slot) =>
@@ -80,13 +84,13 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
     );
     return { ...item, drives, outcome: item.outcome === 'ok' ? ('healed' as const) : item.outcome };
   });
-  return { items: both, silent };
+  return { items: both, unresponsive };
 }
 
-function silentSlots({ answers, versions }: Survey): ReadonlySet<number> {
+function unresponsiveSlots({ responses, versions }: Survey): ReadonlySet<number> {
   const isSilent = (state: string | undefined): boolean => state === 'offline' || state === 'unknown';
   return new Set(
-    answers.flatMap(({ kind }, slot) =>
+    responses.flatMap(({ kind }, slot) =>
       isSilent(kind) || versions.some(({ data }) => isSilent(data[slot])) ? [slot] : [],
     ),
   );
@@ -95,19 +99,19 @@ function silentSlots({ answers, versions }: Survey): ReadonlySet<number> {
 async function healVersion(
   subject: HealSubject,
   options: LockedHealOptions,
-  look: Survey,
+  initial: Survey,
   version: SurveyedVersion,
 ): Promise<VersionResult> {
   const { state } = version;
-  const result = classifyVersion(version, look, subject.set.size);
+  const result = classifyVersion(version, initial, subject.set.size);
   if (result.outcome === 'healable' && state.kind === 'agreed')
     return healVersionOnDrives(subject, options, version, state);
   const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
-  if ((result.outcome !== 'dangling' && state.kind !== 'stray') || options.onDangling === undefined) return result;
-  const holders = look.answers.flatMap((answer, slot) => (holds(answer, entry) ? [slot] : []));
+  if ((result.outcome !== 'dangling' && state.kind !== 'dangling') || options.onDangling === undefined) return result;
+  const holders = initial.responses.flatMap((response, slot) => (holds(response, entry) ? [slot] : []));
   return options.onDangling({ subject, lock: options.lock, entry, holders, isCertain: isCertain(version), result });
 }
 
-function holds(answer: MetaResponse, { header }: XlVersionEntry): boolean {
-  return answer.kind === 'meta' && answer.meta.versions.some((held) => held.header.versionId === header.versionId);
+function holds(response: MetaResponse, { header }: XlVersionEntry): boolean {
+  return response.kind === 'meta' && response.meta.versions.some((held) => held.header.versionId === header.versionId);
 }

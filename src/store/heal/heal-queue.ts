@@ -10,13 +10,13 @@ export class HealQueue {
   readonly #sets = new Map<ErasureSet, Slots>();
   #isClosed = false;
 
-  /** `atOnce`: the concurrency per set. */
-  constructor(private readonly atOnce: number) {}
+  /** `concurrency`: the concurrency per set. */
+  constructor(private readonly concurrency: number) {}
 
   /** Runs `work` in its turn and returns its result. Throws aborted if the queue is closed first. */
   async run<T>(set: ErasureSet, priority: HealPriority, work: () => Promise<T>): Promise<T> {
     if (this.#isClosed) throw closed();
-    return getOrInsert(this.#sets, set, () => new Slots(this.atOnce)).run(work, PRIORITIES.indexOf(priority));
+    return getOrInsert(this.#sets, set, () => new Slots(this.concurrency)).run(work, PRIORITIES.indexOf(priority));
   }
 
   /** Rejects waiting and future work; running work continues to its end. */

@@ -26,7 +26,7 @@ import type { HealDrive, HealItem } from './types.js';
 
 type UploadHealOptions = Pick<ObjectHealOptions, 'isDryRun' | 'signal'>;
 
-export function isUploadFolder({ volume, path }: ChangedName): boolean {
+export function isUploadDirectory({ volume, path }: ChangedName): boolean {
   return volume === SYSTEM_VOLUME && path.startsWith(`${MULTIPART_FOLDER}/`);
 }
 
@@ -39,12 +39,12 @@ export function isHealableUpload({ dataDir, parts }: ObjectVersion): boolean {
 export async function healUpload(
   context: StoreContext,
   set: ErasureSet,
-  folder: string,
+  directory: string,
   { isDryRun, signal }: UploadHealOptions,
 ): Promise<HealItem[]> {
-  const upload = await uploadIn(context, set, folder);
+  const upload = await uploadIn(context, set, directory);
   if (upload === undefined || !isHealableUpload(upload.version)) return [];
-  const subject = { context, set: upload.set, volume: SYSTEM_VOLUME, path: folder };
+  const subject = { context, set: upload.set, volume: SYSTEM_VOLUME, path: directory };
   const [record] = await healObject(subject, { isDryRun, scan: 'normal', signal });
   if (record === undefined || record.outcome === 'dangling') return [];
   const lacking = new Set<number>();
@@ -57,31 +57,31 @@ export async function healUpload(
     if (isDryRun || targets.size === 0) continue;
     for (const [slot, error] of await healPart(context, upload, part, targets, signal)) failures.set(slot, error);
   }
-  if (failures.size > 0 && (await uploadIn(context, set, folder)) === undefined) return [];
+  if (failures.size > 0 && (await uploadIn(context, set, directory)) === undefined) return [];
   return [withParts(record, lacking, failures, isDryRun)];
 }
 
 /** Applies what drives missed of an upload: its creation, parts or removal. Throws as `healUpload` does. */
 export async function healMissedUpload(
   context: StoreContext,
-  { set, path: folder, slots }: MissedObject,
+  { set, path: directory, slots }: MissedObject,
   confirm: NonNullable<ObjectHealOptions['confirm']>,
 ): Promise<HealItem[]> {
-  const healed = await outcomeOf(healUpload(context, set, folder, { isDryRun: false }));
+  const healed = await outcomeOf(healUpload(context, set, directory, { isDryRun: false }));
   if (!healed.ok && !isStorageError(healed.error, 'read-quorum')) throw healed.error;
-  await withLock(context, uploadLock({ folder }), async () => {
-    const found = await outcomeOf(uploadIn(context, set, folder));
+  await withLock(context, uploadLock({ directory }), async () => {
+    const found = await outcomeOf(uploadIn(context, set, directory));
     if (!found.ok) {
       // An interrupted creation or removal can leave an upload that no heal makes readable. It expires.
       if (set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive))) await confirm([], new Set());
       return;
     }
-    const [item] = found.value === undefined ? [] : await healUpload(context, set, folder, { isDryRun: true });
+    const [item] = found.value === undefined ? [] : await healUpload(context, set, directory, { isDryRun: true });
     const behind = new Set<number>();
     for (const slot of slots) {
       const isDone =
         found.value === undefined
-          ? await removeFolder(set.drives[slot], folder)
+          ? await removeDirectory(set.drives[slot], directory)
           : item === undefined || item.drives[slot]?.before === 'ok';
       if (!isDone) behind.add(slot);
     }
@@ -90,16 +90,20 @@ export async function healMissedUpload(
   return healed.ok ? healed.value : [];
 }
 
-async function removeFolder(drive: Drive | undefined, folder: string): Promise<boolean> {
+async function removeDirectory(drive: Drive | undefined, directory: string): Promise<boolean> {
   if (drive?.state !== 'online') return false;
-  const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, folder));
+  const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, directory));
   return removed.ok || isStorageError(removed.error, 'file-not-found');
 }
 
-async function uploadIn(context: StoreContext, set: ErasureSet, folder: string): Promise<Upload | undefined> {
-  const location = { ref: { bucket: SYSTEM_VOLUME, key: folder, path: folder }, set: withCurrentDrives(set), folder };
+async function uploadIn(context: StoreContext, set: ErasureSet, directory: string): Promise<Upload | undefined> {
+  const location = {
+    ref: { bucket: SYSTEM_VOLUME, key: directory, path: directory },
+    set: withCurrentDrives(set),
+    directory,
+  };
   const version = await findUploadIn(context, location);
-  return version && { ...location, version, info: uploadInfoOf(folder, '', version) };
+  return version && { ...location, version, info: uploadInfoOf(directory, '', version) };
 }
 
 /** Returns the errors by slot. */
@@ -110,10 +114,10 @@ async function healPart(
   targets: ReadonlyMap<number, Drive>,
   signal: AbortSignal | undefined,
 ): Promise<ReadonlyMap<number, unknown>> {
-  const { set, folder, version } = upload;
+  const { set, directory, version } = upload;
   const { dataDir } = version;
   const { number } = meta;
-  const stored = storedPart({ set, version, slots, volume: SYSTEM_VOLUME, path: folder, dataDir }, meta);
+  const stored = storedPart({ set, version, slots, volume: SYSTEM_VOLUME, path: directory, dataDir }, meta);
   const sources = stored.shards.map((shard) => ({ ...shard, state: 'ok' as const, goodParts: new Set([number]) }));
   const transaction = context.random.uuid();
   try {
@@ -127,7 +131,7 @@ async function healPart(
       await lock.check();
       for (const [slot, drive] of targets) {
         if (failures.has(slot)) continue;
-        const added = await outcomeOf(drive.commitPart(transaction, folder, dataDir, number, encodePartMeta(meta)));
+        const added = await outcomeOf(drive.commitPart(transaction, directory, dataDir, number, encodePartMeta(meta)));
         if (!added.ok) failures.set(slot, added.error);
       }
     };

@@ -11,11 +11,11 @@ import { encodeInline } from '../write/inline-shards.js';
 import { stageOver } from '../write/stage-over.js';
 import { failureReason, type VersionResult } from './heal-items.js';
 import type { LockedHealOptions } from './heal-options.js';
-import { makeMissingFolder } from './lost-buckets.js';
+import { createMissingDirectory } from './lost-buckets.js';
 import { driveState } from './object-state.js';
 import { rebuildParts } from './rebuild.js';
 import type { AgreedState, HealSubject, SurveyedVersion } from './survey.js';
-import { isFine } from './classify.js';
+import { needsNoAction } from './classify.js';
 
 export async function healVersionOnDrives(
   subject: HealSubject,
@@ -26,7 +26,7 @@ export async function healVersionOnDrives(
   const { context, set, volume, path } = subject;
   const wanting = new Map<number, Drive>();
   set.drives.forEach((drive, slot) => {
-    if (drive !== undefined && !isFine(driveState(state.metas[slot] ?? 'unknown', version.data[slot])))
+    if (drive !== undefined && !needsNoAction(driveState(state.metas[slot] ?? 'unknown', version.data[slot])))
       wanting.set(slot, drive);
   });
   const transaction = context.random.uuid();
@@ -38,7 +38,7 @@ export async function healVersionOnDrives(
     const { agreed } = state;
     const streams = inlineStreams(version, state);
     if (streams === undefined) return { outcome: 'failed', reason: 'its data cannot be rebuilt', isDamaged: true };
-    if (agreed.version.kind === 'object' && version.keeping === 'parts') {
+    if (agreed.version.kind === 'object' && version.storage === 'parts') {
       const targets = new Map([...wanting].filter(([slot]) => version.data[slot] !== 'ok'));
       if (targets.size > 0) {
         const rebuilt = await rebuildParts({
@@ -108,7 +108,7 @@ async function replace(
   let staged = await stage();
   if (!staged.ok && isStorageError(staged.error, 'volume-not-found') && volume !== SYSTEM_VOLUME) {
     // The object has a quorum, so its bucket exists.
-    await outcomeOf(makeMissingFolder(set, set.drives.indexOf(drive), volume, onLostBucket));
+    await outcomeOf(createMissingDirectory(set, set.drives.indexOf(drive), volume, onLostBucket));
     staged = await stage();
   }
   if (!staged.ok) throw staged.error;
@@ -118,10 +118,10 @@ async function replace(
 
 /** The rebuilt inline shards by index: none where shards are not to be inline, undefined where too few are intact. */
 export function inlineStreams(
-  { keeping, shards }: SurveyedVersion,
+  { storage, shards }: SurveyedVersion,
   { agreed: { version } }: AgreedState,
 ): Uint8Array[] | undefined {
-  if (keeping !== 'inline' || version.kind !== 'object' || shards.length === 0) return [];
+  if (storage !== 'inline' || version.kind !== 'object' || shards.length === 0) return [];
   if (version.size === 0 && shards.every(({ inline }) => inline === undefined)) return [];
   const body = decodeInline({ version, shards });
   return body && encodeInline(body, version.erasure);

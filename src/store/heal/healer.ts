@@ -12,7 +12,7 @@ import type { DriveProblems } from './drive-problems.js';
 import { healBucket } from './heal-bucket.js';
 import { healObject } from './heal-object.js';
 import type { ObjectHealOptions } from './heal-options.js';
-import { healMissedUpload, healUpload, isUploadFolder } from './heal-upload.js';
+import { healMissedUpload, healUpload, isUploadDirectory } from './heal-upload.js';
 import type { MissedObject } from './journal.js';
 import type { OnLostBucket } from './lost-buckets.js';
 import type { DriveQuarantine } from './quarantine.js';
@@ -74,7 +74,7 @@ export class Healer {
 
   /** Heals a change that drives missed. If only they have a version, they missed its deletion. */
   missed(missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>): Promise<HealItem[]> {
-    if (isUploadFolder(missed)) return healMissedUpload(this.options.context, missed, confirm);
+    if (isUploadDirectory(missed)) return healMissedUpload(this.options.context, missed, confirm);
     const { set, volume, path, slots } = missed;
     const onDangling: ObjectHealOptions['onDangling'] = async (dangling) => {
       const isStale =
@@ -96,10 +96,10 @@ export class Healer {
   /** Throws read-quorum, aborted, timed-out. */
   upload(
     set: ErasureSet,
-    folder: string,
+    directory: string,
     options: Pick<ObjectHealOptions, 'isDryRun' | 'signal'>,
   ): Promise<HealItem[]> {
-    return healUpload(this.options.context, set, folder, options);
+    return healUpload(this.options.context, set, directory, options);
   }
 
   async bucket(
@@ -108,7 +108,7 @@ export class Healer {
   ): Promise<HealItem> {
     const { context, problems } = this.options;
     const item = await healBucket(context, bucket, { isDryRun, remove, onLostBucket: this.#onLostBucket });
-    if (!isDryRun) for (const set of allSets(context.deployment)) problems.learn(set, bucket, [item]);
+    if (!isDryRun) for (const set of allSets(context.deployment)) problems.recordItems(set, bucket, [item]);
     return item;
   }
 
@@ -127,8 +127,8 @@ export class Healer {
   async #object(location: Omit<HealSubject, 'context'>, options: ObjectHealOptions): Promise<HealItem[]> {
     const { context, problems } = this.options;
     const items = await healObject({ ...location, context, onLostBucket: this.#onLostBucket }, options);
-    if (!options.isDryRun) problems.learn(location.set, `${location.volume}/${location.path}`, items);
-    this.options.unreadable.learn(location, options.scan, items);
+    if (!options.isDryRun) problems.recordItems(location.set, `${location.volume}/${location.path}`, items);
+    this.options.unreadable.record(location, options.scan, items);
     return items;
   }
 }

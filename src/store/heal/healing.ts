@@ -15,7 +15,7 @@ import { Generations } from './generations.js';
 import { HealQueue } from './heal-queue.js';
 import { Healer } from './healer.js';
 import { Journal } from './journal.js';
-import { missingFolders } from './lost-buckets.js';
+import { missingDirectories } from './lost-buckets.js';
 import { RequestedHeals } from './on-request.js';
 import { DriveQuarantine } from './quarantine.js';
 import { healWholeDrive } from './tracker-file.js';
@@ -64,10 +64,10 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
 }
 
 /** Concurrent heals per set. Small objects wait for their drive's journal, which handles many at once. */
-const SET_OBJECTS_AT_ONCE = 16;
+const SET_CONCURRENCY = 16;
 const DRIVES_PAUSE_MS = 10_000;
 /** An old copy of a drive is recognized when it is older than this. */
-const RAISE_PAUSE_MS = 60_000;
+const GENERATION_INTERVAL_MS = 60_000;
 /** The scanner pauses at most once for this many keys. */
 const SCAN_SLICE_KEYS = 200;
 
@@ -77,7 +77,7 @@ export class StoreHealing implements Healing {
   /** Heals the damage that operations detect. */
   readonly noticed: BackgroundHeals;
   readonly #deployment: Deployment;
-  readonly #queue = new HealQueue(SET_OBJECTS_AT_ONCE);
+  readonly #queue = new HealQueue(SET_CONCURRENCY);
   readonly #problems: DriveProblems;
   readonly #healer: Healer;
   readonly #requested: RequestedHeals;
@@ -157,7 +157,7 @@ export class StoreHealing implements Healing {
       heal: (set, volume, path, signal) =>
         healer.inBackground({ set, volume, path }, { scan: 'normal', signal, isLikely: true }),
       uploadsOf: (set) => healer.uploadsOf(set),
-      healUpload: (set, folder, signal) => healer.upload(set, folder, { isDryRun: false, signal }),
+      healUpload: (set, directory, signal) => healer.upload(set, directory, { isDryRun: false, signal }),
       throttle: new Throttle({ ...pacing, speed: () => speeds().heal }),
       workers: () => speeds().healWorkers,
       schedule,
@@ -190,7 +190,7 @@ export class StoreHealing implements Healing {
         },
       ),
       rounds(DRIVES_PAUSE_MS, () => this.#findLostBuckets()),
-      rounds(RAISE_PAUSE_MS, () => generations.raise()),
+      rounds(GENERATION_INTERVAL_MS, () => generations.increment()),
       ...allSets(deployment).map((set) => rounds(DRIVES_PAUSE_MS, (signal) => driveHeals.round(set, signal))),
     ];
   }
@@ -235,7 +235,7 @@ export class StoreHealing implements Healing {
 
   /** Checks the drives before the first request: a stale drive must not prove an object absent. */
   async prepare(): Promise<void> {
-    await this.#scanner.learn();
+    await this.#scanner.loadLastResult();
     await this.#generations.checkDrives();
   }
 
@@ -270,6 +270,6 @@ export class StoreHealing implements Healing {
   /** Detects buckets that were manually deleted from a drive, without checking each object. */
   async #findLostBuckets(): Promise<void> {
     for (const set of allSets(this.#deployment))
-      for (const bucket of await missingFolders(set)) await this.#healer.bucket(bucket);
+      for (const bucket of await missingDirectories(set)) await this.#healer.bucket(bucket);
   }
 }

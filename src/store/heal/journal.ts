@@ -20,7 +20,7 @@ import type { HealItem, JournalStatus } from './types.js';
 /** Journal entries read from one drive at a time. */
 const BATCH = 1000;
 /** Objects that are healed concurrently. */
-const AT_ONCE = 4;
+const CONCURRENCY = 4;
 const PAUSE_MS = 5000;
 const QUICK_PAUSE_MS = 500;
 /** Together longer than other nodes take to reconnect. */
@@ -95,22 +95,22 @@ export class Journal {
   async round(signal: AbortSignal): Promise<void> {
     this.#quickRounds = Math.max(0, this.#quickRounds - 1);
     for (const set of allSets(this.options.deployment)) {
-      await this.#bring(set, signal);
+      await this.#healSet(set, signal);
       if (signal.aborted) return;
     }
   }
 
   /** By slot: the pending entries on the selected drives. */
-  async #pending(set: ErasureSet, isAsked: (drive: Drive) => boolean): Promise<ReadonlyMap<number, Pending>> {
+  async #pending(set: ErasureSet, isQueried: (drive: Drive) => boolean): Promise<ReadonlyMap<number, Pending>> {
     const pending = new Map<number, Pending>();
-    for (const { slot, count, isAll } of await this.#list(set, 0, isAsked)) {
+    for (const { slot, count, isAll } of await this.#list(set, 0, isQueried)) {
       const known = pending.get(slot);
       pending.set(slot, { count: Math.max(count, known?.count ?? 0), isAll: isAll || known?.isAll === true });
     }
     return pending;
   }
 
-  async #bring(set: ErasureSet, signal: AbortSignal): Promise<void> {
+  async #healSet(set: ErasureSet, signal: AbortSignal): Promise<void> {
     const pending = await this.#pending(set, () => true);
     set.drives.forEach((drive, slot) => drive && setBehind(drive, pending.has(slot)));
     const offline = set.drives.filter((drive) => drive?.state !== 'online').length;
@@ -128,19 +128,19 @@ export class Journal {
     const total = back.reduce((sum, [slot, { count }]) => sum + (slots.has(slot) ? count : 0), 0);
     this.#progress.set(set, { startedMs: performance.now(), total, healed: 0 });
     let isMoving = slots.size > 0;
-    let brought = 0;
+    let healed = 0;
     while (isMoving && !signal.aborted) {
-      const done = await this.#bringBatch(set, slots, signal);
-      brought += done.forgotten;
-      isMoving = done.isMore && done.forgotten > 0;
+      const done = await this.#healBatch(set, slots, signal);
+      healed += done.completed;
+      isMoving = done.hasMore && done.completed > 0;
     }
-    if (brought > 0 || offline !== (this.#offline.get(set) ?? 0)) this.#quickRounds = QUICK_ROUNDS;
+    if (healed > 0 || offline !== (this.#offline.get(set) ?? 0)) this.#quickRounds = QUICK_ROUNDS;
     this.#offline.set(set, offline);
-    if (brought > 0)
+    if (healed > 0)
       this.options.log.info('healed writes that drives had missed', {
         pool: set.poolIndex + 1,
         set: set.setIndex + 1,
-        changes: brought,
+        changes: healed,
       });
   }
 
@@ -156,59 +156,59 @@ export class Journal {
     await onEachDrive(set, (drive) => drive.forgetMissed(slot, 'all'));
   }
 
-  /** `forgotten`: the number of completed entries; `isMore`: there was more than one batch. */
-  async #bringBatch(
+  /** `completed`: the number of completed entries; `hasMore`: there was more than one batch. */
+  async #healBatch(
     set: ErasureSet,
     slots: ReadonlySet<number>,
     signal: AbortSignal,
-  ): Promise<{ readonly forgotten: number; readonly isMore: boolean }> {
+  ): Promise<{ readonly completed: number; readonly hasMore: boolean }> {
     const retries = this.#retriesOf(set);
     const names = new Map<string, { readonly name: ChangedName; readonly slots: Set<number> }>();
-    let isMore = false;
+    let hasMore = false;
     // Entries that are waiting for a retry must not hide the ones behind them.
     for (const { slot, count, changes } of await this.#list(set, BATCH + retries.count)) {
       if (!slots.has(slot)) continue;
-      isMore ||= count > changes.length;
+      hasMore ||= count > changes.length;
       for (const name of changes) {
         const known = names.get(`${name.volume}/${name.path}`);
         if (known === undefined) names.set(`${name.volume}/${name.path}`, { name, slots: new Set([slot]) });
         else known.slots.add(slot);
       }
     }
-    if (!isMore) retries.keepOnly(names);
-    let forgotten = 0;
+    if (!hasMore) retries.retain(names);
+    let completed = 0;
     // Deleted buckets come after their objects.
     const ordered = [...names]
       .filter(([key]) => retries.isDue(key))
       .sort(([, a], [, b]) => Number(a.name.path === '') - Number(b.name.path === ''));
-    const work = mapInOrder(untilAborted(ordered, signal), AT_ONCE, async ([key, { name, slots: missed }]) => {
-      const count = await this.#bringOne({ set, ...name, slots: missed });
+    const work = mapInOrder(untilAborted(ordered, signal), CONCURRENCY, async ([key, { name, slots: missed }]) => {
+      const count = await this.#healEntry({ set, ...name, slots: missed });
       if (count < missed.size) retries.failed(key);
       else retries.succeeded(key);
       return count;
     });
     const progress = this.#progress.get(set);
     for await (const count of work) {
-      forgotten += count;
+      completed += count;
       if (progress !== undefined) progress.healed += count;
     }
-    return { forgotten, isMore };
+    return { completed, hasMore };
   }
 
   /** Returns the number of completed entries. Never rejects for drive errors. */
-  async #bringOne(missed: MissedObject): Promise<number> {
+  async #healEntry(missed: MissedObject): Promise<number> {
     const { set, volume, path, slots } = missed;
-    let forgotten = 0;
+    let completed = 0;
     const forget = async (done: readonly number[]): Promise<void> => {
       for (const slot of done) await onEachDrive(set, (drive) => drive.forgetMissed(slot, [{ volume, path }]));
-      forgotten += done.length;
+      completed += done.length;
     };
     try {
       await this.options.queue.run(set, volume === SYSTEM_VOLUME ? 'system' : 'journal', async () => {
         const { locker } = this.options;
         if (path === '')
           await withLock({ locker }, `${SYSTEM_VOLUME}/buckets/${volume}`, async () =>
-            forget(await bringBucket(set, volume, slots, this.options.problems)),
+            forget(await healBucketChange(set, volume, slots, this.options.problems)),
           );
         else
           await this.options.heal(missed, async (items, silent) => {
@@ -229,15 +229,15 @@ export class Journal {
           reason: error.message,
         });
     }
-    return forgotten;
+    return completed;
   }
 
   async #list(
     set: ErasureSet,
     limit: number,
-    isAsked: (drive: Drive) => boolean = () => true,
+    isQueried: (drive: Drive) => boolean = () => true,
   ): Promise<Awaited<ReturnType<Drive['listMissed']>>> {
-    const lists = await onEachDrive(set, (drive) => (isAsked(drive) ? drive.listMissed(limit) : Promise.resolve([])));
+    const lists = await onEachDrive(set, (drive) => (isQueried(drive) ? drive.listMissed(limit) : Promise.resolve([])));
     return lists.flatMap(({ value }) => value ?? []);
   }
 }
@@ -249,7 +249,7 @@ function isHealed({ outcome, drives }: HealItem, slot: number): boolean {
 }
 
 /** Applies a bucket's creation or deletion to the drives that missed it. Returns the slots that are done. */
-async function bringBucket(
+async function healBucketChange(
   set: ErasureSet,
   bucket: string,
   slots: ReadonlySet<number>,
@@ -257,21 +257,21 @@ async function bringBucket(
 ): Promise<number[]> {
   const looks = await onEachDrive(set, (drive) => drive.statVolume(bucket));
   const others = looks.filter((_, slot) => !slots.has(slot));
-  const isThere = others.filter(({ error }) => error === undefined).length >= halfOf(set.size);
+  const exists = others.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const absent = others.filter(
     ({ error, drive }) => isStorageError(error, 'volume-not-found') && drive !== undefined && !set.isHealing(drive),
   ).length;
-  if (!isThere && absent < halfOf(set.size)) return [];
+  if (!exists && absent < halfOf(set.size)) return [];
   const done: number[] = [];
   for (const slot of slots) {
     const drive = set.drives[slot];
     if (drive?.state !== 'online') continue;
     // Nothing in a deleted bucket is readable any more: its objects were deleted with it.
-    const outcome = await outcomeOf(isThere ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
-    const isDone = outcome.ok || isStorageError(outcome.error, isThere ? 'volume-exists' : 'volume-not-found');
-    problems.tried(drive, bucket, isDone ? undefined : failureReason(outcome.error));
+    const outcome = await outcomeOf(exists ? drive.makeVolume(bucket) : drive.deleteVolume(bucket, { force: true }));
+    const isDone = outcome.ok || isStorageError(outcome.error, exists ? 'volume-exists' : 'volume-not-found');
+    problems.recordAttempt(drive, bucket, isDone ? undefined : failureReason(outcome.error));
     if (!isDone) continue;
-    if (!isThere) await outcomeOf(drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
+    if (!exists) await outcomeOf(drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`));
     done.push(slot);
   }
   return done;

@@ -9,7 +9,7 @@ import { onEachDrive } from '../outcomes.js';
 export type OnLostBucket = (set: ErasureSet, slot: number, bucket: string) => Promise<void>;
 
 /** Creates the directory of an existing bucket on a drive that lacks it. Throws what the drive throws. */
-export async function makeMissingFolder(
+export async function createMissingDirectory(
   set: ErasureSet,
   slot: number,
   bucket: string,
@@ -17,14 +17,14 @@ export async function makeMissingFolder(
 ): Promise<void> {
   if (onLost !== undefined) {
     // If the drive was offline when the bucket was created, everything it lacks is in the heal journal.
-    const notes = await onEachDrive(set, (drive) => drive.missedBy({ volume: bucket, path: '' }));
-    if (!notes.some(({ value }) => value?.includes(slot))) await onLost(set, slot, bucket);
+    const journals = await onEachDrive(set, (drive) => drive.missedBy({ volume: bucket, path: '' }));
+    if (!journals.some(({ value }) => value?.includes(slot))) await onLost(set, slot, bucket);
   }
   await set.drives[slot]?.makeVolume(bucket);
 }
 
 /** Buckets that half of the drives have and some drive of this server lacks. */
-export async function missingFolders(set: ErasureSet): Promise<string[]> {
+export async function missingDirectories(set: ErasureSet): Promise<string[]> {
   if (!set.drives.some((drive) => drive?.isLocal === true)) return [];
   const lists = await onEachDrive(set, (drive) => drive.listVolumes());
   const known = lists.map(({ value }) => value && new Set(value.map(({ name }) => name)));

@@ -25,57 +25,61 @@ export type VersionState = {
 } & (
   | { readonly kind: 'agreed'; readonly agreed: AgreedVersion }
   /** Too few hold it, and all others are known to lack it. `entry` is one of theirs. */
-  | { readonly kind: 'stray'; readonly entry: XlVersionEntry }
+  | { readonly kind: 'dangling'; readonly entry: XlVersionEntry }
   /** Undecided until more drives respond. */
-  | { readonly kind: 'undecided'; readonly entry: XlVersionEntry; readonly why: string }
+  | { readonly kind: 'undecided'; readonly entry: XlVersionEntry; readonly reason: string }
 );
 
 const DISPUTED = 'the drives hold different metadata for it, and the offline drives are needed to choose';
 
 /** Every version that some drive holds, newest first. */
-export function versionStates(answers: readonly MetaResponse[]): VersionState[] {
-  const says = answers.map(sayOf);
-  return versionIdsOf(answers).flatMap((versionId): VersionState | [] => {
-    const holders = answers.map((answer) => entryOf(answer, versionId));
+export function versionStates(responses: readonly MetaResponse[]): VersionState[] {
+  const reports = responses.map(versionsOfResponse);
+  return versionIdsOf(responses).flatMap((versionId): VersionState | [] => {
+    const holders = responses.map((response) => entryOf(response, versionId));
     const [entry] = holders.flatMap((held) => (held === undefined ? [] : [held]));
     if (entry === undefined) throw new Error('assertion failed: a version id comes from some drive');
     const agreedState = (agreed: AgreedVersion): VersionState => ({
       kind: 'agreed',
       versionId,
       agreed,
-      metas: answers.map((answer, slot) => metaState(answer, holders[slot], agreed)),
+      metas: responses.map((response, slot) => metaState(response, holders[slot], agreed)),
     });
     if (entry.header.isFreeVersion) {
-      const agreed = decideFreeVersion(says, versionId);
+      const agreed = decideFreeVersion(reports, versionId);
       return agreed === undefined ? [] : agreedState(agreed);
     }
-    const decision = decideVersion(says, versionId);
+    const decision = decideVersion(reports, versionId);
     // A heal would spread the guess, and destroy the evidence that the other drives can add.
-    const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && answers.some(isSilent);
+    const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && responses.some(isUnresponsive);
     if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
-    const metas = answers.map((answer, slot): HealDriveState =>
-      holders[slot] !== undefined ? 'ok' : answer.kind === 'meta' || answer.kind === 'absent' ? 'missing' : answer.kind,
+    const metas = responses.map((response, slot): HealDriveState =>
+      holders[slot] !== undefined
+        ? 'ok'
+        : response.kind === 'meta' || response.kind === 'absent'
+          ? 'missing'
+          : response.kind,
     );
     return decision.kind === 'absent'
-      ? { kind: 'stray', versionId, entry, metas }
-      : { kind: 'undecided', versionId, entry, metas, why: decision.kind === 'found' ? DISPUTED : decision.why };
+      ? { kind: 'dangling', versionId, entry, metas }
+      : { kind: 'undecided', versionId, entry, metas, reason: decision.kind === 'found' ? DISPUTED : decision.reason };
   });
 }
 
-function isSilent({ kind }: MetaResponse): boolean {
+function isUnresponsive({ kind }: MetaResponse): boolean {
   return kind === 'offline' || kind === 'unknown';
 }
 
-function sayOf(answer: MetaResponse): DriveVersions {
-  if (answer.kind === 'meta') return answer.meta.versions;
-  return answer.kind === 'absent' && answer.isProof ? 'absent' : 'unknown';
+function versionsOfResponse(response: MetaResponse): DriveVersions {
+  if (response.kind === 'meta') return response.meta.versions;
+  return response.kind === 'absent' && response.isProof ? 'absent' : 'unknown';
 }
 
-function versionIdsOf(answers: readonly MetaResponse[]): string[] {
+function versionIdsOf(responses: readonly MetaResponse[]): string[] {
   const newest = new Map<string, bigint>();
-  for (const answer of answers) {
-    if (answer.kind !== 'meta') continue;
-    for (const { header } of answer.meta.versions) {
+  for (const response of responses) {
+    if (response.kind !== 'meta') continue;
+    for (const { header } of response.meta.versions) {
       const known = newest.get(header.versionId);
       if (known === undefined || header.modTimeNs > known) newest.set(header.versionId, header.modTimeNs);
     }
@@ -83,12 +87,14 @@ function versionIdsOf(answers: readonly MetaResponse[]): string[] {
   return [...newest].sort(([, a], [, b]) => (a === b ? 0 : a > b ? -1 : 1)).map(([versionId]) => versionId);
 }
 
-function entryOf(answer: MetaResponse, versionId: string): XlVersionEntry | undefined {
-  return answer.kind === 'meta' ? answer.meta.versions.find(({ header }) => header.versionId === versionId) : undefined;
+function entryOf(response: MetaResponse, versionId: string): XlVersionEntry | undefined {
+  return response.kind === 'meta'
+    ? response.meta.versions.find(({ header }) => header.versionId === versionId)
+    : undefined;
 }
 
-function metaState(answer: MetaResponse, held: XlVersionEntry | undefined, { entry }: AgreedVersion): HealDriveState {
-  if (held === undefined) return answer.kind === 'meta' || answer.kind === 'absent' ? 'missing' : answer.kind;
+function metaState(response: MetaResponse, held: XlVersionEntry | undefined, { entry }: AgreedVersion): HealDriveState {
+  if (held === undefined) return response.kind === 'meta' || response.kind === 'absent' ? 'missing' : response.kind;
   return sameHeader(held, entry) ? 'ok' : 'outdated';
 }
 

@@ -8,7 +8,7 @@ import { isListingCache, systemPrefixes } from './system-prefixes.js';
 import type { HealItem, HealOptions, HealTarget } from './types.js';
 
 /** Objects healed concurrently per request: enough to keep the drives busy. */
-const OBJECTS_AT_ONCE = 4;
+const OBJECT_CONCURRENCY = 4;
 
 export class RequestedHeals {
   constructor(
@@ -33,9 +33,9 @@ export class RequestedHeals {
 
   async *#system(set: ErasureSet, options: HealOptions): AsyncGenerator<HealItem, void> {
     for (const prefix of await systemPrefixes(set)) yield* this.#below([set], SYSTEM_VOLUME, prefix, options);
-    for await (const { folder, version } of this.healer.uploadsOf(set)) {
+    for await (const { directory, version } of this.healer.uploadsOf(set)) {
       stopIfAborted(options);
-      if (version !== undefined) yield* await this.healer.upload(set, folder, options);
+      if (version !== undefined) yield* await this.healer.upload(set, directory, options);
     }
   }
 
@@ -46,15 +46,15 @@ export class RequestedHeals {
     prefix: string,
     options: HealOptions,
   ): AsyncGenerator<HealItem, void> {
-    let isThere = false;
+    let exists = false;
     if (prefix !== '' && !prefix.endsWith('/')) {
       const isNamed = (key: string): boolean => key === prefix || key.startsWith(`${prefix}/`);
       for await (const item of this.#below(sets, bucket, prefix, options, isNamed)) {
-        isThere = true;
+        exists = true;
         yield item;
       }
     }
-    if (!isThere) yield* this.#below(sets, bucket, prefix, options);
+    if (!exists) yield* this.#below(sets, bucket, prefix, options);
   }
 
   async *#below(
@@ -66,7 +66,7 @@ export class RequestedHeals {
   ): AsyncGenerator<HealItem, void> {
     for (const set of sets) {
       const keys = keysOfSet(set, volume, { prefix, from: '', signal: options.signal });
-      const heals = mapInOrder(keys, OBJECTS_AT_ONCE, async ({ key }) =>
+      const heals = mapInOrder(keys, OBJECT_CONCURRENCY, async ({ key }) =>
         isMeant(key) && !isListingCache(volume, key) ? this.healer.onRequest(set, volume, key, options) : [],
       );
       for await (const items of heals) {

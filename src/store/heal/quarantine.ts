@@ -27,20 +27,20 @@ import type { HealSubject } from './survey.js';
 import type { HealFailure, Quarantine, QuarantinedObject } from './types.js';
 import { dataDirsBeside } from './unreadable.js';
 
-const FOLDER = 'mts/quarantine';
+const DIRECTORY = 'mts/quarantine';
 /** Two checks at least this far apart must agree, on a version at least this old. */
-const SECOND_LOOK_MS = 10 * 60_000;
+const RECHECK_MS = 10 * 60_000;
 const AGE_MIN_MS = 60 * 60_000;
 /** The most dangling versions remembered between checks; forgotten ones only wait longer. */
 const SEEN_MAX = 100_000;
 
 /** `versionId` is empty where the metadata cannot be read. */
-interface About extends HealFailure {
+interface EntryInfo extends HealFailure {
   readonly size: number;
   readonly quarantinedMs: number;
 }
 
-const aboutDocument = storedDocument<About>({
+const entryInfoDocument = storedDocument<EntryInfo>({
   name: 'quarantine record',
   version: 1,
   schema: (v) =>
@@ -57,7 +57,7 @@ const aboutDocument = storedDocument<About>({
 /** Listed for an entry whose record cannot be read. */
 const UNKNOWN = { bucket: '', object: '', versionId: '', size: 0, quarantinedMs: 0 };
 
-const aboutPath = (id: string): string => `${FOLDER}/${id}/about.json`;
+const entryInfoPath = (id: string): string => `${DIRECTORY}/${id}/about.json`;
 
 type DanglingResult = DanglingVersion['result'];
 
@@ -70,7 +70,7 @@ export class DriveQuarantine implements Quarantine {
   /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
   async handleDangling(dangling: DanglingVersion): Promise<DanglingResult> {
     const { clock } = this.context;
-    if (!isPast(dangling)) return dangling.result;
+    if (!isCertainlyDangling(dangling)) return dangling.result;
     const id = idOf(dangling);
     const nowMs = clock.monotonicMs();
     const firstMs = this.#seen.get(id);
@@ -80,15 +80,15 @@ export class DriveQuarantine implements Quarantine {
       return dangling.result;
     }
     const ageMs = clock.now() - Number(dangling.entry.header.modTimeNs / 1_000_000n);
-    return nowMs - firstMs < SECOND_LOOK_MS || ageMs < AGE_MIN_MS ? dangling.result : this.put(dangling);
+    return nowMs - firstMs < RECHECK_MS || ageMs < AGE_MIN_MS ? dangling.result : this.put(dangling);
   }
 
   /** Quarantines a version if it is certain to be dangling. The caller holds the object's lock. */
   async put(dangling: DanglingVersion): Promise<DanglingResult> {
-    if (!isPast(dangling)) return dangling.result;
+    if (!isCertainlyDangling(dangling)) return dangling.result;
     const { subject, entry } = dangling;
     const id = idOf(dangling);
-    const about: About = {
+    const info: EntryInfo = {
       bucket: subject.volume,
       object: decodeObjectPath(subject.path),
       versionId: entry.header.versionId,
@@ -97,9 +97,7 @@ export class DriveQuarantine implements Quarantine {
       reason: dangling.result.reason,
     };
     this.#seen.delete(id);
-    return this.#moveAll(dangling, id, about, (drive) =>
-      this.#move(dangling, drive, entry.header.versionId, id, about),
-    );
+    return this.#moveAll(dangling, id, info, (drive) => this.#move(dangling, drive, entry.header.versionId, id, info));
   }
 
   /** Quarantines a deletion's remnant. The caller holds the object's lock. */
@@ -109,7 +107,7 @@ export class DriveQuarantine implements Quarantine {
       result,
     } = remnant;
     const quarantinedMs = this.context.clock.now();
-    const about: About = {
+    const info: EntryInfo = {
       bucket: volume,
       object: decodeObjectPath(path),
       versionId: '',
@@ -118,17 +116,17 @@ export class DriveQuarantine implements Quarantine {
       reason: result.reason,
     };
     const id = hashOf(`${volume}/${path}\0\0${quarantinedMs}`);
-    return this.#moveAll(remnant, id, about, (drive) => this.#moveUnreadable(remnant, drive, id, about));
+    return this.#moveAll(remnant, id, info, (drive) => this.#moveUnreadable(remnant, drive, id, info));
   }
 
   async #moveAll(
     { subject, holders }: Pick<DanglingVersion, 'subject' | 'holders'>,
     id: string,
-    about: About,
+    info: EntryInfo,
     move: (drive: Drive) => Promise<void>,
   ): Promise<DanglingResult> {
     // A retry continues the entry that has its ID.
-    const earlier = await aboutOf(
+    const earlier = await readEntryInfo(
       holders.flatMap((slot) => subject.set.drives[slot] ?? []),
       id,
     );
@@ -140,18 +138,18 @@ export class DriveQuarantine implements Quarantine {
       if (moved?.ok === false)
         return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${errorMessage(moved.error)}` };
     }
-    this.context.log.warn('an unreadable object was moved to quarantine', { ...about, id });
-    return { outcome: 'quarantined', reason: `${about.reason}; quarantined as ${id}` };
+    this.context.log.warn('an unreadable object was moved to quarantine', { ...info, id });
+    return { outcome: 'quarantined', reason: `${info.reason}; quarantined as ${id}` };
   }
 
   async list(): Promise<QuarantinedObject[]> {
     const found: QuarantinedObject[] = [];
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
-        const about = await aboutOf(drives, id);
-        if (about === undefined) continue;
+        const info = await readEntryInfo(drives, id);
+        if (info === undefined) continue;
         found.push({
-          ...(about instanceof Error ? { ...UNKNOWN, reason: about.message } : about),
+          ...(info instanceof Error ? { ...UNKNOWN, reason: info.message } : info),
           id,
           poolIndex: set.poolIndex,
           setIndex: set.setIndex,
@@ -165,20 +163,20 @@ export class DriveQuarantine implements Quarantine {
   async restore(id: string): Promise<void> {
     for (const set of allSets(this.context.deployment)) {
       const drives = (await entriesOf(set)).get(id);
-      const about = drives && (await aboutOf(drives, id));
-      if (drives === undefined || about === undefined) continue;
-      if (about instanceof Error) throw about;
-      if (about.versionId === '') {
+      const info = drives && (await readEntryInfo(drives, id));
+      if (drives === undefined || info === undefined) continue;
+      if (info instanceof Error) throw info;
+      if (info.versionId === '') {
         throw new StorageError(
           'precondition-failed',
-          `${about.bucket}/${about.object} cannot be restored because its metadata is unreadable; its files ` +
-            `are in ${FOLDER}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
+          `${info.bucket}/${info.object} cannot be restored because its metadata is unreadable; its files ` +
+            `are in ${DIRECTORY}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
         );
       }
-      const subject = { volume: about.bucket, path: encodeObjectPath(about.object) };
+      const subject = { volume: info.bucket, path: encodeObjectPath(info.object) };
       await withLock(this.context, `${subject.volume}/${subject.path}`, async (lock) => {
-        await refuseWhereThere(set, subject, about, { id, drives });
-        for (const drive of drives) await this.#putBack({ subject, lock }, drive, id);
+        await rejectIfExists(set, subject, info, { id, drives });
+        for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id);
       });
       return;
     }
@@ -192,14 +190,14 @@ export class DriveQuarantine implements Quarantine {
     let count = 0;
     for (const set of allSets(this.context.deployment)) {
       for (const [id, drives] of await entriesOf(set)) {
-        const about = await aboutOf(drives, id);
-        if (about instanceof Error) {
+        const info = await readEntryInfo(drives, id);
+        if (info instanceof Error) {
           // It may be recent.
-          this.context.log.warn('a quarantine entry was not deleted', { id, reason: about.message });
+          this.context.log.warn('a quarantine entry was not deleted', { id, reason: info.message });
           continue;
         }
-        if (about !== undefined && this.context.clock.now() - about.quarantinedMs < olderThanMs) continue;
-        await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${FOLDER}/${id}`)));
+        if (info !== undefined && this.context.clock.now() - info.quarantinedMs < olderThanMs) continue;
+        await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)));
         count++;
       }
     }
@@ -207,7 +205,7 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /** Copies the metadata, moves the data, then removes the version: a crash loses nothing and can be retried. */
-  async #move(locked: LockedObject, drive: Drive, versionId: string, id: string, about: About): Promise<void> {
+  async #move(locked: LockedObject, drive: Drive, versionId: string, id: string, info: EntryInfo): Promise<void> {
     const { volume, path } = locked.subject;
     const meta = parseXlMeta(await drive.readXlMeta(volume, path, { inline: true }));
     const entry = meta.versions.find(({ header }) => header.versionId === versionId);
@@ -216,49 +214,49 @@ export class DriveQuarantine implements Quarantine {
     await locked.lock.check();
     const inline = meta.inline.get(versionId);
     const own = { versions: [entry], inline: new Map(inline === undefined ? [] : [[versionId, inline]]) };
-    await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/xl.meta`, serializeXlMeta(own));
-    await drive.writeFile(SYSTEM_VOLUME, aboutPath(id), aboutDocument.encode(about));
+    await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, serializeXlMeta(own));
+    await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
     const dataDir = entryDataDir(entry);
     const isShared = meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir);
     if (dataDir !== undefined && !isShared && inline === undefined) {
-      const moved = await outcomeOf(drive.moveData(volume, path, dataDir, `${FOLDER}/${id}/${dataDir}`));
+      const moved = await outcomeOf(drive.moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`));
       if (!moved.ok && !isStorageError(moved.error, 'file-not-found')) throw moved.error;
     }
     await changeDrive(drive, this.context.random.uuid(), locked, { kind: 'remove', versionId });
   }
 
-  async #moveUnreadable({ subject, lock }: LockedObject, drive: Drive, id: string, about: About): Promise<void> {
+  async #moveUnreadable({ subject, lock }: LockedObject, drive: Drive, id: string, info: EntryInfo): Promise<void> {
     const { volume, path } = subject;
-    await drive.writeFile(SYSTEM_VOLUME, `${FOLDER}/${id}/xl.meta`, await drive.readFile(volume, `${path}/xl.meta`));
-    await drive.writeFile(SYSTEM_VOLUME, aboutPath(id), aboutDocument.encode(about));
+    await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, await drive.readFile(volume, `${path}/xl.meta`));
+    await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
     const dataDirs = await dataDirsBeside(drive, volume, path);
     await lock.check();
-    for (const dataDir of dataDirs) await drive.moveData(volume, path, dataDir, `${FOLDER}/${id}/${dataDir}`);
+    for (const dataDir of dataDirs) await drive.moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
     await lock.check();
     await drive.remove(volume, `${path}/xl.meta`);
   }
 
-  async #putBack(locked: LockedObject, drive: Drive, id: string): Promise<void> {
-    const folder = `${FOLDER}/${id}`;
-    const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${folder}/xl.meta`));
+  async #restoreOnDrive(locked: LockedObject, drive: Drive, id: string): Promise<void> {
+    const directory = `${DIRECTORY}/${id}`;
+    const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${directory}/xl.meta`));
     const [entry] = versions;
     if (entry !== undefined) {
       const data = inline.get(entry.header.versionId);
       const dataDir = entryDataDir(entry);
-      const hasParts = dataDir !== undefined && (await drive.listDir(SYSTEM_VOLUME, folder)).includes(`${dataDir}/`);
+      const hasParts = dataDir !== undefined && (await drive.listDir(SYSTEM_VOLUME, directory)).includes(`${dataDir}/`);
       await changeDrive(drive, this.context.random.uuid(), locked, {
         kind: 'put',
         entry,
         ...(data && { inline: data }),
-        ...(hasParts && { dataFrom: `${folder}/${dataDir}` }),
+        ...(hasParts && { dataFrom: `${directory}/${dataDir}` }),
       });
     }
-    await drive.remove(SYSTEM_VOLUME, folder);
+    await drive.remove(SYSTEM_VOLUME, directory);
   }
 }
 
 /** True if all drives of the set are online, none is being healed, and each gave a conclusive response. */
-function isPast({ isCertain, subject }: DanglingVersion): boolean {
+function isCertainlyDangling({ isCertain, subject }: DanglingVersion): boolean {
   const { set } = subject;
   return isCertain && set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive));
 }
@@ -287,7 +285,7 @@ async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
   await Promise.all(
     set.drives.map(async (drive) => {
       if (drive?.state !== 'online') return;
-      const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, FOLDER));
+      const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, DIRECTORY));
       if (!names.ok) return;
       for (const name of names.value)
         entries.set(name.replace(/\/$/, ''), [...(entries.get(name.replace(/\/$/, '')) ?? []), drive]);
@@ -300,12 +298,12 @@ async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
  * The first readable copy, or else why there is none. Undefined if no drive has about.json: the entry is from a crash
  * before anything was moved.
  */
-async function aboutOf(drives: readonly Drive[], id: string): Promise<About | Error | undefined> {
-  const path = aboutPath(id);
+async function readEntryInfo(drives: readonly Drive[], id: string): Promise<EntryInfo | Error | undefined> {
+  const path = entryInfoPath(id);
   let failure: Error | undefined;
   for (const drive of drives) {
     const read = await outcomeOf(
-      drive.readFile(SYSTEM_VOLUME, path).then((bytes) => aboutDocument.decode(bytes, path)),
+      drive.readFile(SYSTEM_VOLUME, path).then((bytes) => entryInfoDocument.decode(bytes, path)),
     );
     if (read.ok) return read.value;
     if (isStorageError(read.error, 'file-not-found') || isStorageError(failure, 'state-unreadable')) continue;
@@ -314,10 +312,10 @@ async function aboutOf(drives: readonly Drive[], id: string): Promise<About | Er
   return failure;
 }
 
-async function refuseWhereThere(
+async function rejectIfExists(
   set: ErasureSet,
   { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
-  about: About,
+  info: EntryInfo,
   remaining: { readonly id: string; readonly drives: readonly Drive[] },
 ): Promise<void> {
   for (const drive of set.drives) {
@@ -326,21 +324,21 @@ async function refuseWhereThere(
     if (!read.ok && isStorageError(read.error, 'volume-not-found'))
       throw new StorageError(
         'bucket-not-found',
-        `The bucket ${volume} does not exist: create it to restore ${about.object}`,
+        `The bucket ${volume} does not exist: create it to restore ${info.object}`,
         {
           bucket: volume,
         },
       );
-    const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === about.versionId) : undefined;
+    const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === info.versionId) : undefined;
     if (entry === undefined) continue;
     // An earlier restore may have reached only some of the drives.
     const isRestored = !remaining.drives.includes(drive) && idOf({ subject: { volume, path }, entry }) === remaining.id;
     if (!isRestored) {
       throw new StorageError(
         'precondition-failed',
-        `${volume}/${about.object} was written again after it was quarantined: delete or rename the new object ` +
+        `${volume}/${info.object} was written again after it was quarantined: delete or rename the new object ` +
           'to restore the old one',
-        { bucket: volume, key: about.object },
+        { bucket: volume, key: info.object },
       );
     }
   }

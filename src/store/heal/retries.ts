@@ -41,7 +41,7 @@ export class Retries {
   }
 
   /** Forgets the failures that are no longer pending. */
-  keepOnly(names: ReadonlyMap<string, unknown>): void {
+  retain(names: ReadonlyMap<string, unknown>): void {
     for (const name of this.#failed.keys()) if (!names.has(name)) this.#failed.delete(name);
   }
 }

@@ -44,7 +44,7 @@ export interface HealSubject {
 export interface SurveyedVersion {
   readonly state: VersionState;
   /** The form in which shards are rebuilt; `none`: there is no data to rebuild. */
-  readonly keeping: 'none' | 'inline' | 'parts';
+  readonly storage: 'none' | 'inline' | 'parts';
   /** By slot, the state of the data that the agreed record would describe there; undefined where there is none. */
   readonly data: readonly (DataState | undefined)[];
   /** The shards of which drives have any data, wherever they are: the sources of a rebuild. */
@@ -60,7 +60,7 @@ export interface SurveyedVersion {
 export type AgreedState = Extract<VersionState, { kind: 'agreed' }>;
 
 export interface Survey {
-  readonly answers: readonly MetaResponse[];
+  readonly responses: readonly MetaResponse[];
   /** Newest first. */
   readonly versions: readonly SurveyedVersion[];
 }
@@ -71,18 +71,18 @@ const BUSY_WAIT_MS = 2000;
 /** Queries every drive. Rejects only on bugs. */
 export async function survey(subject: HealSubject, scan: HealScan): Promise<Survey> {
   const { set } = subject;
-  const answers = await Promise.all(set.drives.map((drive) => askMeta(subject, drive)));
+  const responses = await Promise.all(set.drives.map((drive) => queryMeta(subject, drive)));
   const versions: SurveyedVersion[] = [];
-  for (const state of versionStates(answers)) versions.push(await surveyVersion(subject, answers, state, scan));
-  return { answers, versions };
+  for (const state of versionStates(responses)) versions.push(await surveyVersion(subject, responses, state, scan));
+  return { responses, versions };
 }
 
-async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaResponse> {
+async function queryMeta({ context, set, volume, path }: HealSubject, drive: Drive | undefined): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
-  const busy = context.driveQueues.underWay(drive, `${volume}/${path}`);
+  const busy = context.driveQueues.pendingChange(drive, `${volume}/${path}`);
   if (busy !== undefined) {
     await withLimit(busy, BUSY_WAIT_MS);
-    if (context.driveQueues.underWay(drive, `${volume}/${path}`) === busy)
+    if (context.driveQueues.pendingChange(drive, `${volume}/${path}`) === busy)
       return { kind: 'offline', reason: 'the drive is still busy with an earlier change' };
   }
   const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline: true }).then(parseXlMeta));
@@ -102,16 +102,16 @@ async function askMeta({ context, set, volume, path }: HealSubject, drive: Drive
 
 async function surveyVersion(
   subject: HealSubject,
-  answers: readonly MetaResponse[],
+  responses: readonly MetaResponse[],
   state: VersionState,
   scan: HealScan,
 ): Promise<SurveyedVersion> {
-  const withoutData = { state, keeping: 'none', data: answers.map(() => undefined), shards: [] } as const;
-  if (state.kind === 'stray') return { ...withoutData, state: await confirmStray(subject, answers, state) };
+  const withoutData = { state, storage: 'none', data: responses.map(() => undefined), shards: [] } as const;
+  if (state.kind === 'dangling') return { ...withoutData, state: await confirmDangling(subject, responses, state) };
   if (state.kind !== 'agreed' || state.agreed.version.kind !== 'object') return withoutData;
   const { version, entry } = state.agreed;
   if (tierAloneOf(version) !== undefined) return withoutData;
-  const surveyed = await surveyShards(storedOn(subject, answers, { entry, version }), state, scan);
+  const surveyed = await surveyShards(storedOn(subject, responses, { entry, version }), state, scan);
   // A copy that was restored from a tier is dispensable: the record says where the data is. MinIO drops the inline
   // data of a deleted version and keeps its record until the deletion is replicated.
   const isDispensable = tierOf(version) !== undefined || isPurged(version.metaSys);
@@ -120,33 +120,33 @@ async function surveyVersion(
 
 function storedOn(
   { set, volume, path }: HealSubject,
-  answers: readonly MetaResponse[],
+  responses: readonly MetaResponse[],
   recorded: RecordedVersion,
 ): StoredVersion {
-  const holders = answers.map((answer, slot) => {
+  const holders = responses.map((response, slot) => {
     const drive = set.drives[slot];
-    if (drive === undefined || answer.kind === 'offline' || answer.kind === 'unknown') return undefined;
-    return { drive, slot, meta: answer.kind === 'meta' ? answer.meta : undefined };
+    if (drive === undefined || response.kind === 'offline' || response.kind === 'unknown') return undefined;
+    return { drive, slot, meta: response.kind === 'meta' ? response.meta : undefined };
   });
   return { ...recorded, volume, path, shards: describeShards(recorded, holders) };
 }
 
 /** Too few drives have this record, but others may have the same data under the record from before a copy in place. */
-async function confirmStray(
+async function confirmDangling(
   subject: HealSubject,
-  answers: readonly MetaResponse[],
-  state: Extract<VersionState, { kind: 'stray' }>,
+  responses: readonly MetaResponse[],
+  state: Extract<VersionState, { kind: 'dangling' }>,
 ): Promise<VersionState> {
   const { entry } = state;
   const decoded = await outcomeOf(Promise.resolve(entry).then(decodeVersion));
   const version = decoded.ok ? decoded.value : undefined;
   if (version?.kind !== 'object' || version.size === 0 || isPurged(version.metaSys)) return state;
-  const stored = storedOn(subject, answers, { entry, version });
+  const stored = storedOn(subject, responses, { entry, version });
   const shards = stored.shards.filter(({ record }) => record !== undefined);
   if (shards.length < version.erasure.dataShards || !(await isDecodable(await identifyShards({ ...stored, shards }))))
     return state;
-  const why = 'too few drives agree on its metadata, but its data can be decoded: copy it with "mts rescue cp"';
-  return { ...state, kind: 'undecided', why };
+  const reason = 'too few drives agree on its metadata, but its data can be decoded: copy it with "mts rescue cp"';
+  return { ...state, kind: 'undecided', reason };
 }
 
 async function surveyShards(described: StoredVersion, state: AgreedState, scan: HealScan): Promise<SurveyedVersion> {
@@ -177,14 +177,14 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
   const common = { state: { ...state, metas }, data, shards: sources, isNumberedBySlot };
   if (version.size === 0) {
     const isInline = entry.header.isInline || sources.some(({ inline }) => inline !== undefined);
-    return { ...common, keeping: isInline ? 'inline' : 'none' };
+    return { ...common, storage: isInline ? 'inline' : 'none' };
   }
   const intactCount = goodShardCount(sources, version);
   // Shards that are corrupt in different places can still be decoded together.
   const isEnough = intactCount >= version.erasure.dataShards || (await isDecodable({ ...stored, shards: sources }));
   return {
     ...common,
-    keeping: sources.every(({ inline }) => inline !== undefined) ? 'inline' : 'parts',
+    storage: sources.every(({ inline }) => inline !== undefined) ? 'inline' : 'parts',
     ...(!isEnough && { intactCount }),
     isContradictory: isUnclear || (!isEnough && stored.unidentified.length > 0),
   };

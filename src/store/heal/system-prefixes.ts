@@ -7,14 +7,14 @@ import type { Drive } from '../../drive/index.js';
 
 export const TIER_JOURNAL_PREFIX = 'mts/tier-journal/';
 /** The files of event queues and dead letters, on one drive of each node. */
-export const QUEUES_FOLDER = 'mts/events';
+export const QUEUES_DIRECTORY = 'mts/events';
 
 /** Directories below `.minio.sys` that hold no objects: the files of one drive, and multipart uploads. */
 export const WITHOUT_OBJECTS = [
   'tmp',
   'tmp-old',
   MULTIPART_FOLDER,
-  QUEUES_FOLDER,
+  QUEUES_DIRECTORY,
   'mts/generation',
   'mts/missed',
   'mts/quarantine',
@@ -44,12 +44,12 @@ export function systemPrefixes(set: ErasureSet): Promise<string[]> {
 }
 
 async function prefixesOn(drive: Drive): Promise<string[]> {
-  const foldersIn = async (folder: string): Promise<string[]> => {
-    const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, folder));
+  const directoriesIn = async (directory: string): Promise<string[]> => {
+    const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, directory));
     if (!listed.ok && !isStorageError(listed.error, 'file-not-found', 'volume-not-found')) throw listed.error;
     return (listed.ok ? listed.value : []).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : []));
   };
-  const [top, own] = await Promise.all([foldersIn(''), foldersIn('mts')]);
+  const [top, own] = await Promise.all([directoriesIn(''), directoriesIn('mts')]);
   return [...top.filter((name) => name !== 'mts'), ...own.map((name) => `mts/${name}`)];
 }
 

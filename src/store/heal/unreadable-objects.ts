@@ -30,7 +30,7 @@ export class UnreadableObjects {
 
   constructor(private readonly context: StoreContext) {}
 
-  learn(subject: Omit<HealSubject, 'context'>, scan: HealScan, items: readonly HealItem[]): void {
+  record(subject: Omit<HealSubject, 'context'>, scan: HealScan, items: readonly HealItem[]): void {
     if (subject.volume === SYSTEM_VOLUME || !items.some(isUnhealed)) return;
     const name = `${subject.set.poolIndex}/${subject.volume}/${subject.path}`;
     const known = this.#suspects.get(name);

@@ -5,15 +5,15 @@ const DATA_DIR = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\/$/;
 
 /** Directories of part files beside the xl.meta. Objects whose keys extend this one may be there too. */
 export async function dataDirsBeside(drive: Drive, volume: string, path: string): Promise<string[]> {
-  const folders = (await drive.listDir(volume, path))
+  const directories = (await drive.listDir(volume, path))
     .filter((name) => DATA_DIR.test(name))
     .map((name) => name.slice(0, -1));
   const isData = await Promise.all(
-    folders.map(async (folder) =>
-      (await drive.listDir(volume, `${path}/${folder}`)).every((name) => /^part\.\d+$/.test(name)),
+    directories.map(async (directory) =>
+      (await drive.listDir(volume, `${path}/${directory}`)).every((name) => /^part\.\d+$/.test(name)),
     ),
   );
-  return folders.filter((_, index) => isData[index]);
+  return directories.filter((_, index) => isData[index]);
 }
 
 /** The xl.meta is removed last, so that the removal can be retried after a crash. */

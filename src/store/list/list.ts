@@ -5,7 +5,7 @@
 import { keyAfter, keyAfterPrefix } from '../../base/index.js';
 import { allSets, type Deployment } from '../../cluster/index.js';
 import { decodeVersion, isBrief, isHidden, readBrief, type Version, type XlVersionEntry } from '../../format/index.js';
-import { unitedVersions } from '../same-version.js';
+import { mergedVersions } from '../same-version.js';
 import type { ListOptions, ObjectInfo, ObjectListing, ObjectSinks, VersionInfo, VersionListing } from '../types.js';
 import { orderedListing, type Listing } from './ordered-listing.js';
 import { compareEntries, SetListing, type SetEntry } from './set-listing.js';
@@ -66,7 +66,7 @@ class DeploymentListing implements Listing {
       if (entry === undefined) continue;
       const order = smallest === undefined ? -1 : compareEntries(entry, smallest);
       if (order < 0) smallest = entry;
-      else if (order === 0 && smallest !== undefined) smallest = unite(smallest, entry);
+      else if (order === 0 && smallest !== undefined) smallest = mergeEntries(smallest, entry);
     }
     if (smallest === undefined) return undefined;
     for (const one of this.#listings) {
@@ -80,8 +80,8 @@ class DeploymentListing implements Listing {
   }
 }
 
-function unite(a: SetEntry, b: SetEntry): SetEntry {
-  return { ...a, versions: unitedVersions([a.versions, b.versions]) };
+function mergeEntries(a: SetEntry, b: SetEntry): SetEntry {
+  return { ...a, versions: mergedVersions([a.versions, b.versions]) };
 }
 
 /** An item of a page: a key with its versions, or a common prefix. */
@@ -89,7 +89,7 @@ type ListStep =
   { readonly kind: 'key'; readonly entry: SetEntry } | { readonly kind: 'prefix'; readonly prefix: string };
 
 /**
- * Passes keys and common prefixes from `from` on (inclusive) to `take`, in order. Returns true if `take` rejects one,
+ * Passes keys and common prefixes from `from` on (inclusive) to `accept`, in order. Returns true if `accept` rejects one,
  * which ends the walk. `isVisible` filters keys: a prefix is passed only once a visible key is found under it.
  */
 async function walkPage(
@@ -98,15 +98,15 @@ async function walkPage(
   options: Pick<ListOptions, 'prefix' | 'delimiter' | 'limit'> &
     PoolOrder & {
       readonly from: string;
-      readonly mustLookBelow: boolean;
+      readonly mustDescend: boolean;
       readonly isBrief: boolean;
     },
   isVisible: (entry: SetEntry) => boolean,
-  take: (step: ListStep) => boolean,
+  accept: (step: ListStep) => boolean,
 ): Promise<boolean> {
   const { prefix, delimiter, limit, isBrief } = options;
   // Drives roll up at `/` themselves without descending, unless a prefix may hold only delete markers.
-  const recursive = delimiter !== '/' || options.mustLookBelow;
+  const recursive = delimiter !== '/' || options.mustDescend;
   const { readFirst = [] } = options;
   const open = (pools: Deployment['pools'], from: string): Listing =>
     new DeploymentListing({ ...deployment, pools }, bucket, { prefix, from, recursive, isBrief }, limit + 1);
@@ -118,7 +118,7 @@ async function walkPage(
       windowSize: Math.min(Math.max(limit + 1, WINDOW_MIN), WINDOW_MAX),
       openSources: (start) => open(poolsWhere(true), start),
       openOthers: (start) => open(poolsWhere(false), start),
-      unite,
+      mergeEntries,
     });
   let from = skipRolledUp(options.from, prefix, delimiter);
   for (;;) {
@@ -137,12 +137,12 @@ async function walkPage(
         if (!entry.isPrefix && !isVisible(entry)) continue;
         const end = delimiter === '' ? -1 : entry.key.indexOf(delimiter, prefix.length);
         if (end < 0 && !entry.isPrefix) {
-          if (!take({ kind: 'key', entry })) return true;
+          if (!accept({ kind: 'key', entry })) return true;
           continue;
         }
         rolledUp = entry.key.slice(0, end + delimiter.length);
         skipped = 0;
-        if (!take({ kind: 'prefix', prefix: rolledUp })) return true;
+        if (!accept({ kind: 'prefix', prefix: rolledUp })) return true;
         from = keyAfterPrefix(rolledUp);
       }
     } finally {
@@ -185,7 +185,7 @@ export async function listObjects(
   const isTruncated = await walkPage(
     deployment,
     bucket,
-    { ...options, from, mustLookBelow: options.mayHoldDeleteMarkers, isBrief: onBrief !== undefined },
+    { ...options, from, mustDescend: options.mayHoldDeleteMarkers, isBrief: onBrief !== undefined },
     isVisible,
     (step) => {
       if (count === limit) return false;
@@ -229,7 +229,7 @@ export async function listObjectVersions(
   const isTruncated = await walkPage(
     deployment,
     bucket,
-    { ...options, from, mustLookBelow: false, isBrief: false },
+    { ...options, from, mustDescend: false, isBrief: false },
     isVisible,
     (step) => {
       if (step.kind === 'prefix') {
@@ -271,14 +271,14 @@ export async function listKeys(
   const keys: SetEntry[] = [];
   let versionCount = 0;
   const from = after === '' ? '' : keyAfter(after);
-  const options = { prefix, limit, from, delimiter: '', mustLookBelow: false, isBrief: false };
-  const take = (step: ListStep): boolean => {
+  const options = { prefix, limit, from, delimiter: '', mustDescend: false, isBrief: false };
+  const accept = (step: ListStep): boolean => {
     if (versionCount >= limit) return false;
     if (step.kind === 'key') keys.push(step.entry);
     versionCount += step.kind === 'key' ? step.entry.versions.length : 0;
     return true;
   };
-  return { keys, isTruncated: await walkPage(deployment, bucket, options, () => true, take) };
+  return { keys, isTruncated: await walkPage(deployment, bucket, options, () => true, accept) };
 }
 
 /** The versions of a key after the marker, decoded lazily because a page may end long before the last. */

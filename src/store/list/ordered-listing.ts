@@ -18,7 +18,7 @@ interface OrderedListingOptions {
   readonly openSources: (from: string) => Listing;
   readonly openOthers: (from: string) => Listing;
   /** Combines the entries of a key that both have. */
-  readonly unite: (a: SetEntry, b: SetEntry) => SetEntry;
+  readonly mergeEntries: (a: SetEntry, b: SetEntry) => SetEntry;
 }
 
 export function orderedListing(options: OrderedListingOptions): Listing {
@@ -30,7 +30,7 @@ export function orderedListing(options: OrderedListingOptions): Listing {
 }
 
 async function* merge(options: OrderedListingOptions): AsyncGenerator<SetEntry, void> {
-  const { windowSize, openSources, openOthers, unite } = options;
+  const { windowSize, openSources, openOthers, mergeEntries: unite } = options;
   for (let { from } = options; ;) {
     const window = await take(openSources(from), windowSize);
     const others = openOthers(from);

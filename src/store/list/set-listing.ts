@@ -121,20 +121,20 @@ export class SetListing {
    * thousand keys needs few promises. Throws read-quorum if too few drives respond.
    */
   next(): SetEntry | undefined | Promise<SetEntry | undefined> {
-    if (this.#cursors.some((cursor) => cursor.needsFill)) return this.#ask(undefined);
+    if (this.#cursors.some((cursor) => cursor.needsFill)) return this.#query(undefined);
     const smallest = this.#advance();
-    return smallest && (this.#take(smallest) ?? this.#ask(smallest));
+    return smallest && (this.#consume(smallest) ?? this.#query(smallest));
   }
 
-  /** @param doubtful a key that the walks did not agree on */
-  async #ask(doubtful: WalkEntry | undefined): Promise<SetEntry | undefined> {
-    for (let entry = doubtful; ;) {
+  /** @param uncertain a key that the walks did not agree on */
+  async #query(uncertain: WalkEntry | undefined): Promise<SetEntry | undefined> {
+    for (let entry = uncertain; ;) {
       const found = entry && (await this.#lookUp(entry));
       if (found !== undefined) return found;
       if (this.#cursors.some((cursor) => cursor.needsFill)) await this.#fill();
       entry = this.#advance();
       if (entry === undefined) return undefined;
-      const agreed = this.#take(entry);
+      const agreed = this.#consume(entry);
       if (agreed !== undefined) return agreed;
     }
   }
@@ -239,7 +239,7 @@ export class SetListing {
   }
 
   /** Advances every cursor that is at this entry. Returns the result if all agree, else undefined. */
-  #take(smallest: WalkEntry): SetEntry | undefined {
+  #consume(smallest: WalkEntry): SetEntry | undefined {
     let agree = true;
     let records: Uint8Array | undefined;
     const headers: Uint8Array[] = [];

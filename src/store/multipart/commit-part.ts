@@ -5,7 +5,7 @@ import { encodePartMeta, type PartMeta } from '../../format/index.js';
 import type { StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
 import { requireWriteQuorum, type Outcome } from '../quorum.js';
-import { noteMissedUpload, type Upload } from './upload.js';
+import { journalMissedUpload, type Upload } from './upload.js';
 
 /**
  * Throws upload-not-found, write-quorum, storage-full.
@@ -19,7 +19,7 @@ export async function commitPart(
   failures: readonly (StorageError | undefined)[],
   meta: PartMeta,
 ): Promise<void> {
-  const { set, folder, version, ref, info } = upload;
+  const { set, directory, version, ref, info } = upload;
   const bytes = encodePartMeta(meta);
   const { dataShards, parityShards } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
@@ -30,8 +30,8 @@ export async function commitPart(
       return Promise.resolve({ ok: false, error: failure });
     }
     return new Promise((resolve) => {
-      context.driveQueues.run(drive, `${folder}/${meta.number}`, async () => {
-        resolve(await outcomeOf(drive.commitPart(transaction, folder, version.dataDir, meta.number, bytes)));
+      context.driveQueues.run(drive, `${directory}/${meta.number}`, async () => {
+        resolve(await outcomeOf(drive.commitPart(transaction, directory, version.dataDir, meta.number, bytes)));
         await outcomeOf(drive.settle(transaction));
       });
     });
@@ -49,5 +49,5 @@ export async function commitPart(
     );
   }
   requireWriteQuorum(outcomes, quorum, `Writing part ${meta.number} of ${ref.key}`, ref);
-  await noteMissedUpload(upload, outcomes);
+  await journalMissedUpload(upload, outcomes);
 }

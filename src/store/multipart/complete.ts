@@ -4,7 +4,7 @@ import { isReplica } from '../../bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../format/index.js';
 import { checkPrecondition, lockName, nextModTime, withLock, type StoreContext } from '../context.js';
-import { refuseReplacing } from '../locks.js';
+import { rejectIfReplacingLocked } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
@@ -55,14 +55,14 @@ export async function completeUpload(
     return withLock(context, uploadLock(known), async () =>
       complete(context, await findUpload(context, bucket, key, uploadId), parts, options),
     );
-  const { folder } = await successorWith(context, known, parts, options);
-  const info = await withLock(context, uploadLock({ folder }), async () => {
+  const { directory } = await successorWith(context, known, parts, options);
+  const info = await withLock(context, uploadLock({ directory }), async () => {
     const successor = await findSuccessor(context, known);
     return successor === undefined || (await isCompleted(context, successor))
       ? undefined
       : complete(context, successor, parts, options);
   });
-  await removeLeftBehind(context, known);
+  await removeOrphanedUpload(context, known);
   if (info === undefined) throw notFound(known.ref, uploadId);
   return info;
 }
@@ -75,8 +75,8 @@ async function complete(
   options: CompleteOptions,
 ): Promise<ObjectInfo> {
   const there = await readParts(context, upload);
-  if (there.size === 0) await refuseCompleted(context, upload);
-  const chosen = choose(upload, parts, await asClientsKnow(upload, there, options));
+  if (there.size === 0) await rejectIfCompleted(context, upload);
+  const chosen = selectParts(upload, parts, await withClientEtags(upload, there, options));
   const bodyMetadata = await options.finalize(
     chosen.map(({ info }) => info),
     upload.info,
@@ -84,7 +84,7 @@ async function complete(
   const { info, lacking } = await withLock(context, lockName(upload.ref), (lock) =>
     commit(context, upload, chosen, bodyMetadata, options, lock),
   );
-  const isReplaced = await tidy(context, upload, chosen);
+  const isReplaced = await cleanUp(context, upload, chosen);
   // A drive that was replaced or cut off during the upload may not have been healed yet, although it is online.
   const { set, ref, version } = upload;
   if (isReplaced || lacking.some((slot) => isHealable(context, set, slot)))
@@ -99,7 +99,7 @@ async function successorWith(
   parts: readonly CompletePart[],
   options: CompleteOptions,
 ): Promise<Upload> {
-  const chosen = choose(old, parts, await asClientsKnow(old, await partsOf(context, old), options));
+  const chosen = selectParts(old, parts, await withClientEtags(old, await partsOf(context, old), options));
   // Any rejection of the upload must come before anything is written.
   await options.finalize(
     chosen.map(({ info }) => info),
@@ -115,7 +115,7 @@ async function successorWith(
   return successor;
 }
 
-async function removeLeftBehind(context: StoreContext, old: Upload): Promise<void> {
+async function removeOrphanedUpload(context: StoreContext, old: Upload): Promise<void> {
   const removed = await outcomeOf(withLock(context, uploadLock(old), () => removeWithSuccessor(context, old)));
   if (!removed.ok)
     context.log.warn('a completed legacy upload could not be removed', {
@@ -128,14 +128,14 @@ async function removeLeftBehind(context: StoreContext, old: Upload): Promise<voi
  * Removes an upload, left without parts by a completion that was interrupted after the object was committed. Then
  * throws upload-not-found, as for any completed upload.
  */
-async function refuseCompleted(context: StoreContext, upload: Upload): Promise<void> {
+async function rejectIfCompleted(context: StoreContext, upload: Upload): Promise<void> {
   if (!(await isCompleted(context, upload))) return;
   await removeUpload(context, upload);
   throw notFound(upload.ref, upload.info.uploadId);
 }
 
 /** The parts with the ETags that clients received; `meta` stays as stored. */
-async function asClientsKnow(
+async function withClientEtags(
   upload: Upload,
   parts: ReadonlyMap<number, AgreedPart>,
   { etags }: Pick<CompleteOptions, 'etags'>,
@@ -148,7 +148,7 @@ async function asClientsKnow(
 }
 
 /** The parts that the client lists, validated against the stored parts. */
-export function choose(
+export function selectParts(
   { ref, info }: Pick<Upload, 'ref' | 'info'>,
   wanted: readonly CompletePart[],
   parts: ReadonlyMap<number, AgreedPart>,
@@ -209,18 +209,18 @@ async function commit(
   options: CompleteOptions,
   lock: LockHandle,
 ): Promise<{ readonly info: ObjectInfo; readonly lacking: readonly number[] }> {
-  const { ref, set, folder } = upload;
+  const { ref, set, directory } = upload;
   const { bucket, key, path } = ref;
   if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
   const versionId = await versionIdOf(context, upload, options);
-  await refuseReplacing(context, ref, versionId);
+  await rejectIfReplacingLocked(context, ref, versionId);
   const modTimeNs = options.origin?.modTimeNs ?? (await nextModTime(context, ref));
   let version = { ...finalVersion(upload, chosen, bodyMetadata, modTimeNs), versionId };
   if (options.recorder !== undefined) version = await options.recorder.created(version);
   const { dataShards, parityShards, distribution } = version.erasure;
   const quorum = writeQuorum(dataShards, parityShards);
-  const whole = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));
-  const contributions = await contributionsOf(context, upload, chosen, whole);
+  const hasAllParts = set.drives.map((_, slot) => chosen.every(({ slots }) => slots.includes(slot)));
+  const contributions = await contributionsOf(context, upload, chosen, hasAllParts);
   const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
     if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
       version = { ...version, modTimeNs: newestModTimeNs + 1n };
@@ -231,11 +231,11 @@ async function commit(
       return {
         kind: 'put',
         entry: withShardIndex(entry, distribution[slot] ?? 0),
-        ...(contributions[slot] === 'parts' && { dataFrom: `${folder}/${version.dataDir}` }),
+        ...(contributions[slot] === 'parts' && { dataFrom: `${directory}/${version.dataDir}` }),
       };
     });
   };
-  const incomplete = whole.flatMap((isWhole, slot) => (isWhole ? [] : [slot]));
+  const incomplete = hasAllParts.flatMap((isWhole, slot) => (isWhole ? [] : [slot]));
   const request = {
     bucket,
     key,
@@ -267,17 +267,18 @@ async function commit(
  * What each drive commits. A drive that missed a part would hold an incomplete copy, so it is left out unless the quorum
  * needs such drives. They then commit only the listed parts that they have, and are healed.
  *
- * @param whole by slot: true if the drive has all listed parts
+ * @param hasAllParts by slot: true if the drive has all listed parts
  */
 async function contributionsOf(
   context: StoreContext,
   upload: Upload,
   chosen: readonly AgreedPart[],
-  whole: readonly boolean[],
+  hasAllParts: readonly boolean[],
 ): Promise<('parts' | 'record' | 'nothing')[]> {
   const quorum = writeQuorum(upload.version.erasure.dataShards, upload.version.erasure.parityShards);
-  if (whole.filter(Boolean).length >= quorum) return whole.map((isWhole) => (isWhole ? 'parts' : 'nothing'));
-  const removals = whole.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot)));
+  if (hasAllParts.filter(Boolean).length >= quorum)
+    return hasAllParts.map((isWhole) => (isWhole ? 'parts' : 'nothing'));
+  const removals = hasAllParts.map((_, slot) => outcomeOf(removeOutdatedParts(context, upload, chosen, slot)));
   const outcomes = await context.driveQueues.outcomes(upload.set.drives, removals, quorum);
   return outcomes.map((outcome) => (outcome?.ok !== true ? 'nothing' : outcome.value ? 'parts' : 'record'));
 }
@@ -317,7 +318,7 @@ function finalVersion(
  * Removes the part metadata, the unused parts and the upload. A failure here only leaves orphaned data. Returns true if
  * a drive turned out to have another upload of a listed part.
  */
-async function tidy(context: StoreContext, upload: Upload, chosen: readonly AgreedPart[]): Promise<boolean> {
+async function cleanUp(context: StoreContext, upload: Upload, chosen: readonly AgreedPart[]): Promise<boolean> {
   const { set, ref, version } = upload;
   const votes = set.drives.map((drive) =>
     outcomeOf(

@@ -17,9 +17,9 @@ export async function createUpload(
   // One UUID for both, so that the object's data directory identifies its upload.
   const dataDir = context.random.uuid();
   const name = uploadName(dataDir, context.clock.nextModTimeNs());
-  const folder = `${uploadsFolder(bucket, ref.path)}/${name}`;
-  const version = await beginUpload(context, { ref, set, folder, dataDir }, options);
+  const directory = `${uploadsFolder(bucket, ref.path)}/${name}`;
+  const version = await beginUpload(context, { ref, set, directory, dataDir }, options);
   // A decommission began meanwhile, and may have moved the pool's uploads already.
-  if (isClosedPool(await context.leavingPools(), set.poolIndex)) await moveUpload(context, { set, folder });
+  if (isClosedPool(await context.leavingPools(), set.poolIndex)) await moveUpload(context, { set, directory });
   return uploadInfoOf(key, encodeUploadId(context.deployment.id, name), version);
 }

@@ -27,15 +27,15 @@ import { findUploadIn, isOfEarlierBucket, isSuccessorName, removeUpload, targetO
 /** Uploads looked up at once. */
 const LOOKUPS_MAX = 64;
 /** Keys whose uploads are listed at once. */
-const KEYS_AT_ONCE = 32;
+const KEY_CONCURRENCY = 32;
 
 export interface FoundUpload {
   readonly set: ErasureSet;
-  readonly folder: string;
+  readonly directory: string;
   readonly name: string;
   /** undefined if no quorum of drives has it: a leftover of a failed write or removal. */
   readonly version: ObjectVersion | undefined;
-  /** True if too few drives responded to tell. */
+  /** True if too few drives responded to decide. */
   readonly isUnreadable: boolean;
 }
 
@@ -50,8 +50,8 @@ export async function listUploads(
 ): Promise<UploadListing> {
   const { prefix } = options;
   const all = new Map<string, UploadInfo>();
-  for await (const { name, folder, version } of allUploads(context)) {
-    const key = version && keyOf(folder, version, bucket, prefix);
+  for await (const { name, directory, version } of allUploads(context)) {
+    const key = version && keyOf(directory, version, bucket, prefix);
     if (version === undefined || key?.startsWith(prefix) !== true) continue;
     if (await isOfEarlierBucket(context, bucket, version)) continue;
     // An ID from before 2022 is returned as its client knows it.
@@ -114,7 +114,7 @@ export async function expireUploads(
     return settings.ok && uploadDueMs(settings.value?.rules ?? [], key, startedMs, context.lifecycleDayMs) <= nowMs;
   };
   let count = 0;
-  for await (const { set, folder, name, version, isUnreadable } of allUploads(context)) {
+  for await (const { set, directory, name, version, isUnreadable } of allUploads(context)) {
     if (isUnreadable) continue;
     // Legacy uploads never expire; their owner must abort them.
     if (version?.dataDir === LEGACY_DATA_DIR || (version !== undefined && isSuccessorName(name))) continue;
@@ -123,16 +123,16 @@ export async function expireUploads(
     const startedMs = nsToMs(startedNs);
     const isDue = async (): Promise<boolean> => nowMs - startedMs > olderThanMs || isDueByRule(version, startedMs);
     if (!(await isDue())) continue;
-    const ref = { bucket: SYSTEM_VOLUME, key: folder, path: folder };
+    const ref = { bucket: SYSTEM_VOLUME, key: directory, path: directory };
     const removed = await outcomeOf(
-      withLock(context, `${SYSTEM_VOLUME}/${folder}`, async () => {
+      withLock(context, `${SYSTEM_VOLUME}/${directory}`, async () => {
         // The rule may have been removed while this waited for the lock.
         if (!(await isDue())) return;
-        await removeUpload(context, { set, folder, ref });
+        await removeUpload(context, { set, directory, ref });
         count++;
       }),
     );
-    if (!removed.ok) context.log.warn('an expired upload could not be removed', { upload: folder });
+    if (!removed.ok) context.log.warn('an expired upload could not be removed', { upload: directory });
   }
   return count;
 }
@@ -146,46 +146,47 @@ export async function* allUploads(context: StoreContext): AsyncGenerator<FoundUp
 
 /** Throws read-quorum. */
 export async function* uploadsOfSet(context: StoreContext, set: ErasureSet): AsyncGenerator<FoundUpload> {
-  const keyNames = await foldersIn(context, set, MULTIPART_FOLDER);
+  const keyNames = await directoriesIn(context, set, MULTIPART_FOLDER);
   for (const bucket of keyNames.filter((name) => !isUploadsFolderName(name)))
     yield* oldUploads(context, set, `${MULTIPART_FOLDER}/${bucket}/`);
-  const folders = uploadFolders(context, set, keyNames.filter(isUploadsFolderName));
-  yield* mapInOrder(folders, LOOKUPS_MAX, ({ folder, name }) => lookUp(context, set, folder, name));
+  const directories = uploadDirectories(context, set, keyNames.filter(isUploadsFolderName));
+  yield* mapInOrder(directories, LOOKUPS_MAX, ({ directory, name }) => lookUp(context, set, directory, name));
 }
 
-async function* uploadFolders(
+async function* uploadDirectories(
   context: StoreContext,
   set: ErasureSet,
   keyNames: readonly string[],
-): AsyncGenerator<Pick<FoundUpload, 'folder' | 'name'>> {
-  const list = async (keyName: string): Promise<Pick<FoundUpload, 'folder' | 'name'>[]> => {
+): AsyncGenerator<Pick<FoundUpload, 'directory' | 'name'>> {
+  const list = async (keyName: string): Promise<Pick<FoundUpload, 'directory' | 'name'>[]> => {
     const parent = `${MULTIPART_FOLDER}/${keyName}`;
-    return (await foldersIn(context, set, parent)).map((name) => ({ folder: `${parent}/${name}`, name }));
+    return (await directoriesIn(context, set, parent)).map((name) => ({ directory: `${parent}/${name}`, name }));
   };
-  for await (const folders of mapInOrder(keyNames, KEYS_AT_ONCE, list)) yield* folders;
+  for await (const directories of mapInOrder(keyNames, KEY_CONCURRENCY, list)) yield* directories;
 }
 
 /** Uploads that releases of 2016 and 2017 began, in `multipart/<bucket>/<key>/<upload id>`. */
 async function* oldUploads(context: StoreContext, set: ErasureSet, prefix: string): AsyncGenerator<FoundUpload> {
-  const folders = await onAnyDrive(context, set, async (drive) => {
+  const directories = await onAnyDrive(context, set, async (drive) => {
     const keys: string[] = [];
     for await (const batch of drive.walk(SYSTEM_VOLUME, { prefix, from: '', recursive: true, detail: 'headers' }))
       keys.push(...batch.map(({ key }) => key));
     return keys;
   });
-  for (const folder of folders) yield await lookUp(context, set, folder, folder.slice(folder.lastIndexOf('/') + 1));
+  for (const directory of directories)
+    yield await lookUp(context, set, directory, directory.slice(directory.lastIndexOf('/') + 1));
 }
 
-async function lookUp(context: StoreContext, set: ErasureSet, folder: string, name: string): Promise<FoundUpload> {
-  const ref = { bucket: SYSTEM_VOLUME, key: folder, path: folder };
-  const found = await outcomeOf(findUploadIn(context, { ref, set, folder }));
-  return { set, folder, name, version: found.ok ? found.value : undefined, isUnreadable: !found.ok };
+async function lookUp(context: StoreContext, set: ErasureSet, directory: string, name: string): Promise<FoundUpload> {
+  const ref = { bucket: SYSTEM_VOLUME, key: directory, path: directory };
+  const found = await outcomeOf(findUploadIn(context, { ref, set, directory }));
+  return { set, directory, name, version: found.ok ? found.value : undefined, isUnreadable: !found.ok };
 }
 
 /** Names of the subdirectories of a directory in `.minio.sys`. */
-export function foldersIn(context: StoreContext, set: ErasureSet, folder: string): Promise<string[]> {
+export function directoriesIn(context: StoreContext, set: ErasureSet, directory: string): Promise<string[]> {
   return onAnyDrive(context, set, async (drive) =>
-    (await drive.listDir(SYSTEM_VOLUME, folder)).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : [])),
+    (await drive.listDir(SYSTEM_VOLUME, directory)).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : [])),
   );
 }
 
@@ -193,17 +194,17 @@ export function foldersIn(context: StoreContext, set: ErasureSet, folder: string
 async function onAnyDrive(
   context: StoreContext,
   set: ErasureSet,
-  ask: (drive: Drive) => Promise<readonly string[]>,
+  query: (drive: Drive) => Promise<readonly string[]>,
 ): Promise<string[]> {
-  const questions = set.drives.map(async (drive): Promise<Outcome<readonly string[]>> => {
+  const requests = set.drives.map(async (drive): Promise<Outcome<readonly string[]>> => {
     const refusal = context.driveQueues.refuse(drive);
     if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
-    const answer = await outcomeOf(ask(drive));
-    return !answer.ok && versionsOfError(answer.error) === 'absent' ? { ok: true, value: [] } : answer;
+    const response = await outcomeOf(query(drive));
+    return !response.ok && versionsOfError(response.error) === 'absent' ? { ok: true, value: [] } : response;
   });
   const enough = halfOf(set.size);
-  return decideInTime(questions, enough, SHORT_GRACE, (answers) => {
-    const responses = answers.flatMap((answer) => (answer?.ok === true ? [answer.value] : []));
+  return decideInTime(requests, enough, SHORT_GRACE, (replies) => {
+    const responses = replies.flatMap((response) => (response?.ok === true ? [response.value] : []));
     if (responses.length < enough)
       throw new StorageError(
         'read-quorum',
@@ -214,12 +215,14 @@ async function onAnyDrive(
 }
 
 /** The upload's key in this bucket; undefined if it is for another bucket or the key cannot be determined. */
-function keyOf(folder: string, version: ObjectVersion, bucket: string, prefix: string): string | undefined {
+function keyOf(directory: string, version: ObjectVersion, bucket: string, prefix: string): string | undefined {
   const target = targetOf(version);
   if (target !== undefined) return target.startsWith(`${bucket}/`) ? target.slice(bucket.length + 1) : undefined;
-  const oldFolder = oldUploadsFolder(bucket, '');
-  if (folder.startsWith(oldFolder)) return folder.slice(oldFolder.length, folder.lastIndexOf('/'));
-  return prefix !== '' && folder.startsWith(`${uploadsFolder(bucket, encodeObjectPath(prefix))}/`) ? prefix : undefined;
+  const oldDirectory = oldUploadsFolder(bucket, '');
+  if (directory.startsWith(oldDirectory)) return directory.slice(oldDirectory.length, directory.lastIndexOf('/'));
+  return prefix !== '' && directory.startsWith(`${uploadsFolder(bucket, encodeObjectPath(prefix))}/`)
+    ? prefix
+    : undefined;
 }
 
 function startOf({ uploadId }: Pick<UploadInfo, 'uploadId'>): bigint {

@@ -16,27 +16,28 @@ import type { Upload } from './upload.js';
  */
 export async function removeOutdatedParts(
   { driveQueues }: StoreContext,
-  { set, folder, version }: Upload,
+  { set, directory, version }: Upload,
   chosen: readonly AgreedPart[],
   slot: number,
 ): Promise<boolean> {
-  const doubtful = chosen.filter(({ slots }) => !slots.includes(slot));
-  if (doubtful.length === 0) return true;
+  const uncertain = chosen.filter(({ slots }) => !slots.includes(slot));
+  if (uncertain.length === 0) return true;
   const drive = set.drives[slot];
   const refusal = driveQueues.refuse(drive);
   if (drive === undefined || refusal !== undefined) throw refusal ?? new StorageError('drive-not-found', 'No drive');
-  const dataFolder = `${folder}/${version.dataDir}`;
-  const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataFolder));
+  const dataDirectory = `${directory}/${version.dataDir}`;
+  const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataDirectory));
   if (!listed.ok && !isStorageError(listed.error, 'file-not-found')) throw listed.error;
   const names = new Set(listed.ok ? listed.value : []);
   const identify = partIdentity(version);
-  let hasParts = doubtful.length < chosen.length;
-  const present = doubtful.filter(({ meta }) => names.has(`part.${meta.number}`));
+  let hasParts = uncertain.length < chosen.length;
+  const present = uncertain.filter(({ meta }) => names.has(`part.${meta.number}`));
   await forEachParallel(present, READS_MAX, async ({ meta }) => {
-    const path = `${dataFolder}/part.${meta.number}`;
+    const path = `${dataDirectory}/part.${meta.number}`;
     // The drive may only have been too slow to report the part.
     const own = await readMeta(drive, SYSTEM_VOLUME, `${path}.meta`);
-    if (own === 'silent') throw new StorageError('drive-faulty', `Cannot read ${path}.meta`, { drive: drive.endpoint });
+    if (own === 'unresponsive')
+      throw new StorageError('drive-faulty', `Cannot read ${path}.meta`, { drive: drive.endpoint });
     if (own !== undefined && identify(own) === identify(meta)) hasParts = true;
     else {
       if (names.has(`part.${meta.number}.meta`)) await drive.remove(SYSTEM_VOLUME, `${path}.meta`);
@@ -55,17 +56,17 @@ export async function removeUnlistedFiles(
   { ref, version }: Upload,
   chosen: readonly AgreedPart[],
 ): Promise<boolean> {
-  const folder = `${ref.path}/${version.dataDir}`;
-  const listed = await outcomeOf(drive.listDir(ref.bucket, folder));
+  const directory = `${ref.path}/${version.dataDir}`;
+  const listed = await outcomeOf(drive.listDir(ref.bucket, directory));
   const names = new Set(listed.ok ? listed.value.filter((name) => name.startsWith('part.')) : []);
   const identify = partIdentity(version);
   let isReplaced = false;
   await forEachParallel(chosen, READS_MAX, async ({ meta }) => {
     const name = `part.${meta.number}`;
-    const own = names.has(`${name}.meta`) ? await readMeta(drive, ref.bucket, `${folder}/${name}.meta`) : undefined;
+    const own = names.has(`${name}.meta`) ? await readMeta(drive, ref.bucket, `${directory}/${name}.meta`) : undefined;
     if (typeof own === 'object' && identify(own) !== identify(meta)) isReplaced = true;
     else names.delete(name);
   });
-  await Promise.all([...names].map((name) => outcomeOf(drive.remove(ref.bucket, `${folder}/${name}`))));
+  await Promise.all([...names].map((name) => outcomeOf(drive.remove(ref.bucket, `${directory}/${name}`))));
   return isReplaced;
 }

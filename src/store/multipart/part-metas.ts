@@ -40,7 +40,7 @@ export interface PartRange {
 /**
  * A drive's part metadata by part number; undefined for a corrupted file, so that the drive does not vote for the part.
  */
-type HeldParts = ReadonlyMap<number, PartMeta | undefined | 'silent'>;
+type HeldParts = ReadonlyMap<number, PartMeta | undefined | 'unresponsive'>;
 
 /**
  * The parts that a read quorum of drives agrees on, by number. Throws read-quorum if too few drives respond, or if the
@@ -52,7 +52,7 @@ export function readParts(
   range: PartRange = ALL_PARTS,
 ): Promise<Map<number, AgreedPart>> {
   return acrossCommits(async () => {
-    const questions = upload.set.drives.map(async (drive): Promise<Outcome<HeldParts>> => {
+    const requests = upload.set.drives.map(async (drive): Promise<Outcome<HeldParts>> => {
       const refusal = context.driveQueues.refuse(drive);
       if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
       return outcomeOf(partsOn(drive, upload, range));
@@ -60,8 +60,8 @@ export function readParts(
     let held: readonly (HeldParts | undefined)[] = [];
     // A drive that is left out here gets no part of the object.
     const agreed = await outcomeOf(
-      decideInTime(questions, readQuorum(upload.version.erasure.dataShards), LONG_GRACE, (answers) => {
-        held = answers.map((answer) => (answer?.ok === true ? answer.value : undefined));
+      decideInTime(requests, readQuorum(upload.version.erasure.dataShards), LONG_GRACE, (responses) => {
+        held = responses.map((response) => (response?.ok === true ? response.value : undefined));
         return agreeOnParts(upload, held);
       }),
     );
@@ -84,7 +84,7 @@ function splitOfParts(
   const split = numbersIn(held).flatMap((number) => {
     if (agreed?.has(number) === true) return [];
     const metas = held.flatMap((parts) => (parts?.has(number) === true ? [parts.get(number)] : []));
-    const states = metas.flatMap((meta) => (meta === 'silent' ? [] : [meta && identify(meta)]));
+    const states = metas.flatMap((meta) => (meta === 'unresponsive' ? [] : [meta && identify(meta)]));
     const isAgreed = states.some((state) => state && states.filter((other) => other === state).length >= quorum);
     return states.length >= quorum && !isAgreed ? [`${number}: ${states.join()}`] : [];
   });
@@ -109,14 +109,14 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
   const agreed = new Map<number, AgreedPart>();
   const identify = partIdentity(version);
   for (const number of numbersIn(held)) {
-    const answers = held.map((parts) => (parts === undefined ? 'silent' : parts.get(number)));
-    const metas = answers.map((answer) => (answer === 'silent' ? undefined : answer));
+    const responses = held.map((parts) => (parts === undefined ? 'unresponsive' : parts.get(number)));
+    const metas = responses.map((response) => (response === 'unresponsive' ? undefined : response));
     const part = agreeOnPart(metas, quorum, identify);
     if (part !== undefined) agreed.set(number, part);
     else if (
       agreeOnPart(
         metas,
-        writeQuorum(dataShards, parityShards) - answers.filter((answer) => answer === 'silent').length,
+        writeQuorum(dataShards, parityShards) - responses.filter((response) => response === 'unresponsive').length,
         identify,
       ) !== undefined
     ) {
@@ -130,18 +130,18 @@ function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | unde
   return agreed;
 }
 
-async function partsOn(drive: Drive, { folder, version }: Upload, range: PartRange): Promise<HeldParts> {
-  const dataFolder = `${folder}/${version.dataDir}`;
-  const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataFolder));
+async function partsOn(drive: Drive, { directory, version }: Upload, range: PartRange): Promise<HeldParts> {
+  const dataDirectory = `${directory}/${version.dataDir}`;
+  const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataDirectory));
   if (!names.ok && !isStorageError(names.error, 'file-not-found')) throw names.error;
   const numbers = names.ok ? partNumbersOf(names.value).filter((number) => isIn(range, number)) : [];
-  const recorded = await recordedOn(drive, { folder, version });
+  const recorded = await recordedOn(drive, { directory, version });
   const listed = new Set(names.ok ? names.value : []);
-  const held = new Map<number, PartMeta | undefined | 'silent'>();
+  const held = new Map<number, PartMeta | undefined | 'unresponsive'>();
   await forEachParallel(numbers, READS_MAX, async (number) => {
     const name = `part.${number}.meta`;
     const meta = listed.has(name)
-      ? await readMeta(drive, SYSTEM_VOLUME, `${dataFolder}/${name}`)
+      ? await readMeta(drive, SYSTEM_VOLUME, `${dataDirectory}/${name}`)
       : recorded.get(number);
     held.set(number, meta);
   });
@@ -160,11 +160,15 @@ function partNumbersOf(names: readonly string[]): number[] {
   });
 }
 
-/** undefined for a missing or corrupted file; `silent` if the drive failed. */
-export async function readMeta(drive: Drive, volume: string, path: string): Promise<PartMeta | undefined | 'silent'> {
+/** undefined for a missing or corrupted file; `unresponsive` if the drive failed. */
+export async function readMeta(
+  drive: Drive,
+  volume: string,
+  path: string,
+): Promise<PartMeta | undefined | 'unresponsive'> {
   const file = await outcomeOf(drive.readFile(volume, path).then(decodePartMeta));
   if (file.ok) return file.value;
-  return isStorageError(file.error, 'file-not-found', 'metadata-corrupt') ? undefined : 'silent';
+  return isStorageError(file.error, 'file-not-found', 'metadata-corrupt') ? undefined : 'unresponsive';
 }
 
 /** Equal for two uploads of a part only if they stored the same bytes. */
@@ -207,12 +211,12 @@ export function partInfo({ number, etag, size, actualSize, modTimeNs, checksums 
 /** Uploads that servers of 2020 to 2022 began keep their parts in the record, which a drive updates with each part. */
 async function recordedOn(
   drive: Drive,
-  { folder, version }: Pick<Upload, 'folder' | 'version'>,
+  { directory, version }: Pick<Upload, 'directory' | 'version'>,
 ): Promise<ReadonlyMap<number, PartMeta>> {
   if (version.parts.length === 0 || version.dataDir === LEGACY_DATA_DIR) return new Map();
   const read = await outcomeOf(
     drive
-      .readXlMeta(SYSTEM_VOLUME, folder, { inline: false })
+      .readXlMeta(SYSTEM_VOLUME, directory, { inline: false })
       .then((bytes) => parseXlMeta(bytes).versions.map((entry) => decodeVersion(entry))),
   );
   if (!read.ok && !isStorageError(read.error, 'file-not-found', 'metadata-corrupt')) throw read.error;

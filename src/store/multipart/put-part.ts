@@ -7,7 +7,7 @@ import { resumedUpload, type ReadVersioning } from './resume.js';
 import { findUpload } from './upload.js';
 import { writePart } from './write-part.js';
 
-/** Throws upload-not-found, part-number-invalid, size-mismatch, write-quorum, storage-full, and what the body and `judge` throw. */
+/** Throws upload-not-found, part-number-invalid, size-mismatch, write-quorum, storage-full, and what the body and `finalize` throw. */
 export async function putPart(
   context: StoreContext,
   bucket: string,

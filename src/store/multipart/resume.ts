@@ -48,10 +48,16 @@ export async function resumedUpload(
       return findUpload(context, ref.bucket, ref.key, info.uploadId);
     const version = await beginUpload(
       context,
-      { ref, set, folder: successorFolder(upload), dataDir: info.uploadId },
+      { ref, set, directory: successorDirectory(upload), dataDir: info.uploadId },
       { versioning: await versioning(), metaUser: info.metaUser, metaSys: info.metaSys },
     );
-    return { ref, set, folder: successorFolder(upload), version, info: uploadInfoOf(ref.key, info.uploadId, version) };
+    return {
+      ref,
+      set,
+      directory: successorDirectory(upload),
+      version,
+      info: uploadInfoOf(ref.key, info.uploadId, version),
+    };
   });
 }
 
@@ -87,10 +93,10 @@ export async function partsAfter(
 /** The current-format upload that continues an old one, if any. Throws read-quorum. */
 export async function findSuccessor(context: StoreContext, upload: Upload): Promise<Upload | undefined> {
   const { ref, set, info } = upload;
-  const folder = successorFolder(upload);
-  const version = (await findFolder(context, upload, folder))?.version;
+  const directory = successorDirectory(upload);
+  const version = (await findDirectory(context, upload, directory))?.version;
   if (version?.kind !== 'object') return undefined;
-  return { ref, set, folder, version, info: uploadInfoOf(ref.key, info.uploadId, version) };
+  return { ref, set, directory, version, info: uploadInfoOf(ref.key, info.uploadId, version) };
 }
 
 /**
@@ -119,7 +125,7 @@ export async function healParts(
   const present = await readParts(context, successor);
   const wanted = numbers.filter((number) => !present.has(number));
   // Only each drive's own metadata says how to verify its part files.
-  const found = await findFolder(context, old, old.folder, true);
+  const found = await findDirectory(context, old, old.directory, true);
   if (found?.version.kind !== 'object') return;
   const whole: ObjectVersion = { ...found.version, size: found.version.parts.reduce((sum, { size }) => sum + size, 0) };
   let start = 0;
@@ -129,7 +135,7 @@ export async function healParts(
   }
 }
 
-interface Bringing {
+interface PartMigration {
   readonly old: Upload;
   readonly successor: Upload;
   readonly found: FoundVersion;
@@ -138,11 +144,14 @@ interface Bringing {
 
 async function migratePart(
   context: StoreContext,
-  { old, successor, found, whole }: Bringing,
+  { old, successor, found, whole }: PartMigration,
   part: ObjectVersion['parts'][number] & { readonly start: number },
 ): Promise<void> {
   const { ref } = old;
-  const reader = new StripeReader(await storedVersionOf(found, whole, SYSTEM_VOLUME, old.folder), context.dataLatency);
+  const reader = new StripeReader(
+    await storedVersionOf(found, whole, SYSTEM_VOLUME, old.directory),
+    context.dataLatency,
+  );
   const stream = part.size === 0 ? [] : reader.read({ start: part.start, length: part.size }, undefined);
   const body: Body = { size: part.size, stream: asyncOf(stream), digests: ['md5'] };
   const bodyReader = new BodyReader(body, ref, undefined);
@@ -176,23 +185,24 @@ async function migratePart(
   }
 }
 
-function findFolder(
+function findDirectory(
   context: StoreContext,
   { ref, set }: Upload,
-  folder: string,
+  directory: string,
   queryAll = false,
 ): Promise<FoundVersion | undefined> {
   const { bucket, key } = ref;
   return findVersion(
-    { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false, queryAll },
+    { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: directory, inline: false, queryAll },
     context.metaLatency,
   );
 }
 
 /** Named after the old upload, with a start time of 0 because its record has none. */
-export function successorFolder({ ref, info, folder }: Upload): string {
+export function successorDirectory({ ref, info, directory }: Upload): string {
   // A decommission knows only the directory, whose parent is then the hash of the key.
-  const parent = ref.bucket === '' ? folder.slice(0, folder.lastIndexOf('/')) : uploadsFolder(ref.bucket, ref.path);
+  const parent =
+    ref.bucket === '' ? directory.slice(0, directory.lastIndexOf('/')) : uploadsFolder(ref.bucket, ref.path);
   return `${parent}/${successorName(info.uploadId)}`;
 }
 

@@ -39,15 +39,15 @@ export interface Upload {
   readonly ref: ObjectRef;
   readonly set: ErasureSet;
   /** In `.minio.sys`. */
-  readonly folder: string;
+  readonly directory: string;
   /** The object as the upload's xl.meta has it: size 0, no parts. */
   readonly version: ObjectVersion;
   readonly info: UploadInfo;
 }
 
 /** Name of the lock on an upload. */
-export function uploadLock(upload: Pick<Upload, 'folder'>): string {
-  return `${SYSTEM_VOLUME}/${upload.folder}`;
+export function uploadLock(upload: Pick<Upload, 'directory'>): string {
+  return `${SYSTEM_VOLUME}/${upload.directory}`;
 }
 
 export function uploadInfoOf(key: string, uploadId: string, version: ObjectVersion): UploadInfo {
@@ -67,7 +67,7 @@ export function uploadInfoOf(key: string, uploadId: string, version: ObjectVersi
 /** Writes and returns the record of an upload. Throws write-quorum, storage-full. */
 export async function beginUpload(
   context: StoreContext,
-  { ref, set, folder, dataDir }: Pick<Upload, 'ref' | 'set' | 'folder'> & Pick<ObjectVersion, 'dataDir'>,
+  { ref, set, directory, dataDir }: Pick<Upload, 'ref' | 'set' | 'directory'> & Pick<ObjectVersion, 'dataDir'>,
   options: CreateOptions,
 ): Promise<ObjectVersion> {
   const { bucket, key } = ref;
@@ -84,14 +84,14 @@ export async function beginUpload(
     metaUser: new Map([...options.metaUser, ...storageClassMeta(options.storageClass)]),
     metaSys: new Map([...metaSys, ...(options.metaSys ?? []), [UPLOAD_TARGET_KEY, Buffer.from(`${bucket}/${key}`)]]),
   };
-  await writeUploadRecord(context, { ref, set, folder, version });
+  await writeUploadRecord(context, { ref, set, directory, version });
   return version;
 }
 
 /** Throws write-quorum, storage-full. */
 export async function writeUploadRecord(
   context: StoreContext,
-  { ref: { bucket, key }, set, folder, version }: Omit<Upload, 'info'>,
+  { ref: { bucket, key }, set, directory, version }: Omit<Upload, 'info'>,
 ): Promise<void> {
   const { erasure } = version;
   const entry = encodeVersion(version, { shardIndex: 1 });
@@ -102,7 +102,14 @@ export async function writeUploadRecord(
     inline: new Uint8Array(),
   }));
   const quorum = writeQuorum(erasure.dataShards, erasure.parityShards);
-  const request = { bucket, key, id: context.random.uuid(), drives: set.drives, volume: SYSTEM_VOLUME, path: folder };
+  const request = {
+    bucket,
+    key,
+    id: context.random.uuid(),
+    drives: set.drives,
+    volume: SYSTEM_VOLUME,
+    path: directory,
+  };
   await runTransaction(
     context.driveQueues,
     { ...request, changes: () => changes, quorum, what: `Starting an upload of ${key}` },
@@ -143,8 +150,8 @@ export async function findUpload(
 ): Promise<Upload> {
   const ref = objectRef(bucket, key);
   const name = decodeUploadId(uploadId)?.name;
-  const folders = name === undefined ? [] : foldersOf(ref, name);
-  const upload = await findInPools(context, ref, folders, uploadId);
+  const directories = name === undefined ? [] : directoriesOf(ref, name);
+  const upload = await findInPools(context, ref, directories, uploadId);
   if (upload === undefined || (await isOfEarlierBucket(context, bucket, upload.version))) throw notFound(ref, uploadId);
   return upload;
 }
@@ -153,7 +160,7 @@ export async function findUpload(
 async function findInPools(
   context: StoreContext,
   ref: ObjectRef,
-  folders: readonly string[],
+  directories: readonly string[],
   uploadId: string,
 ): Promise<Upload | undefined> {
   const leaving = await context.leavingPools();
@@ -161,12 +168,12 @@ async function findInPools(
   const sets = setsOf(context, ref).filter(({ poolIndex }) => leaving.get(poolIndex) !== 'emptied');
   for (let isRepeated = false; ; isRepeated = true) {
     const failures: unknown[] = [];
-    for (const folder of folders) {
+    for (const directory of directories) {
       for (const set of sets) {
-        const found = await outcomeOf(findUploadIn(context, { ref, set, folder }));
+        const found = await outcomeOf(findUploadIn(context, { ref, set, directory }));
         if (!found.ok) failures.push(found.error);
         else if (found.value !== undefined)
-          return { ref, set, folder, version: found.value, info: uploadInfoOf(ref.key, uploadId, found.value) };
+          return { ref, set, directory, version: found.value, info: uploadInfoOf(ref.key, uploadId, found.value) };
       }
     }
     // It may have moved to a pool that was read before its source.
@@ -179,9 +186,9 @@ async function findInPools(
 /** The record of an upload in one set. Throws read-quorum. */
 export async function findUploadIn(
   context: StoreContext,
-  { ref: { bucket, key }, set, folder }: Pick<Upload, 'ref' | 'set' | 'folder'>,
+  { ref: { bucket, key }, set, directory }: Pick<Upload, 'ref' | 'set' | 'directory'>,
 ): Promise<ObjectVersion | undefined> {
-  const query = { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: folder, inline: false };
+  const query = { set, bucket, key, versionId: undefined, volume: SYSTEM_VOLUME, path: directory, inline: false };
   const version = (await findVersion(query, context.metaLatency))?.version;
   return version?.kind === 'object' ? version : undefined;
 }
@@ -189,8 +196,8 @@ export async function findUploadIn(
 /** The upload in its new pool, if it has moved since it was looked up. The caller holds its lock. */
 export async function movedUpload(context: StoreContext, upload: Upload): Promise<Upload | undefined> {
   if (context.deployment.pools.length === 1) return undefined;
-  const { ref, folder, info, set, version } = upload;
-  const current = await findInPools(context, ref, [folder], info.uploadId);
+  const { ref, directory, info, set, version } = upload;
+  const current = await findInPools(context, ref, [directory], info.uploadId);
   const isSame =
     current?.set.poolIndex === set.poolIndex && current.version.erasure.dataShards === version.erasure.dataShards;
   return isSame ? undefined : current;
@@ -235,23 +242,27 @@ export function notFound({ bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>, upl
  * The possible directories of an upload. Releases of 2016 and 2017, whose upload IDs are UUIDs, did not hash the key.
  * After a decommission, only the successor of a pre-2021 upload exists.
  */
-function foldersOf({ bucket, path }: ObjectRef, name: string): string[] {
-  const folder = `${uploadsFolder(bucket, path)}/${name}`;
-  if (!isUuid(name)) return [folder];
-  return [folder, `${oldUploadsFolder(bucket, path)}/${name}`, `${uploadsFolder(bucket, path)}/${successorName(name)}`];
+function directoriesOf({ bucket, path }: ObjectRef, name: string): string[] {
+  const directory = `${uploadsFolder(bucket, path)}/${name}`;
+  if (!isUuid(name)) return [directory];
+  return [
+    directory,
+    `${oldUploadsFolder(bucket, path)}/${name}`,
+    `${uploadsFolder(bucket, path)}/${successorName(name)}`,
+  ];
 }
 
 /** Removes an upload's directory with all its parts. The caller holds its lock. Throws write-quorum. */
 export async function removeUpload(
   context: StoreContext,
-  { set, folder, ref }: Pick<Upload, 'set' | 'folder' | 'ref'>,
+  { set, directory, ref }: Pick<Upload, 'set' | 'directory' | 'ref'>,
 ): Promise<void> {
   const votes = set.drives.map(async (drive): Promise<Outcome<void>> => {
     const refusal = context.driveQueues.refuse(drive);
     if (refusal !== undefined || drive === undefined) return { ok: false, error: refusal };
-    const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, folder));
-    if (folder.startsWith(oldUploadsFolder(ref.bucket, '')))
-      await removeOldList(drive, folder.slice(0, folder.lastIndexOf('/')));
+    const removed = await outcomeOf(drive.remove(SYSTEM_VOLUME, directory));
+    if (directory.startsWith(oldUploadsFolder(ref.bucket, '')))
+      await removeOldList(drive, directory.slice(0, directory.lastIndexOf('/')));
     return removed.ok || isStorageError(removed.error, 'file-not-found') ? { ok: true, value: undefined } : removed;
   });
   const quorum = deleteQuorum(set.size);
@@ -263,12 +274,12 @@ export async function removeUpload(
     `Removing an upload of ${ref.key}`,
     ref,
   );
-  await noteMissedUpload({ set, folder }, outcomes);
+  await journalMissedUpload({ set, directory }, outcomes);
 }
 
 /** Adds heal journal entries for the drives on which a change of an upload did not succeed. The caller holds its lock. */
-export async function noteMissedUpload(
-  { set, folder }: Pick<Upload, 'set' | 'folder'>,
+export async function journalMissedUpload(
+  { set, directory }: Pick<Upload, 'set' | 'directory'>,
   outcomes: readonly (Outcome<unknown> | undefined)[],
 ): Promise<void> {
   const missed = outcomes.flatMap((outcome, slot) => (outcome?.ok === true ? [] : [slot]));
@@ -276,15 +287,15 @@ export async function noteMissedUpload(
   const notes = set.drives.flatMap((drive, slot) =>
     drive === undefined || missed.includes(slot)
       ? []
-      : [outcomeOf(drive.noteMissed(missed, { volume: SYSTEM_VOLUME, path: folder }))],
+      : [outcomeOf(drive.noteMissed(missed, { volume: SYSTEM_VOLUME, path: directory }))],
   );
   await gather(notes, 1, { ...SHORT_GRACE, isWaitedFor: () => true });
 }
 
 /** Releases of 2016 and 2017 listed a key's uploads in a file beside them, which is removed with the last upload. */
-async function removeOldList(drive: Drive, folder: string): Promise<void> {
-  const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, folder));
+async function removeOldList(drive: Drive, directory: string): Promise<void> {
+  const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, directory));
   // If the removal fails, the orphaned file is harmless.
   if (names.ok && names.value.join() === 'uploads.json')
-    await outcomeOf(drive.remove(SYSTEM_VOLUME, `${folder}/uploads.json`));
+    await outcomeOf(drive.remove(SYSTEM_VOLUME, `${directory}/uploads.json`));
 }

@@ -25,7 +25,7 @@ import { uploadsOfSet } from '../multipart/list-uploads.js';
 import { outcomeOf } from '../outcomes.js';
 import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
 import { moveUpload } from '../transfer/move-upload.js';
-import { movableFolder } from '../transfer/old-upload.js';
+import { movableDirectory } from '../transfer/old-upload.js';
 import { recentDriveInfo } from '../transfer/recent-drive-info.js';
 import { capacityOf, usable } from './move-plan.js';
 import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
@@ -53,7 +53,7 @@ export interface DecommissionParams {
 /** The start time of the decommission that a task's checkpoint belongs to. */
 type TaskState = string;
 
-const UPLOADS_AT_ONCE = 4;
+const UPLOAD_CONCURRENCY = 4;
 
 export function isRunning({ decommission }: PoolState): boolean {
   return decommission !== undefined && !decommission.isComplete && !decommission.isFailed && !decommission.isCanceled;
@@ -162,23 +162,24 @@ function drainUploads(
   task?: Task<TaskState>,
 ): AsyncIterable<readonly Failure[]> {
   const signal = task?.signal;
-  const move = (folder: string): Promise<readonly Failure[]> =>
+  const move = (directory: string): Promise<readonly Failure[]> =>
     withAttempts(allSets(inUse(context)), { attempts, signal }, async () => {
       try {
-        const movable = await movableFolder(context, { set, folder });
-        const bytes = movable === undefined ? undefined : await moveUpload(context, { set, folder: movable }, signal);
+        const movable = await movableDirectory(context, { set, directory });
+        const bytes =
+          movable === undefined ? undefined : await moveUpload(context, { set, directory: movable }, signal);
         if (bytes !== undefined) task?.done({ bytes });
         if (bytes !== undefined) task?.count('uploads');
         return [];
       } catch (error) {
         if (!isStorageError(error) || error.code === 'aborted' || error.code === 'timed-out') throw error;
-        return [{ bucket: SYSTEM_VOLUME, key: folder, reason: error.message, error, bytes: 0 }];
+        return [{ bucket: SYSTEM_VOLUME, key: directory, reason: error.message, error, bytes: 0 }];
       }
     });
   return mapInOrder(
     uploadsOfSet(context, set),
-    UPLOADS_AT_ONCE,
-    ({ folder }) => task?.paced(() => move(folder)) ?? move(folder),
+    UPLOAD_CONCURRENCY,
+    ({ directory }) => task?.paced(() => move(directory)) ?? move(directory),
   );
 }
 

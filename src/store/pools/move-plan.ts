@@ -33,10 +33,10 @@ async function measureSet({
   drives,
   size,
 }: ErasureSet): Promise<Pick<PoolCapacity, 'totalBytes' | 'freeBytes'> | undefined> {
-  const asked = drives.map((drive) =>
+  const requested = drives.map((drive) =>
     outcomeOf(drive?.state === 'online' ? drive.info() : Promise.reject(offlineError(drive))),
   );
-  const outcomes = await gather(asked, halfOf(size), { ...SHORT_GRACE, isWaitedFor: () => true });
+  const outcomes = await gather(requested, halfOf(size), { ...SHORT_GRACE, isWaitedFor: () => true });
   const infos = outcomes.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
   if (infos.length === 0) return undefined;
   const scale = size / infos.length;
@@ -112,12 +112,12 @@ async function countSet(
     counts.versions += versions.length;
     counts.bytes += listedBytes(versions);
   }
-  for await (const { version, folder, name } of uploadsOfSet(context, set)) {
+  for await (const { version, directory, name } of uploadsOfSet(context, set)) {
     if (isOver()) return false;
     if (version === undefined) continue;
-    const ref = { bucket: '', key: folder, path: folder };
+    const ref = { bucket: '', key: directory, path: directory };
     const parts = await outcomeOf(
-      readParts(context, { ref, set, folder, version, info: uploadInfoOf(folder, name, version) }),
+      readParts(context, { ref, set, directory, version, info: uploadInfoOf(directory, name, version) }),
     );
     counts.uploads++;
     for (const { meta } of parts.ok ? parts.value.values() : []) counts.bytes += meta.size;

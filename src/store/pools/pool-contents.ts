@@ -6,7 +6,7 @@ import type { StoreContext } from '../context.js';
 import { WITHOUT_OBJECTS, isListingCache } from '../heal/system-prefixes.js';
 import { keysOfSet, type SetKey } from '../list/set-keys.js';
 import type { WalkRange } from '../list/walk-set.js';
-import { foldersIn } from '../multipart/list-uploads.js';
+import { directoriesIn } from '../multipart/list-uploads.js';
 import { storedBytes } from '../transfer/move-key.js';
 import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
 
@@ -19,7 +19,7 @@ export async function rangesToMove(
   set: ErasureSet,
   buckets: readonly string[],
 ): Promise<WalkRange[]> {
-  const [top, own] = await Promise.all([foldersIn(context, set, ''), foldersIn(context, set, 'mts')]);
+  const [top, own] = await Promise.all([directoriesIn(context, set, ''), directoriesIn(context, set, 'mts')]);
   const prefixes = [...top.filter((name) => name !== 'mts'), ...own.map((name) => `mts/${name}`)];
   return [
     ...prefixes.filter((name) => !NOT_WALKED.includes(name)).map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),

@@ -146,8 +146,8 @@ async function cancelDecommission(context: MoveContext, index: number): Promise<
   const before = await readNewestPoolList(context);
   const pool = before.find(isCancelable);
   if (pool === undefined) {
-    const why = before[index]?.decommission?.isComplete === true ? 'is already' : 'is not being';
-    throw new PoolError('not-allowed', `Pool ${before[index]?.commandLine ?? index} ${why} decommissioned`);
+    const reason = before[index]?.decommission?.isComplete === true ? 'is already' : 'is not being';
+    throw new PoolError('not-allowed', `Pool ${before[index]?.commandLine ?? index} ${reason} decommissioned`);
   }
   const job = (await context.jobs.list({ kind: 'decommission' })).find(isActive);
   if (job !== undefined && isRunning(pool)) {

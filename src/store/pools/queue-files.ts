@@ -7,7 +7,7 @@ import { orUndefined } from '../../base/index.js';
 import type { Pool } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../format/index.js';
-import { QUEUES_FOLDER } from '../heal/system-prefixes.js';
+import { QUEUES_DIRECTORY } from '../heal/system-prefixes.js';
 
 /** Throws what the drives throw. */
 export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[]): Promise<void> {
@@ -18,14 +18,14 @@ export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[])
   const targets = online(to);
   for (const source of online(from)) {
     const target = targets.find((drive) => hostOf(drive) === hostOf(source)) ?? targets[0];
-    if (target !== undefined) await copyFolder(source, target, QUEUES_FOLDER);
+    if (target !== undefined) await copyDirectory(source, target, QUEUES_DIRECTORY);
   }
 }
 
-async function copyFolder(source: Drive, target: Drive, folder: string): Promise<void> {
-  for (const name of (await orUndefined(source.listDir(SYSTEM_VOLUME, folder), 'file-not-found')) ?? []) {
-    const path = `${folder}/${name.replace(/\/$/, '')}`;
-    if (name.endsWith('/')) await copyFolder(source, target, path);
+async function copyDirectory(source: Drive, target: Drive, directory: string): Promise<void> {
+  for (const name of (await orUndefined(source.listDir(SYSTEM_VOLUME, directory), 'file-not-found')) ?? []) {
+    const path = `${directory}/${name.replace(/\/$/, '')}`;
+    if (name.endsWith('/')) await copyDirectory(source, target, path);
     else {
       const bytes = await orUndefined(source.readFile(SYSTEM_VOLUME, path), 'file-not-found');
       if (bytes !== undefined) await target.writeFile(SYSTEM_VOLUME, path, bytes);

@@ -25,9 +25,9 @@ export interface MoveContext extends StoreContext {
  * Small keys of one set that are moved at a time. They share messages to the drives and directory syncs. Twice as many
  * double the time spent in garbage collection.
  */
-const KEYS_AT_ONCE = 32;
+const KEY_CONCURRENCY = 32;
 /** Large ones gain nothing from that, and each holds stripes in memory. */
-const LARGE_KEYS_AT_ONCE = 8;
+const LARGE_KEY_CONCURRENCY = 8;
 const LARGE_BYTES = 1024 * 1024;
 /** Attempts before a failure is final. They outlast the time that it takes to notice an offline node. */
 export const ATTEMPTS = 3;
@@ -42,9 +42,11 @@ export interface Failure extends FailedItem {
 
 /** How many keys a walk moves at a time. */
 export const MOVE_CONCURRENCY = {
-  concurrency: KEYS_AT_ONCE,
+  concurrency: KEY_CONCURRENCY,
   weightOf: ({ versions }: SetKey): number =>
-    Math.ceil((Math.min(listedBytes(versions) + 1, LARGE_BYTES) / LARGE_BYTES) * (KEYS_AT_ONCE / LARGE_KEYS_AT_ONCE)),
+    Math.ceil(
+      (Math.min(listedBytes(versions) + 1, LARGE_BYTES) / LARGE_BYTES) * (KEY_CONCURRENCY / LARGE_KEY_CONCURRENCY),
+    ),
 } as const;
 
 /** Resolves when no process works with an earlier state of the pools. Throws aborted. */

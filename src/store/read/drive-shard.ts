@@ -21,7 +21,7 @@ export interface ShardHolder {
   readonly drive: Drive;
   /** Its position in the erasure set; undefined where a rescue cannot tell. */
   readonly slot: number | undefined;
-  /** Its xl.meta of the object; undefined where it has none or was not asked. */
+  /** Its xl.meta of the object; undefined where it has none or was not queried. */
   readonly meta: XlMeta | undefined;
 }
 

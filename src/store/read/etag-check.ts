@@ -69,7 +69,7 @@ export class EtagCheck {
   }
 
   /** True if the content matches or cannot be checked. Call it once, after the last byte. */
-  isFine(): boolean {
+  matches(): boolean {
     if (this.#etag === '') return true;
     if (!this.#etag.includes('-')) return this.#part.digest('hex') === this.#etag;
     return `${this.#whole.digest('hex')}-${this.#partSizes.length}` === this.#etag;

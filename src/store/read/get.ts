@@ -13,7 +13,7 @@ import { decodeInline } from './inline-reader.js';
 import type { FoundVersion } from './read-version.js';
 import { StripeReader } from './stripe-reader.js';
 import { tierReader } from './tier-reader.js';
-import { lostCopyError, whereOnTier } from './tiers.js';
+import { lostCopyError, describeTier } from './tiers.js';
 
 /** The most attempts to open a version that is being overwritten concurrently. */
 const OPEN_TRIES_MAX = 50;
@@ -42,7 +42,7 @@ export async function openObject(
   if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
   for (let tries = 1; ; tries++) {
     const info = objectInfo(ref, found);
-    if (whereOnTier(info) !== undefined) return openOnTier(context, info, options.signal);
+    if (describeTier(info) !== undefined) return openOnTier(context, info, options.signal);
     const stored = await storedVersionOf(found, info, ref.bucket, ref.path);
     const opened =
       openInline(context, found.set, stored, info, options.signal) ??

@@ -24,12 +24,12 @@ type Assignment = readonly DriveShard[];
 
 /** The shards of a version that was found in a set. Reads data only where the records are inconclusive. */
 export function storedVersionOf(
-  { entry, asked, metas }: FoundVersion,
+  { entry, queried: requested, metas }: FoundVersion,
   version: ObjectVersion,
   volume: string,
   path: string,
 ): Promise<IdentifiedVersion> {
-  const holders = asked.drives.map((drive, slot) =>
+  const holders = requested.drives.map((drive, slot) =>
     drive?.state === 'online' ? { drive, slot, meta: metas[slot] } : undefined,
   );
   return identifyShards({ entry, version, volume, path, shards: describeShards({ entry, version }, holders) });
@@ -140,5 +140,5 @@ async function checkContent(stored: StoredVersion): Promise<ContentCheck> {
       check.update(bytes);
     }
   }
-  return check.isFine() ? 'matches' : 'differs';
+  return check.matches() ? 'matches' : 'differs';
 }

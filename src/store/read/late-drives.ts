@@ -8,13 +8,13 @@ export function isLate(drive: Drive | undefined): boolean {
   return drive !== undefined && outstanding.has(drive);
 }
 
-/** Counts the drive as late until `answer` settles. */
-export function markLate(drive: Drive, answer: Promise<unknown>): void {
+/** Counts the drive as late until `response` settles. */
+export function markLate(drive: Drive, response: Promise<unknown>): void {
   outstanding.set(drive, (outstanding.get(drive) ?? 0) + 1);
   const settled = (): void => {
     const left = (outstanding.get(drive) ?? 0) - 1;
     if (left > 0) outstanding.set(drive, left);
     else outstanding.delete(drive);
   };
-  answer.then(settled, settled);
+  response.then(settled, settled);
 }

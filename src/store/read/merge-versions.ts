@@ -26,16 +26,16 @@ import { withoutUnhealed } from './missed-by.js';
  * if the unavailable drives could turn a version from unacknowledged to acknowledged, or if no quorum agrees on the
  * version under an ID.
  */
-export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersionEntry[] {
-  const holdersMin = halfOf(says.length);
-  const acknowledgedMin = deleteQuorum(says.length);
-  const unknown = says.filter((say) => say === 'unknown').length;
+export function mergeVersions(reports: readonly DriveVersions[]): readonly XlVersionEntry[] {
+  const holdersMin = halfOf(reports.length);
+  const acknowledgedMin = deleteQuorum(reports.length);
+  const unknown = reports.filter((report) => report === 'unknown').length;
   if (unknown >= acknowledgedMin)
-    throw new StorageError('read-quorum', `${unknown} of ${says.length} drives could not report their versions`);
+    throw new StorageError('read-quorum', `${unknown} of ${reports.length} drives could not report their versions`);
   const groups = new Map<string, { readonly entry: XlVersionEntry }[]>();
-  for (const say of says) {
-    if (typeof say === 'string') continue;
-    for (const entry of say) {
+  for (const response of reports) {
+    if (typeof response === 'string') continue;
+    for (const entry of response) {
       if (entry.header.isFreeVersion) continue;
       const name = identityOf(entry);
       const group = groups.get(name);
@@ -52,7 +52,7 @@ export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersio
       ? undefined
       : latestRecord(
           group.map(({ entry }) => entry),
-          says.length,
+          reports.length,
         );
     const entry = (latest ?? group[0])?.entry;
     return entry === undefined ? [] : [{ entry, count: group.length, group }];
@@ -72,15 +72,15 @@ export function mergeVersions(says: readonly DriveVersions[]): readonly XlVersio
     } else if (count + unknown >= acknowledgedMin) {
       throw new StorageError(
         'read-quorum',
-        `${count} of ${says.length} drives have a version, and ${unknown} could not report whether they do`,
+        `${count} of ${reports.length} drives have a version, and ${unknown} could not report whether they do`,
       );
     }
   }
   for (const [versionId, count] of holders) {
-    if (taken.has(versionId) || says.length - unknown - count >= holdersMin) continue;
+    if (taken.has(versionId) || reports.length - unknown - count >= holdersMin) continue;
     throw new StorageError(
       'read-quorum',
-      `${count} of ${says.length} drives have versions without quorum, and ${unknown} could not report their ` +
+      `${count} of ${reports.length} drives have versions without quorum, and ${unknown} could not report their ` +
         'versions',
     );
   }
@@ -97,8 +97,8 @@ export function agreedVersions(set: ErasureSet, bucket: string, key: string): Pr
 
 async function readVersions(set: ErasureSet, bucket: string, key: string): Promise<Reading<readonly XlVersionEntry[]>> {
   const failures: unknown[] = [];
-  let says: readonly DriveVersions[] = [];
-  const questions = set.drives.map(async (drive): Promise<Outcome<DriveVersions>> => {
+  let reports: readonly DriveVersions[] = [];
+  const requests = set.drives.map(async (drive): Promise<Outcome<DriveVersions>> => {
     const outcome = await outcomeOf(versionsOn(drive, bucket, key));
     if (outcome.ok) return outcome;
     failures.push(outcome.error);
@@ -106,18 +106,19 @@ async function readVersions(set: ErasureSet, bucket: string, key: string): Promi
     return isAbsent ? { ok: true, value: 'absent' } : outcome;
   });
   try {
-    const merged = await decideInTime(questions, halfOf(set.size), SHORT_GRACE, (answers) => {
-      says = answers.map((answer): DriveVersions => (answer?.ok === true ? answer.value : 'unknown'));
-      return mergeVersions(says);
+    const merged = await decideInTime(requests, halfOf(set.size), SHORT_GRACE, (responses) => {
+      reports = responses.map((response): DriveVersions => (response?.ok === true ? response.value : 'unknown'));
+      return mergeVersions(reports);
     });
     const known = new Set(merged.map(identityOf));
-    const isPassedOver = says.some(
-      (say) =>
-        typeof say !== 'string' && say.some((entry) => !entry.header.isFreeVersion && !known.has(identityOf(entry))),
+    const isSkipped = reports.some(
+      (report) =>
+        typeof report !== 'string' &&
+        report.some((entry) => !entry.header.isFreeVersion && !known.has(identityOf(entry))),
     );
     // A version on too few drives is omitted only if the other drives cannot have lost it.
-    if (isPassedOver)
-      mergeVersions(await withoutUnhealed(says, set.drives, { volume: bucket, path: encodeObjectPath(key) }));
+    if (isSkipped)
+      mergeVersions(await withoutUnhealed(reports, set.drives, { volume: bucket, path: encodeObjectPath(key) }));
     return { split: undefined, conclude: () => merged };
   } catch (error) {
     if (!isStorageError(error, 'read-quorum')) throw error;
@@ -125,7 +126,7 @@ async function readVersions(set: ErasureSet, bucket: string, key: string): Promi
       const details = { bucket, key, cause: new AggregateError(failures) };
       throw new StorageError('read-quorum', `Cannot list ${bucket}/${key}: ${error.message}`, details);
     };
-    return { split: splitOf(says, undefined), conclude };
+    return { split: splitOf(reports, undefined), conclude };
   }
 }
 

@@ -23,7 +23,7 @@ export function setBehind(drive: Drive, lacksChanges: boolean): void {
  * a version. A drive that merely missed a change never had it.
  */
 export async function withoutUnhealed(
-  says: readonly DriveVersions[],
+  reports: readonly DriveVersions[],
   drives: readonly (Drive | undefined)[],
   name: ChangedName,
 ): Promise<DriveVersions[]> {
@@ -32,8 +32,8 @@ export async function withoutUnhealed(
     outcomeOf(drive?.state === 'online' ? drive.missedBy(name) : Promise.reject(offline)),
   );
   const outcomes = await gather(notes, halfOf(drives.length), { ...SHORT_GRACE, isWaitedFor: () => true });
-  return says.map((say, slot) => {
+  return reports.map((report, slot) => {
     const noted = outcomes[slot];
-    return noted?.ok === true && noted.value.includes(slot) ? 'unknown' : say;
+    return noted?.ok === true && noted.value.includes(slot) ? 'unknown' : report;
   });
 }

@@ -49,7 +49,7 @@ export interface FoundVersion extends AgreedVersion {
    * The set's drives as queried: a drive that has since appeared under another path is in another slot, with another
    * shard.
    */
-  readonly asked: ErasureSet;
+  readonly queried: ErasureSet;
   /** Parsed xl.meta by slot, for the drives that responded. */
   readonly metas: readonly (XlMeta | undefined)[];
 }
@@ -57,17 +57,17 @@ export interface FoundVersion extends AgreedVersion {
 /** How long a lookup for an update waits for drives that it needs. Hung drives soon go offline. */
 const CHANGE_WAIT_MS = 4000;
 
-type Answer = XlMeta | 'absent' | { readonly failure: unknown };
+type DriveResponse = XlMeta | 'absent' | { readonly failure: unknown };
 
 /** The version, or undefined where it is proven absent. Throws read-quorum. */
 export function findVersion(query: VersionQuery, latency: Latency): Promise<FoundVersion | undefined> {
   const read = async (): Promise<Reading<FoundVersion | undefined>> => {
-    const poll = new Poll(query, latency);
+    const lookup = new VersionLookup(query, latency);
     try {
-      const quick = query.queryAll === true || query.isForChange === true ? 'undecided' : await poll.queryFew();
-      return quick === 'undecided' ? await poll.queryAll() : { split: undefined, conclude: () => quick };
+      const quick = query.queryAll === true || query.isForChange === true ? 'undecided' : await lookup.queryFew();
+      return quick === 'undecided' ? await lookup.queryAll() : { split: undefined, conclude: () => quick };
     } finally {
-      poll.isOver = true;
+      lookup.isFinished = true;
     }
   };
   return acrossCommits(read, () => completeInterrupted(query.set, query));
@@ -89,24 +89,24 @@ function readingOrder(set: ErasureSet, volume: string, path: string): number[] {
 }
 
 /** The requests and responses of one lookup. */
-class Poll {
-  readonly #answers: (Answer | undefined)[];
-  readonly #asked: ErasureSet;
+class VersionLookup {
+  readonly #responses: (DriveResponse | undefined)[];
+  readonly #queried: ErasureSet;
   readonly #drives: readonly (Drive | undefined)[];
   readonly #pending = new Map<number, Promise<void>>();
   readonly #order: readonly number[];
   readonly #few: number;
   /** Responses that arrive afterwards are not sampled for latency. */
-  isOver = false;
+  isFinished = false;
 
   constructor(
     readonly query: VersionQuery,
     readonly latency: Latency,
   ) {
     const { set } = query;
-    this.#asked = withCurrentDrives(set);
-    this.#drives = this.#asked.drives;
-    this.#answers = new Array<Answer | undefined>(set.size).fill(undefined);
+    this.#queried = withCurrentDrives(set);
+    this.#drives = this.#queried.drives;
+    this.#responses = new Array<DriveResponse | undefined>(set.size).fill(undefined);
     this.#order = readingOrder(set, query.volume, query.path);
     this.#few = Math.max(halfOf(set.size), set.size - set.defaultParity);
   }
@@ -118,12 +118,15 @@ class Poll {
   async queryFew(): Promise<FoundVersion | 'undecided'> {
     const slots = this.#order.slice(0, this.#few);
     if (slots.some((slot) => this.#drives[slot]?.state !== 'online' || isLate(this.#drives[slot]))) return 'undecided';
-    for (const slot of slots) this.#ask(slot);
-    await this.#answersInTime();
+    for (const slot of slots) this.#query(slot);
+    await this.#respondsInTime();
 
-    const says = slots.map((slot): DriveVersions => this.#say(slot));
-    const first = says[0];
-    if (typeof first !== 'object' || !says.every((say) => typeof say === 'object' && sameVersions(say, first)))
+    const reports = slots.map((slot): DriveVersions => this.#versionsOf(slot));
+    const first = reports[0];
+    if (
+      typeof first !== 'object' ||
+      !reports.every((report) => typeof report === 'object' && sameVersions(report, first))
+    )
       return 'undecided';
     // Decided for the whole set: a version that these drives lack, or that needs more drives, requires querying all.
     const decision = this.#decide();
@@ -131,34 +134,36 @@ class Poll {
     const { agreed } = decision;
     // An unexpected shard index can only be assessed with the records of all drives.
     if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
-    if (this.query.inline && !agreed.entry.header.isInline) await this.#askNearby(slots);
+    if (this.query.inline && !agreed.entry.header.isInline) await this.#queryLocal(slots);
     const latest = first.find(({ header }) => !header.isFreeVersion);
     return this.#found(agreed, agreed.entry.header.versionId === latest?.header.versionId);
   }
 
   /** Queries local drives to read data from instead of remote ones: only their own records name their shards. */
-  async #askNearby(asked: readonly number[]): Promise<void> {
-    const remoteCount = asked.filter((slot) => this.#drives[slot]?.isLocal === false).length;
+  async #queryLocal(requested: readonly number[]): Promise<void> {
+    const remoteCount = requested.filter((slot) => this.#drives[slot]?.isLocal === false).length;
     const near = this.#order
-      .filter((slot) => !asked.includes(slot) && this.#drives[slot]?.isLocal === true && !isLate(this.#drives[slot]))
+      .filter(
+        (slot) => !requested.includes(slot) && this.#drives[slot]?.isLocal === true && !isLate(this.#drives[slot]),
+      )
       .slice(0, remoteCount);
     if (near.length === 0) return;
-    for (const slot of near) this.#ask(slot);
-    await this.#answersInTime();
+    for (const slot of near) this.#query(slot);
+    await this.#respondsInTime();
   }
 
   /** Queries all remaining drives. */
   async queryAll(): Promise<Reading<FoundVersion | undefined>> {
-    for (const slot of this.#order) this.#ask(slot);
+    for (const slot of this.#order) this.#query(slot);
     const startedMs = performance.now();
     for (;;) {
       const decision = this.#decide();
       const isSettled =
         this.#pending.size === 0 ||
-        this.#answers.filter((answer) => answer !== undefined).length === this.query.set.size;
+        this.#responses.filter((response) => response !== undefined).length === this.query.set.size;
       const elapsedMs = performance.now() - startedMs;
-      if (elapsedMs >= this.latency.lateMs) this.#noteLate();
-      const inTime = [...this.#pending].flatMap(([slot, question]) => (isLate(this.#drives[slot]) ? [] : [question]));
+      if (elapsedMs >= this.latency.lateMs) this.#markLate();
+      const inTime = [...this.#pending].flatMap(([slot, request]) => (isLate(this.#drives[slot]) ? [] : [request]));
       const isCertain = decision.kind === 'found' || (decision.kind === 'absent' && decision.isFinal);
       const needsMore = decision.kind === 'found' && elapsedMs < CHANGE_WAIT_MS && this.#needsMore(decision.agreed);
       if (isSettled || (inTime.length === 0 && isCertain && !needsMore)) return this.#reading(decision);
@@ -169,15 +174,15 @@ class Poll {
     }
   }
 
-  async #answersInTime(): Promise<void> {
+  async #respondsInTime(): Promise<void> {
     await withLimit(Promise.all(this.#pending.values()), this.latency.lateMs);
-    this.#noteLate();
+    this.#markLate();
   }
 
-  #noteLate(): void {
-    for (const [slot, question] of this.#pending) {
+  #markLate(): void {
+    for (const [slot, request] of this.#pending) {
       const drive = this.#drives[slot];
-      if (drive !== undefined && !isLate(drive)) markLate(drive, question);
+      if (drive !== undefined && !isLate(drive)) markLate(drive, request);
     }
   }
 
@@ -188,22 +193,24 @@ class Poll {
   }
 
   #decide(): Decision {
-    const says = this.#answers.map((_, slot) => this.#say(slot));
-    return decideVersion(says, this.query.versionId);
+    const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
+    return decideVersion(reports, this.query.versionId);
   }
 
   async #reading(decided: Decision): Promise<Reading<FoundVersion | undefined>> {
     const { volume, path, versionId, isForChange } = this.query;
-    const says = this.#answers.map((_, slot) => this.#say(slot));
-    const hasNewer = hasNewerVersion(says, versionId, decided);
+    const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
+    const hasNewer = hasNewerVersion(reports, versionId, decided);
     // A newer version on too few drives is ignored only if the other drives cannot have lost it.
-    const careful = hasNewer
-      ? decideVersion(await withoutUnhealed(says, this.#drives, { volume, path }), versionId)
+    const verified = hasNewer
+      ? decideVersion(await withoutUnhealed(reports, this.#drives, { volume, path }), versionId)
       : decided;
-    const decision = careful.kind === 'unknown' ? careful : decided;
-    const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(says, versionId, decision));
+    const decision = verified.kind === 'unknown' ? verified : decided;
+    const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(reports, versionId, decision));
     // A change holds the key's lock, so no commit is in progress. One may have been interrupted.
-    const split = (isForChange === true ? decision.kind === 'unknown' : isOpen) ? splitOf(says, versionId) : undefined;
+    const split = (isForChange === true ? decision.kind === 'unknown' : isOpen)
+      ? splitOf(reports, versionId)
+      : undefined;
     return { split, conclude: () => this.#conclude(decision) };
   }
 
@@ -213,12 +220,12 @@ class Poll {
         this.query.versionId === undefined
           ? decision
           : decideVersion(
-              this.#answers.map((_, slot) => this.#say(slot)),
+              this.#responses.map((_, slot) => this.#versionsOf(slot)),
               undefined,
             );
       const isLatest =
         latest.kind === 'found' && latest.agreed.entry.header.versionId === decision.agreed.entry.header.versionId;
-      this.#noteDamage(decision.agreed);
+      this.#reportDamage(decision.agreed);
       return this.#found(decision.agreed, isLatest);
     }
     const { bucket, key, versionId, set } = this.query;
@@ -227,10 +234,10 @@ class Poll {
         throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
       return undefined;
     }
-    const failures = this.#answers.flatMap((answer): unknown[] => (isFailure(answer) ? [answer.failure] : []));
+    const failures = this.#responses.flatMap((response): unknown[] => (isFailure(response) ? [response.failure] : []));
     throw new StorageError(
       'read-quorum',
-      `No read quorum for ${bucket}/${key}: ${decision.why} (set ${set.setIndex + 1})`,
+      `No read quorum for ${bucket}/${key}: ${decision.reason} (set ${set.setIndex + 1})`,
       {
         bucket,
         key,
@@ -240,16 +247,16 @@ class Poll {
     );
   }
 
-  #noteDamage(agreed: AgreedVersion): void {
+  #reportDamage(agreed: AgreedVersion): void {
     const { onDamage } = this.query;
     if (onDamage === undefined) return;
     // MinIO's numbering by slot needs no heal as long as all drives have it.
     const isBySlot = agreed.slots.every((slot) => this.#recordedNumber(slot, agreed) === slot + 1);
-    const damaged = this.#answers.flatMap((answer, slot) => {
+    const damaged = this.#responses.flatMap((response, slot) => {
       if (
-        answer === undefined ||
-        (isFailure(answer) &&
-          !isStorageError(answer.failure, 'metadata-corrupt', 'file-access-denied', 'volume-not-found'))
+        response === undefined ||
+        (isFailure(response) &&
+          !isStorageError(response.failure, 'metadata-corrupt', 'file-access-denied', 'volume-not-found'))
       )
         return [];
       const held = this.#held(slot, agreed);
@@ -261,18 +268,19 @@ class Poll {
 
   /** True where the drives that prove the object absent lack its whole bucket, and none has the bucket. */
   #bucketIsAbsent(): boolean {
-    const gone = this.#answers.filter(
-      (answer) => isFailure(answer) && isStorageError(answer.failure, 'volume-not-found'),
+    const gone = this.#responses.filter(
+      (response) => isFailure(response) && isStorageError(response.failure, 'volume-not-found'),
     ).length;
     return (
-      gone >= halfOf(this.query.set.size) && !this.#answers.some((answer) => answer === 'absent' || isMeta(answer))
+      gone >= halfOf(this.query.set.size) &&
+      !this.#responses.some((response) => response === 'absent' || isMeta(response))
     );
   }
 
   #held(slot: number, { entry }: AgreedVersion): XlVersionEntry | undefined {
-    const answer = this.#answers[slot];
-    return isMeta(answer)
-      ? answer.versions.find(({ header }) => header.versionId === entry.header.versionId)
+    const response = this.#responses[slot];
+    return isMeta(response)
+      ? response.versions.find(({ header }) => header.versionId === entry.header.versionId)
       : undefined;
   }
 
@@ -292,44 +300,44 @@ class Poll {
       set: this.query.set,
       ...agreed,
       isLatest,
-      asked: this.#asked,
-      metas: this.#answers.map((answer) => (isMeta(answer) ? answer : undefined)),
+      queried: this.#queried,
+      metas: this.#responses.map((response) => (isMeta(response) ? response : undefined)),
     };
   }
 
-  #say(slot: number): DriveVersions {
-    const answer = this.#answers[slot];
-    if (answer === undefined) return 'unknown';
+  #versionsOf(slot: number): DriveVersions {
+    const response = this.#responses[slot];
+    if (response === undefined) return 'unknown';
     const drive = this.#drives[slot];
     const isHealing = drive !== undefined && this.query.set.isHealing(drive);
-    if (isMeta(answer)) return answer.versions.length === 0 && isHealing ? 'unknown' : answer.versions;
-    const say = answer === 'absent' ? 'absent' : versionsOfError(answer.failure);
-    return say === 'absent' && isHealing ? 'unknown' : say;
+    if (isMeta(response)) return response.versions.length === 0 && isHealing ? 'unknown' : response.versions;
+    const report = response === 'absent' ? 'absent' : versionsOfError(response.failure);
+    return report === 'absent' && isHealing ? 'unknown' : report;
   }
 
-  #ask(slot: number): void {
+  #query(slot: number): void {
     const drive = this.#drives[slot];
-    if (this.#pending.has(slot) || this.#answers[slot] !== undefined) return;
+    if (this.#pending.has(slot) || this.#responses[slot] !== undefined) return;
     if (drive?.state !== 'online') {
-      this.#answers[slot] = {
+      this.#responses[slot] = {
         failure: new StorageError('drive-not-found', `The drive is ${drive?.state ?? 'missing'}`, {
           drive: drive?.endpoint,
         }),
       };
       return;
     }
-    const question = this.#askDrive(drive).then((answer) => {
-      this.#answers[slot] = answer;
+    const request = this.#queryDrive(drive).then((response) => {
+      this.#responses[slot] = response;
       this.#pending.delete(slot);
     });
-    this.#pending.set(slot, question);
+    this.#pending.set(slot, request);
   }
 
-  async #askDrive(drive: Drive): Promise<Answer> {
+  async #queryDrive(drive: Drive): Promise<DriveResponse> {
     const { volume, path, inline } = this.query;
     const startedMs = performance.now();
     const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline }));
-    if (!this.isOver) this.latency.add(performance.now() - startedMs);
+    if (!this.isFinished) this.latency.add(performance.now() - startedMs);
     if (!outcome.ok) return isStorageError(outcome.error, 'file-not-found') ? 'absent' : { failure: outcome.error };
     try {
       return parseXlMeta(outcome.value);
@@ -339,10 +347,10 @@ class Poll {
   }
 }
 
-function isMeta(answer: Answer | undefined): answer is XlMeta {
-  return typeof answer === 'object' && 'versions' in answer;
+function isMeta(response: DriveResponse | undefined): response is XlMeta {
+  return typeof response === 'object' && 'versions' in response;
 }
 
-function isFailure(answer: Answer | undefined): answer is { readonly failure: unknown } {
-  return typeof answer === 'object' && 'failure' in answer;
+function isFailure(response: DriveResponse | undefined): response is { readonly failure: unknown } {
+  return typeof response === 'object' && 'failure' in response;
 }

@@ -6,27 +6,27 @@ import type { Latency } from './latency.js';
 
 export interface RaceParticipant {
   readonly drive: Drive;
-  /** Set after a late or corrupted read: other entrants are preferred from then on. */
+  /** Set after a late or corrupted read: other participants are preferred from then on. */
   isSlow: boolean;
-  /** Set by the attempt on a permanent failure: the entrant is not tried again. */
+  /** Set by the attempt on a permanent failure: the participant is not tried again. */
   failure: unknown;
 }
 
 /**
- * Runs `attempt` on entrants in order until `needed` have succeeded, and returns their results. Attempts still in
+ * Runs `attempt` on participants in order until `needed` have succeeded, and returns their results. Attempts still in
  * progress continue and keep their memory. Throws read-quorum, with each failure, when too few are left.
  */
 export function raceShards<Entrant extends RaceParticipant, Result>(
   needed: number,
-  entrants: readonly Entrant[],
-  attempt: (entrant: Entrant) => Promise<Result>,
+  participants: readonly Entrant[],
+  attempt: (participant: Entrant) => Promise<Result>,
   latency: Latency,
 ): Promise<Result[]> {
-  const usable = entrants.filter((entrant) => entrant.failure === undefined);
-  const isSlow = (entrant: Entrant): boolean => entrant.isSlow || isLate(entrant.drive);
-  const queue = [...usable.filter((entrant) => !isSlow(entrant)), ...usable.filter(isSlow)];
+  const usable = participants.filter((participant) => participant.failure === undefined);
+  const isSlow = (participant: Entrant): boolean => participant.isSlow || isLate(participant.drive);
+  const queue = [...usable.filter((participant) => !isSlow(participant)), ...usable.filter(isSlow)];
   const good: Result[] = [];
-  const failures = entrants.flatMap(({ failure }): unknown[] => (failure === undefined ? [] : [failure]));
+  const failures = participants.flatMap(({ failure }): unknown[] => (failure === undefined ? [] : [failure]));
   const running = new Map<Entrant, Promise<Result>>();
   let timer: NodeJS.Timeout | undefined;
   return new Promise((resolve, reject) => {
@@ -37,14 +37,14 @@ export function raceShards<Entrant extends RaceParticipant, Result>(
       act();
     };
     const start = (): boolean => {
-      const entrant = queue.shift();
-      if (entrant === undefined) return false;
+      const participant = queue.shift();
+      if (participant === undefined) return false;
       const startedMs = performance.now();
-      const piece = attempt(entrant);
-      running.set(entrant, piece);
+      const piece = attempt(participant);
+      running.set(participant, piece);
       piece.then(
         (result) => {
-          running.delete(entrant);
+          running.delete(participant);
           if (isOver) return;
           latency.add(performance.now() - startedMs);
           good.push(result);
@@ -52,18 +52,18 @@ export function raceShards<Entrant extends RaceParticipant, Result>(
         },
         (error: unknown) => {
           failures.push(error);
-          running.delete(entrant);
+          running.delete(participant);
           if (!isOver && !start() && good.length + running.size < needed)
-            finish(() => reject(tooFew(needed, good.length, entrants.length, failures)));
+            finish(() => reject(tooFew(needed, good.length, participants.length, failures)));
         },
       );
       return true;
     };
     const watch = (): void => {
       timer = setTimeout(() => {
-        for (const [entrant, piece] of running) {
-          entrant.isSlow = true;
-          markLate(entrant.drive, piece);
+        for (const [participant, piece] of running) {
+          participant.isSlow = true;
+          markLate(participant.drive, piece);
         }
         for (let late = running.size; late > 0 && start(); late--);
         if (queue.length > 0) watch();
@@ -72,7 +72,7 @@ export function raceShards<Entrant extends RaceParticipant, Result>(
     for (let i = 0; i < needed; i++) start();
     if (running.size < needed) {
       isOver = true;
-      reject(tooFew(needed, 0, entrants.length, failures));
+      reject(tooFew(needed, 0, participants.length, failures));
     } else if (queue.length > 0) watch();
   });
 }

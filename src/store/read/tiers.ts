@@ -3,14 +3,14 @@ import { StorageError } from '../../base/index.js';
 import { tierAloneOf, tierOf, type ObjectVersion } from '../../format/index.js';
 
 /** A message that names the version's tier and how to restore it; undefined if the drives have the data. */
-export function whereOnTier(version: ObjectVersion): string | undefined {
+export function describeTier(version: ObjectVersion): string | undefined {
   const tier = version.size === 0 ? undefined : tierAloneOf(version);
-  return tier === undefined ? undefined : sentenceOf(tier);
+  return tier === undefined ? undefined : messageOf(tier);
 }
 
 /** Throws object-on-tier if the drives have only the version's metadata. */
 export function requireOnDrives(version: ObjectVersion): void {
-  const where = whereOnTier(version);
+  const where = describeTier(version);
   if (where !== undefined) throw new StorageError('object-on-tier', where, { versionId: version.versionId });
 }
 
@@ -19,10 +19,10 @@ export function lostCopyError(version: ObjectVersion): StorageError | undefined 
   const tier = tierOf(version);
   return tier === undefined
     ? undefined
-    : new StorageError('object-on-tier', sentenceOf(tier), { versionId: version.versionId });
+    : new StorageError('object-on-tier', messageOf(tier), { versionId: version.versionId });
 }
 
-function sentenceOf(tier: string): string {
+function messageOf(tier: string): string {
   return (
     `The object's data is in tier ${tier}: read it through an mts or MinIO server on these drives, or run "mts ` +
     'ilm restore" on that server to restore it to the drives'

@@ -70,7 +70,7 @@ export class ChangeRecorder {
       this.#change = { bucket: this.bucket, key: this.key, targets: [], receivedBytes: version.size };
     const settings = await this.#settings();
     if (settings === undefined) return version;
-    return this.#noted(settings, undefined, afterCreation(settings, this.key, version, this.#nowNs));
+    return this.#track(settings, undefined, afterCreation(settings, this.key, version, this.#nowNs));
   }
 
   /** @param latest reads the version that the marker hides; only rules with tags need it */
@@ -80,7 +80,7 @@ export class ChangeRecorder {
     const hasTags = replicationRules(settings).some(({ tags, deleteMarkers }) => deleteMarkers && tags.length > 0);
     const hidden = hasTags ? await latest() : undefined;
     const location = { key: this.key, tags: hidden === undefined ? '' : tagsOf(hidden) };
-    return this.#noted(settings, undefined, afterMarking(settings, location, marker, this.#nowNs));
+    return this.#track(settings, undefined, afterMarking(settings, location, marker, this.#nowNs));
   }
 
   /** A delete marker that is not replicated. */
@@ -93,7 +93,7 @@ export class ChangeRecorder {
     const settings = await this.#settings();
     if (settings === undefined) return after;
     const marked = afterUpdate(settings, this.key, { before, after }, this.#nowNs);
-    return marked === after ? after : this.#noted(settings, before, marked);
+    return marked === after ? after : this.#track(settings, before, marked);
   }
 
   /**
@@ -114,7 +114,7 @@ export class ChangeRecorder {
       isLocal === true
         ? afterSiteDeletion(settings, version, this.#nowNs)
         : afterDeletion(settings, this.key, version, this.#nowNs);
-    return tombstone === undefined ? 'remove' : this.#noted(settings, version, tombstone);
+    return tombstone === undefined ? 'remove' : this.#track(settings, version, tombstone);
   }
 
   /** The tombstone of a version that only the targets may have; undefined if no rule replicates its deletion. */
@@ -139,7 +139,7 @@ export class ChangeRecorder {
     return replicationRules(settings).length === 0 ? undefined : settings;
   }
 
-  #noted<V extends Version>(settings: BucketSettings, before: Version | undefined, after: V): V {
+  #track<V extends Version>(settings: BucketSettings, before: Version | undefined, after: V): V {
     const sizeOf = (version: Version): number => (version.kind === 'object' ? version.size : 0);
     const targets = [...new Set(replicationRules(settings).map(({ arn }) => arn))]
       .filter((arn) => isPendingFor(after, arn))

@@ -38,7 +38,7 @@ export function versionRecords(context: StoreContext): VersionRecords {
         const next = change(found?.version);
         if (next === undefined) return;
         if (next === 'remove') {
-          if (found !== undefined) await removeFrom(context, ref, found.asked, versionId, lock);
+          if (found !== undefined) await removeFrom(context, ref, found.queried, versionId, lock);
         } else if (next.kind === 'delete-marker') {
           await replaceWithMarker(context, ref, found, next, lock);
         } else {

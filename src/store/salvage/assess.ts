@@ -20,29 +20,29 @@ interface SalvageSubject {
 /** Every version that any drive holds, newest first. `deep` checks every bitrot hash; `normal` those in xl.meta, and sizes of part files. */
 export async function assessVersions(subject: SalvageSubject, scan: HealScan): Promise<SalvagedVersion[]> {
   const { set, held } = subject;
-  const says = [
-    ...held.answers.map((answer, i) => versionsOf(answer, set, i)),
+  const reports = [
+    ...held.responses.map((response, i) => versionsOf(response, set, i)),
     ...new Array<DriveVersions>(Math.max(0, set.size - set.sources.length)).fill('unknown'),
   ];
   const assessed: Assessment[] = [];
   for (const version of heldVersions(
-    held.answers.map((answer) => (answer.kind === 'meta' ? answer.meta.versions : 'unknown')),
+    held.responses.map((response) => (response.kind === 'meta' ? response.meta.versions : 'unknown')),
   ))
     assessed.push(await assess(subject, version, scan));
   const saved = new Set<string>();
   let latest: Assessment | undefined;
   return assessed.map((one) => {
     const { versionId } = one.held.entry.header;
-    const verdict = conditionOf(one, says, saved.has(versionId));
-    if (verdict === 'whole' || verdict === 'degraded') saved.add(versionId);
-    const isLatest = latest === undefined && (verdict === 'whole' || verdict === 'degraded');
+    const result = conditionOf(one, reports, saved.has(versionId));
+    if (result === 'whole' || result === 'degraded') saved.add(versionId);
+    const isLatest = latest === undefined && (result === 'whole' || result === 'degraded');
     if (isLatest) latest = one;
     const { entry, version } = one.held;
     return {
       entry,
       version,
       isLatest,
-      verdict,
+      verdict: result,
       good: one.good,
       needed: one.needed,
       states: one.states,
@@ -62,11 +62,11 @@ interface Assessment {
 
 function conditionOf(
   { held, good, needed, total, states }: Assessment,
-  says: readonly DriveVersions[],
+  reports: readonly DriveVersions[],
   isSuperseded: boolean,
 ): SalvageCondition {
   if (isSuperseded || isPurged(held.version.metaSys)) return 'leftover';
-  const decision = (): ReturnType<typeof decideVersion> => decideVersion(says, held.entry.header.versionId);
+  const decision = (): ReturnType<typeof decideVersion> => decideVersion(reports, held.entry.header.versionId);
   if (good < needed || held.version.kind === 'delete-marker') {
     if (good < total && decision().kind === 'absent') return 'leftover';
     if (good < needed) return 'lost';
@@ -74,9 +74,9 @@ function conditionOf(
   return good >= total && states.every((state) => state === 'ok') ? 'whole' : 'degraded';
 }
 
-function versionsOf(answer: MetaResponse, set: SalvageSet, index: number): DriveVersions {
-  if (answer.kind === 'meta') return answer.meta.versions;
-  return answer.kind === 'absent' && set.sources[index]?.isComplete === true ? 'absent' : 'unknown';
+function versionsOf(response: MetaResponse, set: SalvageSet, index: number): DriveVersions {
+  if (response.kind === 'meta') return response.meta.versions;
+  return response.kind === 'absent' && set.sources[index]?.isComplete === true ? 'absent' : 'unknown';
 }
 
 async function assess(subject: SalvageSubject, held: AgreedVersion, scan: HealScan): Promise<Assessment> {
@@ -84,7 +84,7 @@ async function assess(subject: SalvageSubject, held: AgreedVersion, scan: HealSc
   const { version } = held;
   const byRecords: Assessment = {
     held,
-    states: set.sources.map((_, i) => (held.slots.includes(i) ? 'ok' : lackOf(key.answers[i], held.entry))),
+    states: set.sources.map((_, i) => (held.slots.includes(i) ? 'ok' : missingState(key.responses[i], held.entry))),
     good: held.slots.length,
     needed: 1,
     total:
@@ -100,15 +100,15 @@ async function assess(subject: SalvageSubject, held: AgreedVersion, scan: HealSc
 }
 
 async function assessShards(
-  { set, volume, held: { path, answers } }: SalvageSubject,
+  { set, volume, held: { path, responses } }: SalvageSubject,
   byRecords: Assessment,
   version: ObjectVersion,
   scan: HealScan,
 ): Promise<Assessment> {
   const { entry, slots } = byRecords.held;
   const holders = set.sources.map(({ drive, homeSlot }, i) => {
-    const answer = answers[i];
-    return { drive, slot: homeSlot, meta: answer?.kind === 'meta' ? answer.meta : undefined };
+    const response = responses[i];
+    return { drive, slot: homeSlot, meta: response?.kind === 'meta' ? response.meta : undefined };
   });
   const described = describeShards({ entry, version }, holders);
   const stored = await identifyShards({ entry, version, volume, path, shards: described });
@@ -136,8 +136,8 @@ async function assessShards(
   return { ...byRecords, states, good: isPiecewise ? needed : good, needed, shards };
 }
 
-function lackOf(answer: MetaResponse | undefined, { header }: XlVersionEntry): SalvageState {
-  if (answer === undefined || answer.kind === 'absent') return 'missing';
-  if (answer.kind !== 'meta') return answer.kind;
-  return answer.meta.versions.some((other) => other.header.versionId === header.versionId) ? 'outdated' : 'missing';
+function missingState(response: MetaResponse | undefined, { header }: XlVersionEntry): SalvageState {
+  if (response === undefined || response.kind === 'absent') return 'missing';
+  if (response.kind !== 'meta') return response.kind;
+  return response.meta.versions.some((other) => other.header.versionId === header.versionId) ? 'outdated' : 'missing';
 }

@@ -11,7 +11,7 @@ export interface HeldKey {
   /** The object's directory in the volume. */
   readonly path: string;
   /** In the order of the drives. */
-  readonly answers: readonly MetaResponse[];
+  readonly responses: readonly MetaResponse[];
 }
 
 export interface HeldKeysOptions {
@@ -51,18 +51,18 @@ export async function* heldKeys(
       const key = smallestKey(cursors);
       if (key === undefined) return;
       const path = encodeObjectPath(key);
-      const answers = cursors.map((cursor) => answerOf(cursor, key));
+      const responses = cursors.map((cursor) => responseOf(cursor, key));
       await Promise.all(
-        [...broken].map(async (index) => (answers[index] = await queryDirectly(drives[index], volume, path))),
+        [...broken].map(async (index) => (responses[index] = await queryDirectly(drives[index], volume, path))),
       );
-      yield { key, path, answers };
+      yield { key, path, responses };
     }
   } finally {
     await Promise.allSettled(cursors.map((cursor) => cursor.close()));
   }
 }
 
-function answerOf(cursor: WalkCursor, key: string): MetaResponse {
+function responseOf(cursor: WalkCursor, key: string): MetaResponse {
   const { entry } = cursor;
   if (entry?.key !== key) return ABSENT;
   cursor.advance();

@@ -17,7 +17,7 @@ export interface SalvagedKey {
 }
 
 /** Objects in flight: enough to keep sixteen drives busy with little memory. */
-const UNDER_WAY = 64;
+const CONCURRENCY = 64;
 
 /** Throws aborted. */
 export async function* salvagedKeys(
@@ -26,7 +26,7 @@ export async function* salvagedKeys(
   options: HeldKeysOptions & { readonly scan: HealScan },
 ): AsyncGenerator<SalvagedKey, void> {
   const drives = set.sources.map(({ drive }) => drive);
-  const keys = mapInOrder(heldKeys(drives, volume, options), UNDER_WAY, (held) =>
+  const keys = mapInOrder(heldKeys(drives, volume, options), CONCURRENCY, (held) =>
     assessKey(set, volume, held, options.scan),
   );
   // Skip objects that have only free versions.
@@ -37,14 +37,14 @@ export async function* salvagedKeys(
 /** One key, by name. */
 export async function salvagedKey(set: SalvageSet, volume: string, key: string, scan: HealScan): Promise<SalvagedKey> {
   const path = encodeObjectPath(key);
-  const answers = await Promise.all(set.sources.map(({ drive }) => queryDirectly(drive, volume, path)));
-  return assessKey(set, volume, { key, path, answers }, scan);
+  const responses = await Promise.all(set.sources.map(({ drive }) => queryDirectly(drive, volume, path)));
+  return assessKey(set, volume, { key, path, responses }, scan);
 }
 
 async function assessKey(set: SalvageSet, volume: string, held: HeldKey, scan: HealScan): Promise<SalvagedKey> {
   const versions = await assessVersions({ set, volume, held }, scan);
-  const faults = held.answers.map((answer) =>
-    answer.kind === 'meta' || answer.kind === 'absent' ? undefined : answer.reason,
+  const faults = held.responses.map((response) =>
+    response.kind === 'meta' || response.kind === 'absent' ? undefined : response.reason,
   );
   return { key: held.key, path: held.path, versions, faults };
 }

@@ -67,8 +67,8 @@ export function countKey(
   count.versions += objects.length;
   count.deleteMarkers += sizes.length - objects.length;
   count.size += bytes;
-  for (const size of objects) raise(count.sizes, sizeRange(size), 1);
-  if (sizes.length > 0) raise(count.versionCounts, versionRange(sizes.length), 1);
+  for (const size of objects) increment(count.sizes, sizeRange(size), 1);
+  if (sizes.length > 0) increment(count.versionCounts, versionRange(sizes.length), 1);
   countTiered(count, versions);
   return { objects: sizes.length, bytes };
 }
@@ -99,7 +99,7 @@ export function usageOf(buckets: readonly string[], counts: readonly BucketCount
     if (sum === undefined) continue;
     for (const field of ['size', 'objects', 'versions', 'deleteMarkers'] as const) sum[field] += count[field];
     for (const field of ['sizes', 'versionCounts'] as const)
-      for (const [range, value] of Object.entries(count[field])) raise(sum[field], range, value);
+      for (const [range, value] of Object.entries(count[field])) increment(sum[field], range, value);
     for (const [tier, usage] of Object.entries(count.tiers ?? {})) addToTier(sum, tier, usage);
   }
   return new Map(
@@ -121,6 +121,6 @@ function sizeOf(entry: XlVersionEntry): number | undefined {
   return version?.kind === 'object' ? version.size : undefined;
 }
 
-function raise(counts: Record<string, number>, name: string, by: number): void {
+function increment(counts: Record<string, number>, name: string, by: number): void {
   counts[name] = (counts[name] ?? 0) + by;
 }

@@ -25,7 +25,7 @@ import type { BucketScan, ScanVisitor } from './hooks.js';
 import { noScanTotals, type ScanTotals } from './totals.js';
 
 /** Keys whose versions are deleted concurrently. */
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 
 interface BucketExpiryOptions {
   readonly bucket: string;
@@ -65,7 +65,7 @@ export function expiryIn(
 }
 
 class BucketExpiry implements ScanVisitor {
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inFlight = new Set<Promise<void>>();
   /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
   #settings: BucketSettings;
   #removed = 0;
@@ -86,14 +86,14 @@ class BucketExpiry implements ScanVisitor {
     const isOnlyPool = searched(this.options.context).pools.length === 1;
     if (due.length === 0 && (isOnlyPool || !this.#mayBeDueAsNoncurrent(key, listed))) return undefined;
     const isWhole = isSame && isOnlyPool;
-    const work = this.#expireKey(key, isWhole ? due : undefined).finally(() => this.#underWay.delete(work));
-    this.#underWay.add(work);
-    return this.#underWay.size < AT_ONCE ? undefined : Promise.race(this.#underWay);
+    const work = this.#expireKey(key, isWhole ? due : undefined).finally(() => this.#inFlight.delete(work));
+    this.#inFlight.add(work);
+    return this.#inFlight.size < CONCURRENCY ? undefined : Promise.race(this.#inFlight);
   }
 
   /** Waits for the deletions in progress and logs the totals. */
   async end(): Promise<void> {
-    await Promise.all(this.#underWay);
+    await Promise.all(this.#inFlight);
     const { bucket, context } = this.options;
     const { log } = context;
     if (this.#removed > 0) log.info('lifecycle rules expired objects', { bucket, versions: this.#removed });

@@ -18,11 +18,11 @@ export async function changeMark(deployment: Deployment, changes: () => number):
   );
   const states = drives.map((drive) => drive.endpoint).join();
   const volumes = await Promise.all(drives.map((drive) => outcomeOf(drive.listVolumes())));
-  const folders = volumes
+  const directories = volumes
     .map((list) => (list.ok ? Math.max(0, ...list.value.map(({ modifiedMs = 0 }) => modifiedMs)) : ''))
     .join();
-  if (isSingleNode(deployment)) return `${changes()} ${states} ${folders}`;
+  if (isSingleNode(deployment)) return `${changes()} ${states} ${directories}`;
   const infos = await Promise.all(drives.map((drive) => outcomeOf(drive.info())));
   const space = infos.map((info) => (info.ok ? `${info.value.freeBytes}/${info.value.freeInodes}` : '')).join();
-  return `${states} ${folders} ${space}`;
+  return `${states} ${directories} ${space}`;
 }

@@ -48,7 +48,7 @@ export class DriveCheck {
   ) {}
 
   /** The scan mode for a key in this cycle; undefined if the key is not due. */
-  turnOf({ key, isSame, versions }: SetKey): HealScan | undefined {
+  scanModeOf({ key, isSame, versions }: SetKey): HealScan | undefined {
     // A drive that is being healed gets what it lacks from its own heal.
     if (this.set.drives.some((drive) => drive !== undefined && this.set.isHealing(drive))) return undefined;
     const { cycle, firstDeep, deepCount } = this.plan;
@@ -57,7 +57,7 @@ export class DriveCheck {
     return !isSame || versions.length === 0 || hash % CHECK_CYCLES === cycle % CHECK_CYCLES ? 'normal' : undefined;
   }
 
-  look(volume: string, { key }: SetKey, scan: HealScan, signal: AbortSignal): Promise<HealItem[]> {
+  check(volume: string, { key }: SetKey, scan: HealScan, signal: AbortSignal): Promise<HealItem[]> {
     const { queue, heal } = this.options;
     return queue.run(this.set, 'scanner', () => heal(this.set, volume, encodeObjectPath(key), scan, signal));
   }

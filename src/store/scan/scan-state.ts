@@ -93,7 +93,12 @@ export function canResume(cycle: RunningCycle, layout: string, nowMs: number): b
  * Until when nothing expires; undefined if the clock is trusted. After a jump the operator has a day to correct it.
  * @param lastMs the last time that the scanner saw; 0 if there is none
  */
-export function clockDoubt(lastMs: number, doubtMs: number | undefined, nowMs: number, log: Log): number | undefined {
+export function clockSuspectUntil(
+  lastMs: number,
+  doubtMs: number | undefined,
+  nowMs: number,
+  log: Log,
+): number | undefined {
   if (lastMs > 0 && nowMs - lastMs > AHEAD_MAX_MS) {
     log.warn(
       `the clock is ${Math.round((nowMs - lastMs) / DAY_MS)} days ahead of the last scan cycle: lifecycle ` +

@@ -26,7 +26,7 @@ import {
   DAY_MS,
   NOTHING_SCANNED,
   canResume,
-  clockDoubt,
+  clockSuspectUntil,
   readScanState,
   writeScanState,
   type RunningCycle,
@@ -145,7 +145,7 @@ export class Scanner {
   }
 
   /** Loads the last result from the drives, if they have a quorum. */
-  async learn(): Promise<void> {
+  async loadLastResult(): Promise<void> {
     await outcomeOf(this.#load());
   }
 
@@ -159,7 +159,7 @@ export class Scanner {
         await this.#runCycle(AbortSignal.any([signal, lock.signal]));
     } catch (error) {
       if (!(error instanceof StorageError) || signal.aborted) throw error;
-      if (error.code === 'state-unreadable') this.#standDown(error.message);
+      if (error.code === 'state-unreadable') this.#resign(error.message);
       else this.options.log.warn('the scanner stopped and will restart later', { reason: error.message });
     } finally {
       this.#current = undefined;
@@ -168,7 +168,7 @@ export class Scanner {
   }
 
   /** Leaves the scan to a node that can read the state. */
-  #standDown(reason: string): void {
+  #resign(reason: string): void {
     this.#lock?.release();
     this.#lock = undefined;
     if (reason !== this.#unreadable)
@@ -181,7 +181,7 @@ export class Scanner {
   }
 
   /** True if no other node has a share in the scan. */
-  get #isSole(): boolean {
+  get #isOnlyNode(): boolean {
     const { deployment } = this.options;
     return allSets(deployment).length === 1 || isSingleNode(deployment);
   }
@@ -206,10 +206,10 @@ export class Scanner {
 
   /** Takes part in a cycle that another node began. */
   async #follow(signal: AbortSignal): Promise<void> {
-    await this.learn();
+    await this.loadLastResult();
     const cycle = this.#resumable;
-    if (cycle === undefined || this.#isSole) return;
-    await this.#takePart(cycle, this.#groupOf(cycle, false), signal, () => this.#isStored(cycle));
+    if (cycle === undefined || this.#isOnlyNode) return;
+    await this.#participate(cycle, this.#groupOf(cycle, false), signal, () => this.#isStored(cycle));
     this.#current = undefined;
   }
 
@@ -235,9 +235,11 @@ export class Scanner {
     const cycle = resumed ?? this.#newCycle();
     const mark = await changeMark(deployment, changes);
     // On full drives the leader scans alone: lifecycle expiration may be what frees space.
-    const isShared = !this.#isSole && (await outcomeOf(this.#store(cycle))).ok;
+    const isShared = !this.#isOnlyNode && (await outcomeOf(this.#store(cycle))).ok;
     if (isShared) await announce();
-    const records = await this.#takePart(cycle, this.#groupOf(cycle, !isShared), signal, () => Promise.resolve(true));
+    const records = await this.#participate(cycle, this.#groupOf(cycle, !isShared), signal, () =>
+      Promise.resolve(true),
+    );
     if (records === undefined) return;
     this.#tookMs = clock.monotonicMs() - beganMs;
     const { error, counters } = await this.#publish(cycle, records);
@@ -261,13 +263,13 @@ export class Scanner {
       startedMs: nowMs,
       plan: { cycle: before.cycle, firstDeep: before.deepStep, deepCount: Math.min(hours, DEEP_STEPS) },
       deepMs: deepMs + hours * DEEP_STEP_MS,
-      doubtMs: clockDoubt(lastMs, before.doubtMs, nowMs, log),
+      doubtMs: clockSuspectUntil(lastMs, before.doubtMs, nowMs, log),
       layout: this.#layout,
     };
   }
 
-  /** @param isAlone this node runs every task, and stores the cycle only once a checkpoint is worth keeping */
-  #groupOf(cycle: RunningCycle, isAlone: boolean): ScanGroup {
+  /** @param isOnlyNode this node runs every task, and stores the cycle only once a checkpoint is worth keeping */
+  #groupOf(cycle: RunningCycle, isOnlyNode: boolean): ScanGroup {
     const { options } = this;
     const isWorthStoring = async (): Promise<boolean> => {
       if (this.#state.running?.run !== cycle.run && this.#activity.scanned < CHECKPOINT_KEYS_MIN) return false;
@@ -281,22 +283,22 @@ export class Scanner {
       sets: allSets(options.deployment).map((set) => ({ poolIndex: set.poolIndex, setIndex: set.setIndex, set })),
       throttle: options.throttle,
       stateSchema: () => Promise.resolve(bucketCountsSchema),
-      isAlone,
-      beforeSave: isAlone ? isWorthStoring : undefined,
-      isCurrent: async () => isAlone || this.#isStored(cycle),
+      isAlone: isOnlyNode,
+      beforeSave: isOnlyNode ? isWorthStoring : undefined,
+      isCurrent: async () => isOnlyNode || this.#isStored(cycle),
       work: async (task) => {
         if (options.inUse?.().pools.some(({ index }) => index === task.set.poolIndex) === false) return;
         await new SetScan(options, task, cycle, this.#activity, this.#statistics, this.#totals).run();
       },
       onEnded: () => {
         this.#woken.abort();
-        if (!isAlone) void options.announce();
+        if (!isOnlyNode) void options.announce();
       },
     });
   }
 
   /** Runs this node's tasks. Returns all records when every task has ended, undefined if the cycle was superseded. */
-  async #takePart(
+  async #participate(
     cycle: RunningCycle,
     group: ScanGroup,
     signal: AbortSignal,
@@ -343,7 +345,7 @@ export class Scanner {
       finishedMs: nowMs,
       deepMs: cycle.deepMs,
       deepStep: (cycle.plan.firstDeep + cycle.plan.deepCount) % DEEP_STEPS,
-      doubtMs: clockDoubt(cycle.startedMs, undefined, nowMs, log) ?? cycle.doubtMs,
+      doubtMs: clockSuspectUntil(cycle.startedMs, undefined, nowMs, log) ?? cycle.doubtMs,
       last,
       history: [...(before.history ?? []), nowMs].slice(-HISTORY_MAX),
     });

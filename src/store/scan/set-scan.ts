@@ -30,7 +30,7 @@ export interface ScanActivity {
 
 /** The counter of items that a hook could not process. */
 export const RETRY_COUNTER = 'retries';
-const KEYS_AT_ONCE = 4;
+const KEY_CONCURRENCY = 4;
 
 export class SetScan {
   readonly #check: DriveCheck;
@@ -91,7 +91,7 @@ export class SetScan {
     const { task, totals } = this;
     let lastKey = '';
     return walkRange(task, range, {
-      concurrency: KEYS_AT_ONCE,
+      concurrency: KEY_CONCURRENCY,
       work: async (key) => {
         const { clock } = this.options;
         const beganMs = clock.monotonicMs();
@@ -126,12 +126,12 @@ export class SetScan {
   /** Undefined if it is not the key's turn, or its heal could not run. */
   async #checkKey(bucket: string, key: SetKey): Promise<readonly HealItem[] | undefined> {
     const { task } = this;
-    const scan = this.#check.turnOf(key);
+    const scan = this.#check.scanModeOf(key);
     if (scan === undefined) return undefined;
     this.activity.checked++;
     this.totals.checked++;
     try {
-      const items = await this.#check.look(bucket, key, scan, task.signal);
+      const items = await this.#check.check(bucket, key, scan, task.signal);
       task.count('checked');
       for (const { outcome, versionId, reason } of items) {
         if (outcome === 'healed') task.count('healed');

@@ -5,8 +5,8 @@ import { objectRef, withLock } from '../context.js';
 import { keyVersions } from '../write/key-versions.js';
 import { dueActions, NO_TIER_RULES } from './due.js';
 import type { JournalEntry, RemoteObject } from './journal.js';
-import { KEYS_AT_ONCE } from './key-queue.js';
-import { withWorkLock, type KeyWorkTools } from './key-work.js';
+import { KEY_CONCURRENCY } from './key-queue.js';
+import { withWorkLock, type KeyWorkContext } from './key-work.js';
 import { RemoteReferences } from './remote-deletion.js';
 
 /** A tier can still complete a request after its sender died, so an interrupted upload is deleted again this much later. */
@@ -19,7 +19,7 @@ export class JournalSweep {
   readonly #failedTiers = new Set<string>();
 
   constructor(
-    private readonly tools: KeyWorkTools,
+    private readonly tools: KeyWorkContext,
     private readonly enqueue: (bucket: string, key: string) => void,
   ) {}
 
@@ -39,7 +39,7 @@ export class JournalSweep {
       }
       remaining.add(path);
     };
-    for await (const _ of mapInOrder(journal.paths(), KEYS_AT_ONCE, resolve)) signal.throwIfAborted();
+    for await (const _ of mapInOrder(journal.paths(), KEY_CONCURRENCY, resolve)) signal.throwIfAborted();
     this.#deletedMs = new Map([...this.#deletedMs].filter(([path]) => remaining.has(path)));
     return remaining.size;
   }

@@ -3,20 +3,20 @@ import { getOrInsert, type Schedule } from '../../base/index.js';
 
 const KEYS_MAX = 100_000;
 /** Keys that are processed concurrently for one tier. Each may hold one part of an upload in memory. */
-export const KEYS_AT_ONCE = 4;
+export const KEY_CONCURRENCY = 4;
 const RETRY_MS = 1000;
 
 /** Why a key must be processed again. */
-export interface Obstacle {
+export interface RetryReason {
   /** A sentence for operators. Keys with the same one wait together. */
   readonly name: string;
   /** Until it is, only one of those keys is retried at a time. */
-  readonly isOver: () => boolean;
+  readonly isResolved: () => boolean;
 }
 
 interface KeyQueueOptions {
   /** Does the key's work on `tier`, or without one, the work that needs no tier. Never rejects. */
-  readonly process: (bucket: string, key: string, tier: string | undefined) => Promise<Obstacle | undefined>;
+  readonly process: (bucket: string, key: string, tier: string | undefined) => Promise<RetryReason | undefined>;
   readonly onOverflow: () => void;
   readonly schedule: Schedule;
 }
@@ -30,7 +30,7 @@ interface TierQueue {
 export class KeyQueue {
   /** By tier. New and retried keys start in the queue without one. */
   readonly #tierQueues = new Map<string | undefined, TierQueue>();
-  readonly #waiting = new Map<string, { readonly obstacle: Obstacle; readonly items: Set<string> }>();
+  readonly #waiting = new Map<string, { readonly retryReason: RetryReason; readonly items: Set<string> }>();
   readonly #running = new Map<string, Promise<void>>();
   #cancelRetry: (() => void) | undefined;
   #isClosed = false;
@@ -43,9 +43,9 @@ export class KeyQueue {
     this.#next();
   }
 
-  postpone(bucket: string, key: string, obstacle: Obstacle): void {
+  postpone(bucket: string, key: string, retryReason: RetryReason): void {
     if (this.#isClosed || this.#isFull()) return;
-    getOrInsert(this.#waiting, obstacle.name, () => ({ obstacle, items: new Set<string>() })).items.add(
+    getOrInsert(this.#waiting, retryReason.name, () => ({ retryReason, items: new Set<string>() })).items.add(
       `${bucket}/${key}`,
     );
     this.#cancelRetry ??= this.options.schedule(() => this.#retry(), RETRY_MS);
@@ -81,16 +81,16 @@ export class KeyQueue {
 
   #fill(tier: string | undefined, tierQueue: TierQueue): void {
     for (const item of tierQueue.ready) {
-      if (this.#isClosed || tierQueue.running >= KEYS_AT_ONCE) return;
+      if (this.#isClosed || tierQueue.running >= KEY_CONCURRENCY) return;
       if (this.#running.has(item)) continue;
       tierQueue.ready.delete(item);
       tierQueue.running++;
       const slash = item.indexOf('/');
       const [bucket, key] = [item.slice(0, slash), item.slice(slash + 1)];
-      const work = this.options.process(bucket, key, tier).then((obstacle) => {
+      const work = this.options.process(bucket, key, tier).then((retryReason) => {
         tierQueue.running--;
         this.#running.delete(item);
-        if (obstacle !== undefined) this.postpone(bucket, key, obstacle);
+        if (retryReason !== undefined) this.postpone(bucket, key, retryReason);
         this.#next();
       });
       this.#running.set(item, work);
@@ -98,8 +98,8 @@ export class KeyQueue {
   }
 
   #retry(): void {
-    for (const [name, { obstacle, items }] of this.#waiting) {
-      const isOver = obstacle.isOver();
+    for (const [name, { retryReason, items }] of this.#waiting) {
+      const isOver = retryReason.isResolved();
       for (const item of items) {
         items.delete(item);
         this.#tierQueue(undefined).ready.add(item);

@@ -7,7 +7,7 @@ import { statObject } from '../read/get.js';
 import type { ObjectInfo, TierTarget } from '../types.js';
 import { keyVersions } from '../write/key-versions.js';
 import { dueActions, NO_TIER_RULES, tierRules, type TierAction } from './due.js';
-import type { Obstacle } from './key-queue.js';
+import type { RetryReason } from './key-queue.js';
 import { RemoteReferences, removeFreeVersion } from './remote-deletion.js';
 import { copyFromTier, dropRestore } from './restore.js';
 import { TierPaused, type TierHealth, type TierOperation } from './tier-health.js';
@@ -18,9 +18,9 @@ const BUSY_WAIT_MS = 250;
 /** A recall waits for a transition or restore of the same key. */
 const RECALL_WAIT_MS = 3_600_000;
 const RECALL_PASSES_MAX = 3;
-const BUSY: Obstacle = { name: 'the key is busy', isOver: () => true };
+const BUSY: RetryReason = { name: 'the key is busy', isResolved: () => true };
 
-export interface KeyWorkTools extends TierContext {
+export interface KeyWorkContext extends TierContext {
   readonly health: TierHealth;
   readonly totals: TierTotals;
   readonly onEvent: (event: TierEvent) => Promise<void>;
@@ -55,18 +55,18 @@ export async function withWorkLock<T>(
 /** Whether to do an operation that is due on a tier now. If not, the caller must queue it. */
 export type TierFilter = (operation: TierOperation, tier: string) => boolean;
 
-export const outage = (health: TierHealth, operation: TierOperation, tier: string): Obstacle => ({
+export const outage = (health: TierHealth, operation: TierOperation, tier: string): RetryReason => ({
   name: `a ${operation} waits for tier ${tier}`,
-  isOver: () => !health.isFailing(operation, tier),
+  isResolved: () => !health.isFailing(operation, tier),
 });
 
 /** Does what is due and passes the filter. Returns why the key must be processed again, if it must. Never rejects. */
 export async function processKey(
-  tools: KeyWorkTools,
+  tools: KeyWorkContext,
   { bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>,
   filter: TierFilter,
   signal: AbortSignal,
-): Promise<Obstacle | undefined> {
+): Promise<RetryReason | undefined> {
   try {
     const ref = objectRef(bucket, key);
     return await withWorkLock(tools.context, ref, { signal }, (lock, held) =>
@@ -80,7 +80,7 @@ export async function processKey(
 }
 
 /** See `Tiering.recall`. */
-export function recallKey(tools: KeyWorkTools, request: RecallRequest): Promise<void> {
+export function recallKey(tools: KeyWorkContext, request: RecallRequest): Promise<void> {
   const ref = objectRef(request.bucket, request.key);
   return withWorkLock(tools.context, ref, { signal: request.signal, timeoutMs: RECALL_WAIT_MS }, (lock, held) =>
     new KeyWork(tools, ref, lock, held).recall(request),
@@ -88,16 +88,16 @@ export function recallKey(tools: KeyWorkTools, request: RecallRequest): Promise<
 }
 
 class KeyWork {
-  #obstacle: Obstacle | undefined;
+  #retryReason: RetryReason | undefined;
 
   constructor(
-    private readonly tools: KeyWorkTools,
+    private readonly tools: KeyWorkContext,
     private readonly ref: ObjectRef,
     private readonly lock: LockHandle,
     private readonly signal: AbortSignal,
   ) {}
 
-  async run(filter: TierFilter): Promise<Obstacle | undefined> {
+  async run(filter: TierFilter): Promise<RetryReason | undefined> {
     const { context, settings } = this.tools;
     const { ref } = this;
     const rules = await settings
@@ -110,7 +110,7 @@ class KeyWork {
     await this.#free(async (tier, remove) => {
       if (filter('deletion', tier)) await this.#attempt('deletion', tier, remove);
     });
-    return this.#obstacle;
+    return this.#retryReason;
   }
 
   async recall({ tier, onMoved }: RecallRequest): Promise<void> {
@@ -220,7 +220,7 @@ class KeyWork {
     try {
       await health.using(operation, tier, this.signal, work);
     } catch (error) {
-      if (isStorageError(error, 'tier-away')) this.#obstacle = outage(health, operation, tier);
+      if (isStorageError(error, 'tier-away')) this.#retryReason = outage(health, operation, tier);
       else this.#failed(error);
       if (!(error instanceof TierPaused) && !isGone(error)) await onError?.(error).catch(() => undefined);
     }
@@ -228,7 +228,7 @@ class KeyWork {
 
   #failed(error: unknown): void {
     if (this.signal.aborted) throw error;
-    if (isStorageError(error, 'timed-out')) this.#obstacle ??= BUSY;
+    if (isStorageError(error, 'timed-out')) this.#retryReason ??= BUSY;
     else if (!isGone(error)) this.tools.onFailure(this.ref, error);
   }
 

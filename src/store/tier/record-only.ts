@@ -12,7 +12,7 @@ export async function keepRecordOnly(
   { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: LockHandle },
   record: ObjectVersion,
 ): Promise<void> {
-  const set = found.asked;
+  const set = found.queried;
   const read = (): never => {
     throw new Error('assertion failed: the record says that its data is only on a tier');
   };

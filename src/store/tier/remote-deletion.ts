@@ -30,7 +30,7 @@ interface FreeVersion {
 
 interface SetRecords {
   readonly set: ErasureSet;
-  readonly answered: number;
+  readonly responded: number;
   /** By remote object, how many drives have a version that names it. */
   readonly holders: ReadonlyMap<string, number>;
   readonly free: readonly FreeVersion[];
@@ -52,10 +52,10 @@ export class RemoteReferences {
 
   /** @param drives `all` after an interrupted transition, which a single drive may have committed */
   usage(location: TierLocation, drives: 'quorum' | 'all'): Usage {
-    const counts = this.sets.map(({ set, answered, holders }) => ({
+    const counts = this.sets.map(({ set, responded, holders }) => ({
       isHeld: holders.has(nameOf(location)),
       isAgreed: (holders.get(nameOf(location)) ?? 0) >= deleteQuorum(set.size),
-      isKnown: answered >= (drives === 'all' ? set.size : deleteQuorum(set.size)),
+      isKnown: responded >= (drives === 'all' ? set.size : deleteQuorum(set.size)),
     }));
     if (counts.some(({ isAgreed }) => isAgreed)) return 'used';
     return counts.every(({ isHeld, isKnown }) => isKnown && !isHeld) ? 'unused' : 'undecided';
@@ -71,18 +71,18 @@ function locationOf(entry: XlVersionEntry): TierLocation | undefined {
 async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }: ObjectRef): Promise<SetRecords> {
   const holders = new Map<string, number>();
   const free = new Map<string, FreeVersion>();
-  let answered = 0;
+  let responded = 0;
   await Promise.all(
     set.drives.map(async (drive) => {
       if (drive?.state !== 'online') return;
       // A drive that was slower than the quorum may still be applying the last change.
-      await context.driveQueues.underWay(drive, `${bucket}/${path}`);
+      await context.driveQueues.pendingChange(drive, `${bucket}/${path}`);
       const read = await outcomeOf(drive.readXlMeta(bucket, path, { inline: false }).then(parseXlMetaIndex));
       if (!read.ok) {
-        if (versionsOfError(read.error) === 'absent' && !set.isHealing(drive)) answered++;
+        if (versionsOfError(read.error) === 'absent' && !set.isHealing(drive)) responded++;
         return;
       }
-      answered++;
+      responded++;
       const named = new Set<string>();
       for (const entry of read.value.versions) {
         const location = locationOf(entry);
@@ -93,7 +93,7 @@ async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }:
       for (const name of named) holders.set(name, (holders.get(name) ?? 0) + 1);
     }),
   );
-  return { set, answered, holders, free: [...free.values()] };
+  return { set, responded, holders, free: [...free.values()] };
 }
 
 export async function removeFreeVersion(context: StoreContext, ref: ObjectRef, free: FreeVersion): Promise<void> {

@@ -11,8 +11,8 @@ import type { ObjectStore } from '../types.js';
 import { dueActions, NO_TIER_RULES, tierRules, type TierRules } from './due.js';
 import { JournalSweep } from './journal-sweep.js';
 import { TierJournal } from './journal.js';
-import { KeyQueue, type Obstacle } from './key-queue.js';
-import { outage, processKey, recallKey, type KeyWorkTools, type TierFilter } from './key-work.js';
+import { KeyQueue, type RetryReason } from './key-queue.js';
+import { outage, processKey, recallKey, type KeyWorkContext, type TierFilter } from './key-work.js';
 import { requestRestore } from './restore.js';
 import { TierHealth } from './tier-health.js';
 import type { RecallRequest, TierActivity, TierContext, TierEvent, Tiering, TransitionCount } from './types.js';
@@ -36,7 +36,7 @@ export interface TieringOptions extends Omit<TierContext, 'journal'> {
 
 export class StoreTiering implements Tiering {
   readonly #context: StoreContext;
-  readonly #tools: KeyWorkTools;
+  readonly #tools: KeyWorkContext;
   readonly #queue: KeyQueue;
   readonly #sweep: JournalSweep;
   readonly #stopped = new AbortController();
@@ -62,7 +62,7 @@ export class StoreTiering implements Tiering {
         expiredCopiesNoncurrent: 0,
         missed: 0,
       },
-      onEvent: (event) => this.#happened(event),
+      onEvent: (event) => this.#recordEvent(event),
       onFailure: (ref, error) => this.#warn(ref, error),
     };
     setMaxListeners(0, this.#stopped.signal);
@@ -134,23 +134,23 @@ export class StoreTiering implements Tiering {
     const rules = await this.#rulesOf(bucket);
     const hasNoncurrent = rules.transitions.some((rule) => rule.noncurrentTransitions.length > 0);
     const process = async (key: string): Promise<void> => {
-      const onFailure: KeyWorkTools['onFailure'] = (ref, error) => {
+      const onFailure: KeyWorkContext['onFailure'] = (ref, error) => {
         this.#warn(ref, error);
         // Another cycle would not help with a tier that this server cannot use.
         if (!isStorageError(error, 'object-on-tier')) fail({ bucket, key, reason: errorMessage(error) });
       };
       const { health } = this.#tools;
-      let skipped: Obstacle | undefined;
+      let skipped: RetryReason | undefined;
       // The queue retries a failing tier. A retry here could stall the scan.
       const filter: TierFilter = (operation, tier) => {
         if (!health.isFailing(operation, tier)) return true;
         skipped = outage(health, operation, tier);
         return false;
       };
-      const obstacle = (await processKey({ ...this.#tools, onFailure }, { bucket, key }, filter, signal)) ?? skipped;
-      if (obstacle === undefined) return;
-      this.#queue.postpone(bucket, key, obstacle);
-      if (!obstacle.isOver()) fail({ bucket, key, reason: obstacle.name });
+      const retryReason = (await processKey({ ...this.#tools, onFailure }, { bucket, key }, filter, signal)) ?? skipped;
+      if (retryReason === undefined) return;
+      this.#queue.postpone(bucket, key, retryReason);
+      if (!retryReason.isResolved()) fail({ bucket, key, reason: retryReason.name });
     };
     return {
       visit: (listed) => {
@@ -162,7 +162,7 @@ export class StoreTiering implements Tiering {
     };
   };
 
-  #processQueued(bucket: string, key: string, tierQueue: string | undefined): Promise<Obstacle | undefined> {
+  #processQueued(bucket: string, key: string, tierQueue: string | undefined): Promise<RetryReason | undefined> {
     const filter: TierFilter = (_, tier) => {
       // Only the first queue passes keys on: two tiers could otherwise pass a key back and forth while its work fails.
       if (tierQueue === undefined) this.#queue.add(bucket, key, tier);
@@ -215,7 +215,7 @@ export class StoreTiering implements Tiering {
     }
   }
 
-  async #happened(event: TierEvent): Promise<void> {
+  async #recordEvent(event: TierEvent): Promise<void> {
     const { name, info } = event;
     if (name === 's3:ObjectTransition:Failed') this.#sweepSoon();
     if (name === 's3:ObjectTransition:Complete') {

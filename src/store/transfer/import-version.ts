@@ -3,7 +3,7 @@ import { assert } from '../../base/index.js';
 import { withCurrentDrives } from '../../cluster/index.js';
 import { isPurged, tierAloneOf, type Version } from '../../format/index.js';
 import { locate, lockName, objectRef, setForWrite, withLock, type StoreContext } from '../context.js';
-import { keepingLock, refuseReplacing } from '../locks.js';
+import { keepingLock, rejectIfReplacingLocked } from '../locks.js';
 import { objectInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { ObjectInfo } from '../types.js';
@@ -40,7 +40,7 @@ export async function importVersion(
     return found;
   };
   const finalRecord = async (): Promise<Version> => {
-    if (inPlace === undefined) return refuseReplacing(context, ref, versionId).then(() => version);
+    if (inPlace === undefined) return rejectIfReplacingLocked(context, ref, versionId).then(() => version);
     const current = objectInfo(ref, await findSame());
     const next = { ...current, ...keepingLock(current, inPlace(current)) };
     assert(

@@ -180,8 +180,9 @@ class KeyMove {
   async #replace(held: Held, copy: StagedCopy, { copies }: Elsewhere, lock: LockHandle): Promise<void> {
     const { version } = held;
     await copy.commit(lock, version);
-    for (const { asked, version: other } of copies)
-      if (asked.poolIndex !== copy.set.poolIndex) await this.#remove({ set: asked, version: other }, version, lock);
+    for (const { queried: requested, version: other } of copies)
+      if (requested.poolIndex !== copy.set.poolIndex)
+        await this.#remove({ set: requested, version: other }, version, lock);
     await this.#remove(held, version, lock);
   }
 
@@ -249,17 +250,17 @@ class KeyMove {
     const reads = await onEachDrive(set, async (drive) =>
       parseXlMetaIndex(await drive.readXlMeta(ref.bucket, ref.path, { inline: false })),
     );
-    const says = reads.map(({ value, error }): DriveVersions => value?.versions ?? versionsOfError(error));
+    const reports = reads.map(({ value, error }): DriveVersions => value?.versions ?? versionsOfError(error));
     const free = reads.flatMap(({ value }) => value?.versions.filter(({ header }) => header.isFreeVersion) ?? []);
     for (const entry of free) {
       const { versionId } = entry.header;
       if (this.#movedFree.has(versionId) || this.#failures.has(versionId)) continue;
       // A drive that missed the deletion still has the live version; it does not count against half of the set.
-      const holders = says.map((say) =>
-        typeof say !== 'string' && say.some(({ header }) => header.versionId === versionId) ? say : 'absent',
+      const holders = reports.map((report) =>
+        typeof report !== 'string' && report.some(({ header }) => header.versionId === versionId) ? report : 'absent',
       );
-      const isAgreed = holders.filter((say) => say !== 'absent').length >= halfOf(set.size);
-      const version = decideFreeVersion(isAgreed ? holders : says, versionId)?.version;
+      const isAgreed = holders.filter((report) => report !== 'absent').length >= halfOf(set.size);
+      const version = decideFreeVersion(isAgreed ? holders : reports, versionId)?.version;
       const isUsed = (await keyVersions(context, ref)).some((live) => tieredObject(live) === tieredObject(entry));
       if (version !== undefined && !isUsed) return { set, version, read: noBytes, isOnly: false };
     }
@@ -274,7 +275,7 @@ class KeyMove {
 
   #held(found: FoundVersion): Held {
     const { context, ref, options } = this;
-    const { version, asked: set, metas } = found;
+    const { version, queried: set, metas } = found;
     return {
       set,
       version,

@@ -31,13 +31,13 @@ const SAMPLE_KEYS = 64;
  */
 export function moveUpload(
   context: StoreContext,
-  { set, folder }: Pick<Upload, 'set' | 'folder'>,
+  { set, directory }: Pick<Upload, 'set' | 'directory'>,
   signal?: AbortSignal,
 ): Promise<number | undefined> {
-  const lockName = uploadLock({ folder });
+  const lockName = uploadLock({ directory });
   const locked = <T>(work: () => Promise<T>): Promise<T> => withLock(context, lockName, work);
   const move = async (): Promise<number | undefined> => {
-    const source = await findSource(context, withCurrentDrives(set), folder);
+    const source = await findSource(context, withCurrentDrives(set), directory);
     if (source === undefined) return undefined;
     const target = await chooseTarget(context, source);
     const copied = new Map<number, AgreedPart>();
@@ -51,7 +51,7 @@ export function moveUpload(
         await copyParts(context, { source, target, copied }, signal);
         await verifyParts(context, target, copied);
         await writeUploadRecord(context, target);
-        await onEachDrive(target.set, (drive) => drive.remove(SYSTEM_VOLUME, `${folder}/${PLACEHOLDER}`));
+        await onEachDrive(target.set, (drive) => drive.remove(SYSTEM_VOLUME, `${directory}/${PLACEHOLDER}`));
         await removeUpload(context, source);
         return [...copied.values()].reduce((sum, { meta }) => sum + meta.size, 0);
       });
@@ -62,14 +62,14 @@ export function moveUpload(
   return withLock(context, `${lockName}/move`, move, signal);
 }
 
-async function findSource(context: StoreContext, set: ErasureSet, folder: string): Promise<Upload | undefined> {
-  const unnamed: ObjectRef = { bucket: '', key: folder, path: folder };
-  const version = await findUploadIn(context, { set, folder, ref: unnamed });
+async function findSource(context: StoreContext, set: ErasureSet, directory: string): Promise<Upload | undefined> {
+  const unnamed: ObjectRef = { bucket: '', key: directory, path: directory };
+  const version = await findUploadIn(context, { set, directory, ref: unnamed });
   if (version === undefined) return undefined;
-  const name = folder.slice(folder.lastIndexOf('/') + 1);
+  const name = directory.slice(directory.lastIndexOf('/') + 1);
   const [, bucket, key] = /^([^/]*)\/(.*)$/s.exec(targetOf(version) ?? '') ?? [];
   const ref = bucket === undefined || key === undefined ? unnamed : objectRef(bucket, key);
-  return { ref, set, folder, version, info: uploadInfoOf(ref.key, name, version) };
+  return { ref, set, directory, version, info: uploadInfoOf(ref.key, name, version) };
 }
 
 async function chooseTarget(context: StoreContext, source: Upload): Promise<Upload> {
@@ -79,7 +79,7 @@ async function chooseTarget(context: StoreContext, source: Upload): Promise<Uplo
   const size = [...(await readParts(context, source)).values()].reduce((sum, { meta }) => sum + meta.size, 0);
   const set = await setWithSpace(context, ref, size, { preferred: [], except: source.set.poolIndex });
   if (source.ref.bucket === '' && !determinesSet(context, source.set, set))
-    throw unmovable(source.folder, 'was begun by MinIO, which does not record its key, so its new set is unknown');
+    throw unmovable(source.directory, 'was begun by MinIO, which does not record its key, so its new set is unknown');
   const { erasure, metaSys } = shapeFor(set, ref, findName(version.metaUser, 'x-amz-storage-class'));
   const kept = [...version.metaSys].filter(([name]) => name.toLowerCase() !== 'x-minio-internal-erasure-upgraded');
   const record: ObjectVersion = { ...version, erasure, size: 0, parts: [], metaSys: new Map([...kept, ...metaSys]) };
@@ -96,8 +96,8 @@ function* keysOf({ deployment }: StoreContext, { poolIndex, setIndex }: ErasureS
   }
 }
 
-function equivalentKey(context: StoreContext, { set, folder }: Upload): string {
-  return keysOf(context, set).next().value ?? folder;
+function equivalentKey(context: StoreContext, { set, directory }: Upload): string {
+  return keysOf(context, set).next().value ?? directory;
 }
 
 /** True if the number of sets in the target's pool divides that of the source's pool. */
@@ -106,10 +106,10 @@ export function determinesSet(context: StoreContext, from: ErasureSet, to: Erasu
   return [...keysOf(context, from)].every((key) => pool?.setIndexOf(key) === to.setIndex);
 }
 
-function unmovable(folder: string, why: string): StorageError {
+function unmovable(directory: string, reason: string): StorageError {
   return new StorageError(
     'precondition-failed',
-    `The multipart upload ${folder} ${why}. Complete or abort it, then start the decommission again`,
+    `The multipart upload ${directory} ${reason}. Complete or abort it, then start the decommission again`,
   );
 }
 
@@ -125,7 +125,7 @@ async function prepare(context: StoreContext, source: Upload, target: Upload): P
     }
     await removeUpload(context, { ...source, set });
   }
-  const placeholder = `${target.folder}/${PLACEHOLDER}`;
+  const placeholder = `${target.directory}/${PLACEHOLDER}`;
   await onEachDrive(target.set, (drive) => drive.writeFile(SYSTEM_VOLUME, placeholder, new Uint8Array()));
   return true;
 }
@@ -143,11 +143,11 @@ async function copyParts(
   { source, target, copied }: { source: Upload; target: Upload; copied: Map<number, AgreedPart> },
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const { set, version, folder } = source;
+  const { set, version, directory } = source;
   for (const [number, part] of await readParts(context, source)) {
     const before = copied.get(number)?.meta;
     if (before?.etag === part.meta.etag && before.modTimeNs === part.meta.modTimeNs) continue;
-    const files = { set, version, slots: part.slots, volume: SYSTEM_VOLUME, path: folder, dataDir: version.dataDir };
+    const files = { set, version, slots: part.slots, volume: SYSTEM_VOLUME, path: directory, dataDir: version.dataDir };
     copied.delete(number);
     await copyPart(context, files, part.meta, target, signal);
     copied.set(number, part);
@@ -162,7 +162,10 @@ async function verifyParts(
   const present = await readParts(context, target);
   for (const [number, { meta }] of copied)
     if (present.get(number)?.meta.etag !== meta.etag)
-      throw new StorageError('checksum-mismatch', `Part ${number} is missing from the copy of upload ${target.folder}`);
+      throw new StorageError(
+        'checksum-mismatch',
+        `Part ${number} is missing from the copy of upload ${target.directory}`,
+      );
 }
 
 async function removeIfUnrecorded(context: StoreContext, target: Upload): Promise<void> {

@@ -14,7 +14,7 @@ import {
   type ObjectVersion,
 } from '../../format/index.js';
 import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
-import { findSuccessor, healParts, isOldUpload, successorFolder } from '../multipart/resume.js';
+import { findSuccessor, healParts, isOldUpload, successorDirectory } from '../multipart/resume.js';
 import {
   UPLOAD_TARGET_KEY,
   findUploadIn,
@@ -29,24 +29,24 @@ import {
 import { shapeFor } from '../write/shape.js';
 import { determinesSet } from './move-upload.js';
 
-type Location = Pick<Upload, 'set' | 'folder'>;
+type Location = Pick<Upload, 'set' | 'directory'>;
 
 /**
  * The directory to move for this upload. Undefined if there is nothing to move: the upload has ended, it moves with the
  * upload that it continues, or it stays behind. Throws what reads and writes throw.
  */
-export async function movableFolder(context: StoreContext, location: Location): Promise<string | undefined> {
+export async function movableDirectory(context: StoreContext, location: Location): Promise<string | undefined> {
   const upload = await uploadAt(context, location);
   if (upload === undefined) return undefined;
-  if (!isOldUpload(upload)) return (await continuesOldUpload(context, upload)) ? undefined : upload.folder;
+  if (!isOldUpload(upload)) return (await continuesOldUpload(context, upload)) ? undefined : upload.directory;
   return withLock(context, uploadLock(upload), async () => {
     if ((await findUploadIn(context, upload)) === undefined) return undefined;
     const existing = await findSuccessor(context, upload);
-    const obstacle = existing === undefined ? await obstacleOf(context, upload) : undefined;
-    if (obstacle !== undefined) {
-      // It never expires, and without its key nobody can abort it, so it must not hold up the decommission.
-      context.log.warn(`a multipart upload from before 2021 stays in the decommissioned pool: ${obstacle}`, {
-        upload: upload.folder,
+    const reason = existing === undefined ? await unmovableReason(context, upload) : undefined;
+    if (reason !== undefined) {
+      // It never expires, and without its key it cannot be aborted, so it must not hold up the decommission.
+      context.log.warn(`a multipart upload from before 2021 stays in the decommissioned pool: ${reason}`, {
+        upload: upload.directory,
       });
       return undefined;
     }
@@ -55,37 +55,37 @@ export async function movableFolder(context: StoreContext, location: Location): 
       // Not storage-full, which would end the job: this pool gains space as its objects move.
       throw new StorageError(
         'precondition-failed',
-        `The upload ${upload.folder} cannot be converted: ${error.message}`,
+        `The upload ${upload.directory} cannot be converted: ${error.message}`,
       );
     });
     await removeUpload(context, upload);
-    return successor.folder;
+    return successor.directory;
   });
 }
 
-async function uploadAt(context: StoreContext, { set, folder }: Location): Promise<Upload | undefined> {
-  const unnamed: ObjectRef = { bucket: '', key: folder, path: folder };
-  const version = await findUploadIn(context, { set, folder, ref: unnamed });
+async function uploadAt(context: StoreContext, { set, directory }: Location): Promise<Upload | undefined> {
+  const unnamed: ObjectRef = { bucket: '', key: directory, path: directory };
+  const version = await findUploadIn(context, { set, directory, ref: unnamed });
   if (version === undefined) return undefined;
   // Releases of 2016 and 2017 did not hash bucket and key.
-  const parent = posix.dirname(folder).slice(MULTIPART_FOLDER.length + 1);
+  const parent = posix.dirname(directory).slice(MULTIPART_FOLDER.length + 1);
   const [, bucket, key] =
     /^([^/]*)\/(.*)$/s.exec(isUploadsFolderName(parent) ? (targetOf(version) ?? '') : parent) ?? [];
   const ref = bucket === undefined || key === undefined ? unnamed : objectRef(bucket, key);
-  return { ref, set, folder, version, info: uploadInfoOf(ref.key, posix.basename(folder), version) };
+  return { ref, set, directory, version, info: uploadInfoOf(ref.key, posix.basename(directory), version) };
 }
 
-async function continuesOldUpload(context: StoreContext, { ref, set, folder }: Upload): Promise<boolean> {
-  const name = posix.basename(folder);
+async function continuesOldUpload(context: StoreContext, { ref, set, directory }: Upload): Promise<boolean> {
+  const name = posix.basename(directory);
   if (!isSuccessorName(name)) return false;
-  const parents = [posix.dirname(folder), ...(ref.bucket === '' ? [] : [oldUploadsFolder(ref.bucket, ref.path)])];
+  const parents = [posix.dirname(directory), ...(ref.bucket === '' ? [] : [oldUploadsFolder(ref.bucket, ref.path)])];
   const found = await Promise.all(
-    parents.map((parent) => findUploadIn(context, { ref, set, folder: `${parent}/${uploadUuid(name)}` })),
+    parents.map((parent) => findUploadIn(context, { ref, set, directory: `${parent}/${uploadUuid(name)}` })),
   );
   return found.some((version) => version !== undefined);
 }
 
-async function obstacleOf(context: StoreContext, { ref, set, version }: Upload): Promise<string | undefined> {
+async function unmovableReason(context: StoreContext, { ref, set, version }: Upload): Promise<string | undefined> {
   if ([...version.metaSys.keys()].some((name) => /encryption|compression/i.test(name)))
     return 'it is encrypted or compressed, so it cannot be continued';
   const leaving = await context.leavingPools();
@@ -103,7 +103,7 @@ async function rewrite(context: StoreContext, old: Upload, existing: Upload | un
   for (const { number } of old.version.parts)
     await healParts(context, old, successor, [number]).catch((error: unknown) => {
       if (!isStorageError(error, 'part-invalid')) throw error;
-      context.log.warn('a lost part of a multipart upload was not moved', { upload: old.folder, part: number });
+      context.log.warn('a lost part of a multipart upload was not moved', { upload: old.directory, part: number });
     });
   return successor;
 }
@@ -124,7 +124,7 @@ async function beginSuccessor(context: StoreContext, old: Upload): Promise<Uploa
     metaUser: info.metaUser,
     metaSys: new Map([...metaSys, ...info.metaSys, ...target]),
   };
-  const successor = { ref, set, folder: successorFolder(old), version };
+  const successor = { ref, set, directory: successorDirectory(old), version };
   await writeUploadRecord(context, successor);
   return { ...successor, info: uploadInfoOf(ref.key, info.uploadId, version) };
 }

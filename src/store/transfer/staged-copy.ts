@@ -54,7 +54,7 @@ export class StagedCopy {
   readonly #transaction: string;
   #data: StagedData | undefined;
   /** From the start of the commit, the transaction removes its own files. */
-  #isOver = false;
+  #isFinished = false;
 
   private constructor(
     private readonly context: StoreContext,
@@ -100,7 +100,7 @@ export class StagedCopy {
       return data?.failures?.[slot] ?? { kind: 'put', entry: withShardIndex(entry, index), ...(inline && { inline }) };
     });
     const request = { ...ref, id: this.#transaction, drives: set.drives, volume: ref.bucket, quorum, lock };
-    this.#isOver = true;
+    this.#isFinished = true;
     await runTransaction(
       context.driveQueues,
       { ...request, changes: () => changes, what: `Copying ${ref.key}` },
@@ -119,8 +119,8 @@ export class StagedCopy {
 
   /** Removes the staged files, unless the commit has begun. Never rejects. */
   async discard(): Promise<void> {
-    if (this.#isOver || this.#data?.failures === undefined) return;
-    this.#isOver = true;
+    if (this.#isFinished || this.#data?.failures === undefined) return;
+    this.#isFinished = true;
     await discardStaged(this.context, { set: this.set, transaction: this.#transaction });
   }
 

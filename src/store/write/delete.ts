@@ -20,7 +20,7 @@ import {
   type ObjectRef,
   type StoreContext,
 } from '../context.js';
-import { refuseLocked, refuseReplacing } from '../locks.js';
+import { rejectIfLocked, rejectIfReplacingLocked } from '../locks.js';
 import { versionInfo } from '../object-info.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
@@ -63,7 +63,7 @@ export async function deleteObject(
     }
     if (marker !== undefined) {
       const { versionId = context.random.uuid() } = marker;
-      await refuseReplacing(context, ref, versionId);
+      await rejectIfReplacingLocked(context, ref, versionId);
       const result = await removing(versionId, () => putMarker(context, ref, versionId, lock, options));
       if (options.replacesExpiryMarker === true) await removeExpiryMarkers(context, ref, versionId, lock);
       return result;
@@ -80,7 +80,7 @@ export async function deleteObject(
       if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
       if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
         return removeUnversioned(context, ref, lock);
-      // A folder object has no versions, but its deletion is replicated.
+      // A directory object has no versions, but its deletion is replicated.
       const nullRef = { ...ref, versionId: NULL_VERSION_ID };
       const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
       return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
@@ -106,12 +106,12 @@ async function removeExpiryMarkers(
 
 /** From every pool: a copy that lost a race long ago must not come back. */
 async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: LockHandle): Promise<DeleteResult> {
-  let wasThere = false;
+  let existed = false;
   for (const set of setsOf(context, ref)) {
     const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
-    wasThere ||= changed;
+    existed ||= changed;
   }
-  return { isDeleteMarker: false, ...(!wasThere && WAS_MISSING) };
+  return { isDeleteMarker: false, ...(!existed && WAS_MISSING) };
 }
 
 async function removeVersion(
@@ -127,18 +127,19 @@ async function removeVersion(
   for (;;) {
     // A lock counts even if only some drives record it.
     const next = await locate(context, ref, { inline: false, queryAll: true });
-    refuseLocked(context, ref, next, mayBypass);
+    rejectIfLocked(context, ref, next, mayBypass);
     const outcome = next && found === undefined ? await recorder?.deleted(next.version, options) : undefined;
     found ??= next;
     if (outcome === 'keep') break;
     if (next !== undefined && typeof outcome === 'object') {
-      await writeOnlyCopy(context, { ref, set: next.asked, lock, versionId, staysInPool: true }, () =>
+      await writeOnlyCopy(context, { ref, set: next.queried, lock, versionId, staysInPool: true }, () =>
         replaceWithMarker(context, ref, next, outcome, lock),
       );
       break;
     }
-    // Several pools can have a copy. One below the quorum goes too: recovery could complete an interrupted move.
-    const sets = next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.asked];
+    // Several pools can have a copy. One below the quorum is removed too: recovery could complete an interrupted move.
+    const sets =
+      next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.queried];
     for (const { poolIndex } of sets) cleared.add(poolIndex);
     for (const set of sets) await removeFrom(context, ref, set, versionId, lock);
     if (next === undefined || context.deployment.pools.length === 1) break;

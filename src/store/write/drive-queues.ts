@@ -44,7 +44,7 @@ export class DriveQueues {
   }
 
   /** The last pending change of an object on a drive. It always ends by itself. */
-  underWay(drive: Drive, object: string): Promise<void> | undefined {
+  pendingChange(drive: Drive, object: string): Promise<void> | undefined {
     return this.#driveQueue(drive).last.get(object);
   }
 
@@ -80,9 +80,9 @@ export class DriveQueues {
 
   /** Resolves when the volume's current changes have ended, or after five seconds, because a drive may hang. */
   async settled(drives: readonly (Drive | undefined)[], volume: string): Promise<void> {
-    const underWay = drives.flatMap((drive) => (drive === undefined ? [] : [...this.#driveQueue(drive).last]));
+    const inFlight = drives.flatMap((drive) => (drive === undefined ? [] : [...this.#driveQueue(drive).last]));
     await withLimit(
-      Promise.all(underWay.flatMap(([object, change]) => (object.startsWith(`${volume}/`) ? [change] : []))),
+      Promise.all(inFlight.flatMap(([object, change]) => (object.startsWith(`${volume}/`) ? [change] : []))),
       SETTLED_WAIT_MS,
     );
   }

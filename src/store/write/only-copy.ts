@@ -41,7 +41,7 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   const copies = await looking;
   const isChangeInSource = copy.staysInPool === true && leaving.has(copy.set.poolIndex);
   for (const set of setsOf(context, ref)) {
-    const other = copies.find(({ asked }) => asked.poolIndex === set.poolIndex)?.version;
+    const other = copies.find(({ queried: requested }) => requested.poolIndex === set.poolIndex)?.version;
     // An interrupted move can leave a copy below the quorum, which recovery would complete with the old metadata.
     const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
     if (!mayHaveCopy) continue;

@@ -21,7 +21,7 @@ import {
   type StoreContext,
 } from '../context.js';
 import { encodeInline } from './inline-shards.js';
-import { refuseReplacing } from '../locks.js';
+import { rejectIfReplacingLocked } from '../locks.js';
 import type { ChangeRecorder } from '../replication/change-recorder.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { hasSpareShard, isHealable, restoreRedundancy } from './redundancy.js';
@@ -147,7 +147,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     if (options.signal?.aborted === true)
       throw new StorageError('aborted', `The client disconnected while uploading ${key}`, { bucket, key });
     if (options.precondition !== undefined) await checkPrecondition(context, ref, options.precondition);
-    if (options.origin?.versionId !== undefined) await refuseReplacing(context, ref, options.origin.versionId);
+    if (options.origin?.versionId !== undefined) await rejectIfReplacingLocked(context, ref, options.origin.versionId);
     const versioning = await currentVersioning(options.versioning);
     const isNew = options.origin?.versionId === undefined && versioning === 'enabled';
     const versionId = isNew ? context.random.uuid() : (options.origin?.versionId ?? NULL_VERSION_ID);

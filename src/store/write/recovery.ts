@@ -136,7 +136,7 @@ async function recoverOne(
       else await outcomeOf(drive.settle(transaction.id));
     }),
   );
-  for (const leftover of overtaken) await giveUp(set, leftover);
+  for (const leftover of overtaken) await abandon(set, leftover);
   return isDone;
 }
 
@@ -144,7 +144,7 @@ async function recoverOne(
  * Abandons a change that other drives have but this drive can never commit: a later change was staged on it, or its
  * xl.meta has changed or is unreadable. Healing brings the drive up to date.
  */
-async function giveUp(set: ErasureSet, { drive, transaction }: Leftover): Promise<void> {
+async function abandon(set: ErasureSet, { drive, transaction }: Leftover): Promise<void> {
   const { volume, path } = transaction;
   const slot = set.drives.indexOf(drive);
   const others = set.drives.filter((other): other is Drive => other !== drive && other?.state === 'online');

@@ -40,7 +40,7 @@ export async function replaceWithMarker(
   marker: DeleteMarker,
   lock: LockHandle,
 ): Promise<void> {
-  const set = found?.asked ?? (await setForMarker(context, ref));
+  const set = found?.queried ?? (await setForMarker(context, ref));
   const isInPlace = found?.version.kind === 'delete-marker';
   const records = isInPlace
     ? revisionSteps<Version>(found, found.version, marker).map((step) => withRevision(step.version, step))

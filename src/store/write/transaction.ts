@@ -199,7 +199,7 @@ function enter(
     staged.resolve(outcome);
     const isLate = signals.finished.isResolved;
     const decision = await signals.decided;
-    let refusal = outcome.ok ? refusalOf(outcome.value, decision, drive) : outcome.error;
+    let refusal = outcome.ok ? commitErrorOf(outcome.value, decision, drive) : outcome.error;
     if (isLate && request.isInPlace === true)
       refusal ??= new StorageError(
         'drive-timeout',
@@ -241,7 +241,7 @@ function enter(
  * Why a drive that staged the change must not commit it. A late drive may stage after the object's lock has passed to
  * another writer; a newer version on it shows that the object has changed since. Healing repairs the missed write.
  */
-function refusalOf({ newestModTimeNs }: StageResult, decision: Decision, drive: Drive): StorageError | undefined {
+function commitErrorOf({ newestModTimeNs }: StageResult, decision: Decision, drive: Drive): StorageError | undefined {
   if (decision.kind === 'drop') return new StorageError('aborted', 'The change was dropped');
   if (newestModTimeNs === undefined || newestModTimeNs <= (decision.newestModTimeNs ?? -1n)) return undefined;
   return new StorageError('drive-timeout', 'The drive responded too late: it already has a newer change', {

@@ -89,7 +89,7 @@ async function writeRevisions(
       {
         ...ref,
         id: context.random.uuid(),
-        drives: found.asked.drives,
+        drives: found.queried.drives,
         volume: ref.bucket,
         changes: () => changes,
         quorum: writeQuorum(dataShards, parityShards),
@@ -110,7 +110,7 @@ function driveChanges(
   key: string,
 ): DriveChange[] {
   const next = withRevision(step.version, step);
-  const { drives } = found.asked;
+  const { drives } = found.queried;
   const holders = drives.map((drive, slot) =>
     drive !== undefined && found.slots.includes(slot) ? { drive, slot, meta: found.metas[slot] } : undefined,
   );

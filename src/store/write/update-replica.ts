@@ -14,7 +14,7 @@ export function updateReplica(
 ): Promise<ObjectInfo> {
   return updateMetadata(context, bucket, key, { versionId }, (current) => {
     precondition?.(current);
-    const asking = { nowMs: context.lockTime.earliestMs(), mayBypass };
-    return updatedReplica(current, update, asking, context.clock.nextModTimeNs());
+    const requesting = { nowMs: context.lockTime.earliestMs(), mayBypass };
+    return updatedReplica(current, update, requesting, context.clock.nextModTimeNs());
   });
 }

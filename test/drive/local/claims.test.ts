@@ -32,30 +32,30 @@ describe.runIf(process.platform === 'linux')('a drive that is in use', () => {
   it('is refused to other servers, by any path, until it is released', async () => {
     const first = new DriveClaims(silentLog);
     const drive = open('d');
-    await first.take(drive);
-    await first.mark(drive);
-    await first.take(drive);
+    await first.acquire(drive);
+    await first.recordOwner(drive);
+    await first.acquire(drive);
     symlinkSync(path('d'), path('link'));
     const second = new DriveClaims(silentLog);
-    await expect(second.take(open('link'))).rejects.toThrow(
+    await expect(second.acquire(open('link'))).rejects.toThrow(
       new RegExp(`drive .*link is already in use by process ${process.pid}`),
     );
     await first.release([drive]);
     expect(existsSync(path(note))).toBe(false);
     const link = open('link');
-    await second.take(link);
+    await second.acquire(link);
     await second.release([link]);
   });
 
   it('does not block a copy of it, nor does the claim of a killed server', async () => {
     const first = new DriveClaims(silentLog);
     const drive = open('d');
-    await first.take(drive);
-    await first.mark(drive);
+    await first.acquire(drive);
+    await first.recordOwner(drive);
     await cp(path('d'), path('copy'), { recursive: true });
     const second = new DriveClaims(silentLog);
     const copy = open('copy');
-    await second.take(copy);
+    await second.acquire(copy);
     await Promise.all([first.release([drive]), second.release([copy])]);
   });
 
@@ -63,7 +63,7 @@ describe.runIf(process.platform === 'linux')('a drive that is in use', () => {
     writeFileSync(path(note), JSON.stringify({ token: 't', host: 'elsewhere', process: 7, boot: 'b', network: 'n' }));
     const answering = setInterval(() => void rm(path('d/.minio.sys/mts/knock'), { force: true }), 50);
     try {
-      await expect(new DriveClaims(silentLog).take(open('d'))).rejects.toThrow(/by process 7 on elsewhere/);
+      await expect(new DriveClaims(silentLog).acquire(open('d'))).rejects.toThrow(/by process 7 on elsewhere/);
     } finally {
       clearInterval(answering);
     }

@@ -390,7 +390,7 @@ describe('LocalDrive', () => {
       );
       const thread: DriveThread = {
         on: (event: string, listener: never) => worker.on(event, listener),
-        plan: (write) => worker.postMessage(write().batch),
+        schedule: (write) => worker.postMessage(write().batch),
         terminate: () => worker.terminate(),
         unref: () => worker.unref(),
       };

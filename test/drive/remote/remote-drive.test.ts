@@ -22,7 +22,7 @@ describeDrive('RemoteDrive', async () => {
   const node = await listeningNode('owner:9000');
   serveDrives(node.server, {
     find: (path) => (path === folder ? own : undefined),
-    openGuest: (path) => new LocalDrive(path),
+    openUnattached: (path) => new LocalDrive(path),
   });
   const peer = connectionTo(node);
   await stateOf(peer, 'connected');
@@ -57,7 +57,7 @@ describe('RemoteDrive over a faulty connection', () => {
     node = await listeningNode('owner:9000', { timeouts });
     serveDrives(node.server, {
       find: (path) => (path === folder ? own : undefined),
-      openGuest: (path) => new LocalDrive(path),
+      openUnattached: (path) => new LocalDrive(path),
     });
     line = await faultyLine(node.listener.port);
     peer = connectionTo(node, { port: line.port, timeouts });

@@ -75,7 +75,7 @@ class Process {
     args: Calls[Name]['args'],
     buffers: ArrayBuffer[] = [],
   ): Promise<Calls[Name]['result']> {
-    return (await this.#calls.answer([0, name, args] as unknown as Request, buffers)) as Calls[Name]['result'];
+    return (await this.#calls.execute([0, name, args] as unknown as Request, buffers)) as Calls[Name]['result'];
   }
   stage(
     transaction: string,

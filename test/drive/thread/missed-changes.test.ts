@@ -16,7 +16,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const open = (): MissedChangeLog => new MissedChangeLog(new DriveRoot(folder), new Removals(), 2);
 const noteKeys = (notes: MissedChangeLog, count: number): void => {
-  for (let i = 0; i < count; i++) notes.note([1], { volume: 'bucket', path: `key-${i}` });
+  for (let i = 0; i < count; i++) notes.add([1], { volume: 'bucket', path: `key-${i}` });
 };
 
 it('too many journal entries collapse into one for the entire drive, also across a restart', async () => {
@@ -27,7 +27,7 @@ it('too many journal entries collapse into one for the entire drive, also across
   expect(notes.list(10)).toMatchObject([{ slot: 1, isAll: true, count: 3 }]);
   expect(notes.list(0)).toEqual([{ slot: 1, isAll: true, count: 3, changes: [] }]);
   expect(open().list(0)).toEqual(notes.list(0));
-  await notes.forget(1, 'all');
+  await notes.remove(1, 'all');
   expect(notes.list(10)).toEqual([]);
   noteKeys(notes, 1);
   expect(notes.list(10)).toMatchObject([{ slot: 1, isAll: false, count: 1 }]);

@@ -67,7 +67,7 @@ async function call<Name extends CallName>(
   args: Calls[Name]['args'],
   buffers: ArrayBuffer[] = [],
 ): Promise<Calls[Name]['result']> {
-  return (await drive.answer([0, name, args] as unknown as Request, buffers)) as Calls[Name]['result'];
+  return (await drive.execute([0, name, args] as unknown as Request, buffers)) as Calls[Name]['result'];
 }
 
 /** Stages an object whose content is its key. */

@@ -80,12 +80,12 @@ export function connectionTo(
 
 /** Resolves once the peer's state is of this kind. */
 export function stateOf(peer: Peer, kind: Peer['state']['kind']): Promise<string> {
-  if (peer.state.kind === kind) return Promise.resolve(peer.state.why);
+  if (peer.state.kind === kind) return Promise.resolve(peer.state.reason);
   return new Promise((resolve) => {
     const stop = peer.onChange((state) => {
       if (state.kind !== kind) return;
       stop();
-      resolve(state.why);
+      resolve(state.reason);
     });
   });
 }

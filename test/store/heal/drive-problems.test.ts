@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { ErasureSet } from '../../../src/cluster/index.js';
 import type { Drive, DriveInfo } from '../../../src/drive/index.js';
-import { fullTooSoon, capacityOf, tooSmall } from '../../../src/store/heal/drive-capacity.js';
+import { describeOutOfSpace, capacityOf, describeTooSmall } from '../../../src/store/heal/drive-capacity.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 import { filesBelow } from './damage.js';
 import { healingOf, journalEntries, until, wanting } from './healing-setup.js';
@@ -24,7 +24,7 @@ describe('the capacity that a drive needs', () => {
   const words = async (own: Partial<DriveInfo>, other: Partial<DriveInfo>): Promise<string | undefined> => {
     const drives = [driveOf('/new', own), driveOf('/a', other), driveOf('/b', { ...other, usedBytes: 900 * MiB })];
     const room = await capacityOf(setOf(drives), drives[0]!);
-    return tooSmall(drives[0]!, room!);
+    return describeTooSmall(drives[0]!, room!);
   };
 
   it('is the usage of the other drives of its set, whatever their size', async () => {
@@ -43,7 +43,9 @@ describe('the capacity that a drive needs', () => {
   it('may be occupied by unrelated data', async () => {
     const drives = [driveOf('/new', { usedBytes: 500 * MiB }), driveOf('/a', { usedBytes: 300 * MiB })];
     const room = await capacityOf(setOf(drives), drives[0]!);
-    expect(fullTooSoon(drives[0]!, room!)).toMatch(/it has 500 MiB, .* hold 300 MiB; delete unrelated files from it/);
+    expect(describeOutOfSpace(drives[0]!, room!)).toMatch(
+      /it has 500 MiB, .* hold 300 MiB; delete unrelated files from it/,
+    );
   });
 });
 

@@ -38,7 +38,7 @@ describe('a heal that fails repeatedly', () => {
   it('is discarded when it is no longer requested', () => {
     const retries = new Retries();
     for (const name of ['a', 'b']) retries.failed(name);
-    retries.keepOnly(new Map([['b', {}]]));
+    retries.retain(new Map([['b', {}]]));
     expect(retries.count).toBe(1);
   });
 });

@@ -6,7 +6,7 @@ import { settingsOf } from '../../../src/bucket/index.js';
 import { deleteObject } from '../../../src/store/write/delete.js';
 import { statObject } from '../../../src/store/read/get.js';
 import { partsAfter } from '../../../src/store/multipart/resume.js';
-import { choose, completeUpload } from '../../../src/store/multipart/complete.js';
+import { selectParts, completeUpload } from '../../../src/store/multipart/complete.js';
 import { abortUpload } from '../../../src/store/multipart/abort.js';
 import { expireUploads, listUploads } from '../../../src/store/multipart/list-uploads.js';
 import { agreeOnPart, readParts, type AgreedPart } from '../../../src/store/multipart/part-metas.js';
@@ -262,7 +262,7 @@ describe('a multipart upload', () => {
     ).toEqual([]);
 
     // One that only one drive still has goes with the others, though nobody sees it any more.
-    const folder = (await findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).folder;
+    const folder = (await findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).directory;
     for (const drive of testSet.drives.slice(1)) await drive.remove('.minio.sys', folder);
     await expect(findUpload(testSet.context, BUCKET, 'other', uploads[5]!.uploadId)).rejects.toMatchObject({
       code: 'upload-not-found',
@@ -320,16 +320,18 @@ describe('the choice of parts', () => {
   it('accepts 10,000 parts', () => {
     const all = new Map(Array.from({ length: 10_000 }, (_, i) => [i + 1, part(i + 1, `e${i}`)] as const));
     const wanted = [...all.values()].map(({ info }) => ({ number: info.number, etag: info.etag }));
-    expect(choose(upload, wanted, all)).toHaveLength(10_000);
+    expect(selectParts(upload, wanted, all)).toHaveLength(10_000);
   });
 
   it('compares checksums where the client names them', () => {
     const one = { ...part(1, 'e'), info: { ...meta(1, 'e'), checksums: new Map([['CRC32C', 'AAAA']]) } };
     const parts = new Map([[1, one]]);
-    expect(choose(upload, [{ number: 1, etag: 'e', checksums: new Map([['crc32c', 'AAAA']]) }], parts)).toHaveLength(1);
-    expect(() => choose(upload, [{ number: 1, etag: 'e', checksums: new Map([['crc32c', 'BBBB']]) }], parts)).toThrow(
-      expect.objectContaining({ code: 'part-invalid' }) as Error,
-    );
+    expect(
+      selectParts(upload, [{ number: 1, etag: 'e', checksums: new Map([['crc32c', 'AAAA']]) }], parts),
+    ).toHaveLength(1);
+    expect(() =>
+      selectParts(upload, [{ number: 1, etag: 'e', checksums: new Map([['crc32c', 'BBBB']]) }], parts),
+    ).toThrow(expect.objectContaining({ code: 'part-invalid' }) as Error);
   });
 
   it('uses the parts that a quorum of drives has', () => {

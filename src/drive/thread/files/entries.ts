@@ -2,16 +2,16 @@
 import { opendirSync, type Dirent } from 'node:fs';
 
 /** In the file system's order. Throws what the file system throws. */
-export function* entriesIn(folder: string, bufferSize = 32): Generator<Dirent, void> {
-  const directory = opendirSync(folder, { bufferSize });
+export function* entriesIn(directory: string, bufferSize = 32): Generator<Dirent, void> {
+  const dir = opendirSync(directory, { bufferSize });
   try {
-    for (let entry = directory.readSync(); entry !== null; entry = directory.readSync()) yield entry;
+    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) yield entry;
   } finally {
-    directory.closeSync();
+    dir.closeSync();
   }
 }
 
-export function hasEntry(folder: string, isWanted: (entry: Dirent) => boolean = () => true): boolean {
-  for (const entry of entriesIn(folder)) if (isWanted(entry)) return true;
+export function hasEntry(directory: string, isWanted: (entry: Dirent) => boolean = () => true): boolean {
+  for (const entry of entriesIn(directory)) if (isWanted(entry)) return true;
   return false;
 }

@@ -97,11 +97,11 @@ export function linkIfPossible(path: string, name: string): boolean {
 }
 
 /** True if the path exists. */
-export function isThere(path: string): boolean {
+export function pathExists(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }
 
 /** Names in a directory; empty if it does not exist. */
-export function namesIn(folder: string): string[] {
-  return unlessErrno(() => readdirSync(folder), 'ENOENT') ?? [];
+export function namesIn(directory: string): string[] {
+  return unlessErrno(() => readdirSync(directory), 'ENOENT') ?? [];
 }

@@ -3,13 +3,13 @@ import { StorageError } from '../../../base/index.js';
 import { fileNameProblem } from '../../../platform/index.js';
 
 /** An empty component, `.`, `..` or a NUL. */
-const BROKEN = /(?:^|\/)\.{0,2}(?:\/|$)|\0/;
+const INVALID_COMPONENT = /(?:^|\/)\.{0,2}(?:\/|$)|\0/;
 /** Half a surrogate pair has no UTF-8: two such names would become one file. */
 const NOT_UNICODE = /\p{Surrogate}/u;
 
 /** Throws file-name-invalid unless `path` is components joined by `/`. Their length is left to the file system. */
 export function checkPath(path: string): string {
-  if (BROKEN.test(path) || NOT_UNICODE.test(path)) {
+  if (INVALID_COMPONENT.test(path) || NOT_UNICODE.test(path)) {
     throw new StorageError(
       'file-name-invalid',
       `cannot use ${JSON.stringify(path)} as a path: a component is empty, "." or "..", or contains a NUL or ` +

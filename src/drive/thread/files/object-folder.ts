@@ -11,41 +11,41 @@ import type { DriveRoot } from './root.js';
  * fsync of the directory also makes its parents' entries durable: the file systems used for drives (XFS, ext4, btrfs)
  * log directory changes in order.
  */
-export function makeFolder(folder: string, volumeFolder: string): void {
+export function makeFolder(directory: string, volumeDirectory: string): void {
   try {
-    mkdirSync(folder);
+    mkdirSync(directory);
   } catch (error) {
     if (isErrno(error, 'EEXIST')) return;
-    const parent = dirname(folder);
-    if (!isErrno(error, 'ENOENT') || parent.length <= volumeFolder.length) throw error;
-    makeFolder(parent, volumeFolder);
-    mkdirSync(folder);
+    const parent = dirname(directory);
+    if (!isErrno(error, 'ENOENT') || parent.length <= volumeDirectory.length) throw error;
+    makeFolder(parent, volumeDirectory);
+    mkdirSync(directory);
   }
 }
 
 /** Renames into a directory, creating it if missing. The directory needs an fsync afterwards. */
-export function renameInto(from: string, folder: string, name: string, volumeFolder: string): void {
-  const to = `${folder}/${name}`;
+export function renameInto(from: string, directory: string, name: string, volumeDirectory: string): void {
+  const to = `${directory}/${name}`;
   try {
     renameSync(from, to);
   } catch (error) {
-    if (!isErrno(error, 'ENOENT') || folder === volumeFolder) throw error;
-    makeFolder(folder, volumeFolder);
+    if (!isErrno(error, 'ENOENT') || directory === volumeDirectory) throw error;
+    makeFolder(directory, volumeDirectory);
     renameSync(from, to);
   }
 }
 
 /** Removes a directory if it is empty. */
-export function removeEmptyFolder(folder: string): void {
-  unlessErrno(() => rmdirSync(folder), 'ENOENT', 'ENOTEMPTY', 'EEXIST', 'ENOTDIR');
+export function removeEmptyFolder(directory: string): void {
+  unlessErrno(() => rmdirSync(directory), 'ENOENT', 'ENOTEMPTY', 'EEXIST', 'ENOTDIR');
 }
 
 /** Removes a directory and emptied parents, up to but excluding the volume's; returns the first that remains. */
-export function pruneFolders(folder: string, volumeFolder: string): string {
-  let path = folder;
-  for (; path.length > volumeFolder.length; path = dirname(path)) {
+export function pruneDirectories(directory: string, volumeDirectory: string): string {
+  let path = directory;
+  for (; path.length > volumeDirectory.length; path = dirname(path)) {
     // Most parents hold other objects, and an error costs more than a stat.
-    if (path !== folder && holdsFolders(path)) break;
+    if (path !== directory && hasSubdirectories(path)) break;
     try {
       rmdirSync(path);
     } catch (error) {
@@ -58,7 +58,7 @@ export function pruneFolders(folder: string, volumeFolder: string): string {
 }
 
 /** True if a directory certainly has subdirectories; file systems that do not count them report one link. */
-function holdsFolders(path: string): boolean {
+function hasSubdirectories(path: string): boolean {
   return (statSync(path, { throwIfNoEntry: false })?.nlink ?? 0) > 2;
 }
 

@@ -11,8 +11,8 @@ const SLICE_MS = 2;
 
 const ENTRIES_PER_READ = 256;
 
-/** A folder whose contents are being removed. */
-interface OpenFolder {
+/** A directory whose contents are being removed. */
+interface OpenDirectory {
   readonly path: string;
   /** Entries that were read and are still to be removed. */
   readonly files: string[];
@@ -21,10 +21,10 @@ interface OpenFolder {
 }
 
 interface Job {
-  /** The file or folder to remove, until that has begun. */
+  /** The file or directory to remove, until that has begun. */
   readonly files: string[];
   /** Deepest last. */
-  readonly folders: OpenFolder[];
+  readonly directories: OpenDirectory[];
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
@@ -36,7 +36,7 @@ export class Removals {
   /** Removes a file or directory tree, ignoring missing files. A small tree is gone when this returns. */
   tree(path: string): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#jobs.push({ folders: [], files: [path], resolve, reject });
+      this.#jobs.push({ directories: [], files: [path], resolve, reject });
       if (!this.#isScheduled) this.#slice();
     });
   }
@@ -54,7 +54,7 @@ export class Removals {
         }
         job.resolve();
       } catch (error) {
-        for (const folder of job.folders) folder.entries?.return();
+        for (const directory of job.directories) directory.entries?.return();
         job.reject(error);
       }
       this.#jobs.shift();
@@ -64,25 +64,25 @@ export class Removals {
 
 /** Removes one entry of a job; false when nothing is left. */
 function removeNext(job: Job): boolean {
-  const folder = job.folders.at(-1);
-  const file = (folder ?? job).files.pop();
+  const directory = job.directories.at(-1);
+  const file = (directory ?? job).files.pop();
   if (file !== undefined) {
     try {
       unlinkSync(file);
     } catch (error) {
-      if (isErrno(error, 'EISDIR', 'EPERM')) job.folders.push({ path: file, files: [], entries: entriesIn(file) });
+      if (isErrno(error, 'EISDIR', 'EPERM')) job.directories.push({ path: file, files: [], entries: entriesIn(file) });
       else if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw error;
     }
     return true;
   }
-  if (folder === undefined) return false;
-  if (folder.entries !== undefined) {
-    readMore(folder, folder.entries);
+  if (directory === undefined) return false;
+  if (directory.entries !== undefined) {
+    readMore(directory, directory.entries);
     return true;
   }
-  job.folders.pop();
+  job.directories.pop();
   try {
-    rmdirSync(folder.path);
+    rmdirSync(directory.path);
   } catch (error) {
     // An entry was created in the meantime: leave the directory to its writer.
     if (!isErrno(error, 'ENOENT', 'ENOTEMPTY', 'EEXIST')) throw error;
@@ -90,12 +90,12 @@ function removeNext(job: Job): boolean {
   return true;
 }
 
-function readMore(folder: OpenFolder, entries: Generator<Dirent, void>): void {
+function readMore(directory: OpenDirectory, entries: Generator<Dirent, void>): void {
   try {
     for (let entry = entries.next(); entry.done !== true; entry = entries.next())
-      if (folder.files.push(`${folder.path}/${entry.value.name}`) === ENTRIES_PER_READ) return;
+      if (directory.files.push(`${directory.path}/${entry.value.name}`) === ENTRIES_PER_READ) return;
   } catch (error) {
     if (!isErrno(error, 'ENOENT')) throw error;
   }
-  folder.entries = undefined;
+  directory.entries = undefined;
 }

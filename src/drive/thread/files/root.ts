@@ -29,7 +29,7 @@ export class DriveRoot {
   /** The drive may hold xl.json objects, tried if xl.meta is missing. Assumed for a drive without an identity. */
   holdsOldObjects = true;
   /** The xl.meta that represents an empty directory as a key; undefined if such directories are not keys here. */
-  oldFolder: Uint8Array | undefined;
+  oldDirectory: Uint8Array | undefined;
   #identity: Identity = { state: 'online' };
   /** Of the format.json that was last read and accepted. */
   #formatStats: Stats | undefined;
@@ -97,7 +97,7 @@ export class DriveRoot {
    * otherwise receive this drive's shards, and of two swapped disks one would count twice in a quorum.
    */
   check(): void {
-    this.#identity = this.#id === undefined ? this.#lookAtRoot() : this.#lookAtFormat(this.#id);
+    this.#identity = this.#id === undefined ? this.#checkRoot() : this.#checkFormat(this.#id);
     if (this.#identity.error !== undefined) throw this.#identity.error;
   }
 
@@ -200,21 +200,21 @@ export class DriveRoot {
     this.#scratch = larger;
   }
 
-  #lookAtRoot(): Identity {
+  #checkRoot(): Identity {
     try {
       if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() === true) return { state: 'online' };
-      return this.#gone();
+      return this.#missingDrive();
     } catch (error) {
       return this.#unreadable(error, 'stat the root directory');
     }
   }
 
-  #lookAtFormat(id: string): Identity {
+  #checkFormat(id: string): Identity {
     const file = this.#formatFile;
     try {
       const stat = statSync(file, { throwIfNoEntry: false });
       if (stat === undefined) {
-        if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() !== true) return this.#gone();
+        if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() !== true) return this.#missingDrive();
         const message = `drive ${this.path} has no ${SYSTEM_VOLUME}/format.json: is it mounted? A new drive must be formatted first`;
         return { state: 'unformatted', error: new StorageError('drive-unformatted', message, { drive: this.path }) };
       }
@@ -226,16 +226,17 @@ export class DriveRoot {
       }
       this.holdsOldObjects = found.isOld;
       const slot = found.oldSet?.indexOf(id) ?? -1;
-      this.oldFolder = found.oldSet === undefined || slot < 0 ? undefined : encodeOldFolder(found.oldSet.length, slot);
+      this.oldDirectory =
+        found.oldSet === undefined || slot < 0 ? undefined : encodeOldFolder(found.oldSet.length, slot);
       this.#formatStats = stat;
       return { state: 'online' };
     } catch (error) {
-      if (isErrno(error, 'ENOTDIR')) return this.#gone();
+      if (isErrno(error, 'ENOTDIR')) return this.#missingDrive();
       return this.#unreadable(error, `read ${SYSTEM_VOLUME}/format.json`);
     }
   }
 
-  #gone(): Identity {
+  #missingDrive(): Identity {
     const message = `drive ${this.path} is missing: its root directory does not exist; remount the drive`;
     return { state: 'offline', error: new StorageError('drive-not-found', message, { drive: this.path }) };
   }

@@ -53,7 +53,7 @@ export class SpareFiles {
     if (this.#supply === 'complete') return;
     this.#supply = 'complete';
     try {
-      makeFolder(this.#folder, this.root.folderOf(SYSTEM_VOLUME));
+      makeFolder(this.#directory, this.root.folderOf(SYSTEM_VOLUME));
       for (const file of this.#filesFor('removal').reverse()) {
         const size = statSync(file, { throwIfNoEntry: false })?.size;
         if (size === undefined) closeSync(createFile(file, CONTENT));
@@ -71,14 +71,14 @@ export class SpareFiles {
   }
 
   /** Renames a spare file to `path` and writes `bytes`; returns it open, for a sync, or undefined if none is left. */
-  take(use: SpareUse, path: string, bytes: Uint8Array): number | undefined {
-    if (!this.#filesFor(use).some((file) => renameIfThere(file, path))) return undefined;
+  acquire(use: SpareUse, path: string, bytes: Uint8Array): number | undefined {
+    if (!this.#filesFor(use).some((file) => renameIfExists(file, path))) return undefined;
     this.#supply = 'short';
-    return this.spend(use, () => overwrite(path, bytes));
+    return this.withSpace(use, () => overwrite(path, bytes));
   }
 
   /** Runs file calls, which must be repeatable. While they fail for lack of space, spare files are removed for them. */
-  spend<T>(use: SpareUse | undefined, calls: () => T): T {
+  withSpace<T>(use: SpareUse | undefined, calls: () => T): T {
     for (;;) {
       try {
         return calls();
@@ -89,13 +89,13 @@ export class SpareFiles {
     }
   }
 
-  get #folder(): string {
+  get #directory(): string {
     return `${this.root.path}/${SYSTEM_VOLUME}/mts/spare`;
   }
 
   /** In the order of use. */
   #filesFor(use: SpareUse): string[] {
-    return Array.from({ length: COUNT - KEPT_FILES[use] }, (_, index) => `${this.#folder}/${COUNT - 1 - index}`);
+    return Array.from({ length: COUNT - KEPT_FILES[use] }, (_, index) => `${this.#directory}/${COUNT - 1 - index}`);
   }
 }
 
@@ -112,7 +112,7 @@ function overwrite(path: string, bytes: Uint8Array): number {
   }
 }
 
-function renameIfThere(from: string, to: string): boolean {
+function renameIfExists(from: string, to: string): boolean {
   try {
     renameSync(from, to);
     return true;

@@ -77,7 +77,7 @@ export class Spelling {
   }
 
   #namesIn(directory: string): ReadonlySet<string> {
-    const lookedMs = Date.now();
+    const checkedMs = Date.now();
     const { ino, mtimeNs, ctimeNs } = statSync(directory, { bigint: true });
     const stamp = `${ino}:${mtimeNs}:${ctimeNs}`;
     const cached = this.#listings.get(directory);
@@ -85,7 +85,7 @@ export class Spelling {
     const list = readdirSync(directory);
     const names = new Set(list);
     const bytes = [directory, ...list].reduce((sum, name) => sum + ENTRY_BYTES + name.length, 0);
-    if (bytes > CACHED_BYTES_MAX || !hasSettled(Number(ctimeNs) / 1e6, lookedMs)) return names;
+    if (bytes > CACHED_BYTES_MAX || !hasSettled(Number(ctimeNs) / 1e6, checkedMs)) return names;
     if ((this.#cachedBytes += bytes) > CACHED_BYTES_MAX) {
       this.#listings.clear();
       this.#cachedBytes = bytes;

@@ -19,7 +19,7 @@ export class Syncs {
   #running = 0;
   readonly #waiting: (() => void)[] = [];
   /** Directories with an fsync in progress: the running one, and the queued one after it. */
-  readonly #folders = new Map<string, { last: Promise<void>; next: Promise<void> | undefined }>();
+  readonly #directories = new Map<string, { last: Promise<void>; next: Promise<void> | undefined }>();
   #isOrdered: boolean | undefined;
 
   constructor(private readonly root: DriveRoot) {}
@@ -33,9 +33,9 @@ export class Syncs {
    * Makes renames between the work area and another directory durable. If a journal orders the changes, an fsync of the
    * work area suffices, and all callers share it.
    */
-  renames(folder: string): Promise<void> {
+  renames(directory: string): Promise<void> {
     this.#isOrdered ??= keepsOrder(this.root.path);
-    return this.folder(this.#isOrdered ? this.root.tmp : folder);
+    return this.folder(this.#isOrdered ? this.root.tmp : directory);
   }
 
   /** Closes a file that was removed, which frees its blocks. */
@@ -60,14 +60,14 @@ export class Syncs {
    * concurrently cost two fsyncs of their parent, not one each.
    */
   folder(path: string): Promise<void> {
-    const known = this.#folders.get(path);
+    const known = this.#directories.get(path);
     if (known?.next !== undefined) return known.next;
-    const start = (): Promise<void> => this.#run((done) => syncFolder(path, done));
+    const start = (): Promise<void> => this.#run((done) => syncDirectory(path, done));
     if (known === undefined) {
-      const folder = { last: start(), next: undefined };
-      this.#folders.set(path, folder);
-      this.#watch(path, folder.last);
-      return folder.last;
+      const directory = { last: start(), next: undefined };
+      this.#directories.set(path, directory);
+      this.#watch(path, directory.last);
+      return directory.last;
     }
     known.next = known.last.then(start, start);
     return known.next;
@@ -76,12 +76,12 @@ export class Syncs {
   /** When a directory's fsync ends, the queued one becomes `last`; without one, the entry is dropped. */
   #watch(path: string, sync: Promise<void>): void {
     const ended = (): void => {
-      const folder = this.#folders.get(path);
-      if (folder?.next === undefined) this.#folders.delete(path);
+      const directory = this.#directories.get(path);
+      if (directory?.next === undefined) this.#directories.delete(path);
       else {
-        folder.last = folder.next;
-        folder.next = undefined;
-        this.#watch(path, folder.last);
+        directory.last = directory.next;
+        directory.next = undefined;
+        this.#watch(path, directory.last);
       }
     };
     sync.then(ended, ended);
@@ -109,13 +109,13 @@ export class Syncs {
   }
 }
 
-function syncFolder(path: string, done: (error: Error | null) => void): void {
+function syncDirectory(path: string, done: (error: Error | null) => void): void {
   // On Windows, an open directory would make the rename or removal of its parents fail.
   if (IS_WINDOWS) return process.nextTick(done, null);
   const fd = openSync(path, 'r');
   fsync(fd, (error) => {
     closeSync(fd);
-    // Some network and FUSE file systems refuse to sync folders: they have no call that would make a rename durable.
+    // Some network and FUSE file systems refuse to sync directories: they have no call that would make a rename durable.
     done(error !== null && isErrno(error, 'EINVAL', 'ENOTSUP') ? null : error);
   });
 }

@@ -21,7 +21,7 @@ export class WorkArea {
     private readonly spares: SpareFiles,
   ) {}
 
-  /** A transaction's file, or folder of part files. Throws file-name-invalid. */
+  /** A transaction's file, or directory of part files. Throws file-name-invalid. */
   path(transaction: string, member: string): string {
     if (transaction.includes('.'))
       throw new StorageError(
@@ -50,8 +50,8 @@ export class WorkArea {
 
   makeDataDir(transaction: string, dataDir: string): void {
     if (this.dataDirs(transaction).has(dataDir)) return;
-    const folder = this.path(transaction, dataDir);
-    this.create(transaction, () => mkdirSync(folder));
+    const directory = this.path(transaction, dataDir);
+    this.create(transaction, () => mkdirSync(directory));
     this.#live.get(transaction)?.add(dataDir);
   }
 
@@ -80,7 +80,7 @@ export class WorkArea {
     for (const path of [dirname(this.root.tmp), this.root.tmp]) {
       try {
         // Without it nothing can be deleted.
-        this.spares.spend('removal', () => mkdirSync(path));
+        this.spares.withSpace('removal', () => mkdirSync(path));
       } catch (error) {
         if (!isErrno(error, 'EEXIST')) throw error;
       }

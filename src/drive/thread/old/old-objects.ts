@@ -8,10 +8,10 @@ import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { LEGACY_DATA_DIR } from '../../../format/index.js';
 import { renameSync } from '../../../platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
-import { isThere, unlinkIfThere } from '../files/file-steps.js';
+import { pathExists, unlinkIfThere } from '../files/file-steps.js';
 import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
-import { readOldFolder } from './old-folders.js';
+import { readOldDirectory } from './old-directories.js';
 
 const PART_FILE = /^part\.[1-9]\d*$/;
 
@@ -21,41 +21,41 @@ const PART_FILE = /^part\.[1-9]\d*$/;
  */
 export function readObjectMeta(
   root: DriveRoot,
-  folder: string,
+  directory: string,
   firstBytes: number,
   lengthWanted?: (bytes: Uint8Array) => number,
 ): Uint8Array {
   try {
-    return root.read(`${folder}/xl.meta`, firstBytes, lengthWanted);
+    return root.read(`${directory}/xl.meta`, firstBytes, lengthWanted);
   } catch (error) {
     if (!root.holdsOldObjects || !isErrno(error, 'ENOENT')) throw error;
     try {
-      return root.read(`${folder}/xl.json`, firstBytes, lengthWanted);
+      return root.read(`${directory}/xl.json`, firstBytes, lengthWanted);
     } catch (inner) {
-      const oldFolder = isErrno(inner, 'ENOENT') ? readOldFolder(root, folder) : undefined;
-      if (oldFolder !== undefined) return oldFolder;
+      const oldDirectory = isErrno(inner, 'ENOENT') ? readOldDirectory(root, directory) : undefined;
+      if (oldDirectory !== undefined) return oldDirectory;
       throw isErrno(inner, 'ENOENT') ? error : inner;
     }
   }
 }
 
 /** True if the directory has object metadata. Throws ENOTDIR below a file, which `stat` hides since Node 22. */
-export function hasObjectMeta(root: DriveRoot, folder: string): boolean {
-  const isMeta = lstatSync(`${folder}/xl.meta`, { throwIfNoEntry: false }) !== undefined;
-  return isMeta || (root.holdsOldObjects && isThere(`${folder}/xl.json`));
+export function hasObjectMeta(root: DriveRoot, directory: string): boolean {
+  const isMeta = lstatSync(`${directory}/xl.meta`, { throwIfNoEntry: false }) !== undefined;
+  return isMeta || (root.holdsOldObjects && pathExists(`${directory}/xl.json`));
 }
 
 /** Where a part file of a data dir is. */
-export function partFileOf(dataFolder: string, partNumber: number): string {
-  const file = `${dataFolder}/part.${partNumber}`;
-  if (!isLegacyFolder(dataFolder) || isThere(file)) return file;
-  const beside = `${parentOf(dataFolder)}/part.${partNumber}`;
-  return isThere(beside) ? beside : file;
+export function partFileOf(dataDirectory: string, partNumber: number): string {
+  const file = `${dataDirectory}/part.${partNumber}`;
+  if (!isLegacyDirectory(dataDirectory) || pathExists(file)) return file;
+  const beside = `${parentOf(dataDirectory)}/part.${partNumber}`;
+  return pathExists(beside) ? beside : file;
 }
 
 /** Moves an old object's part files to its legacy version. Calling it again resumes an interrupted move. */
-export function gatherLegacyParts(objectFolder: string): void {
-  moveLegacyParts(objectFolder, `${objectFolder}/${LEGACY_DATA_DIR}`);
+export function gatherLegacyParts(objectDirectory: string): void {
+  moveLegacyParts(objectDirectory, `${objectDirectory}/${LEGACY_DATA_DIR}`);
 }
 
 /** Moves part files one by one: `legacy/` may hold keys as well, so it is never moved or replaced as a whole. */
@@ -67,27 +67,27 @@ export function moveLegacyParts(from: string, to: string): void {
 }
 
 /** Removes an old object's part files from both places; anything else in `legacy/` belongs to a key. */
-export function removeLegacyParts(objectFolder: string): void {
-  const folder = `${objectFolder}/${LEGACY_DATA_DIR}`;
-  for (const name of partFilesIn(folder)) unlinkIfThere(`${folder}/${name}`);
-  removeBesideParts(objectFolder);
-  removeEmptyFolder(folder);
+export function removeLegacyParts(objectDirectory: string): void {
+  const directory = `${objectDirectory}/${LEGACY_DATA_DIR}`;
+  for (const name of partFilesIn(directory)) unlinkIfThere(`${directory}/${name}`);
+  removeBesideParts(objectDirectory);
+  removeEmptyFolder(directory);
 }
 
 /** Removes the part files beside the metadata. */
-export function removeBesideParts(objectFolder: string): void {
-  for (const name of partFilesIn(objectFolder)) unlinkIfThere(`${objectFolder}/${name}`);
+export function removeBesideParts(objectDirectory: string): void {
+  for (const name of partFilesIn(objectDirectory)) unlinkIfThere(`${objectDirectory}/${name}`);
 }
 
 /** True if there are part files beside the metadata. */
-export function hasBesideParts(objectFolder: string): boolean {
-  return partFilesIn(objectFolder).length > 0;
+export function hasBesideParts(objectDirectory: string): boolean {
+  return partFilesIn(objectDirectory).length > 0;
 }
 
-function partFilesIn(folder: string): string[] {
+function partFilesIn(directory: string): string[] {
   try {
-    return readdirSync(folder).filter(
-      (name) => PART_FILE.test(name) && statSync(`${folder}/${name}`, { throwIfNoEntry: false })?.isFile() === true,
+    return readdirSync(directory).filter(
+      (name) => PART_FILE.test(name) && statSync(`${directory}/${name}`, { throwIfNoEntry: false })?.isFile() === true,
     );
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) return [];
@@ -95,10 +95,10 @@ function partFilesIn(folder: string): string[] {
   }
 }
 
-function isLegacyFolder(folder: string): boolean {
-  return folder.endsWith(`/${LEGACY_DATA_DIR}`);
+function isLegacyDirectory(directory: string): boolean {
+  return directory.endsWith(`/${LEGACY_DATA_DIR}`);
 }
 
-function parentOf(folder: string): string {
-  return folder.slice(0, folder.lastIndexOf('/'));
+function parentOf(directory: string): string {
+  return directory.slice(0, directory.lastIndexOf('/'));
 }

@@ -7,9 +7,9 @@ import { dirname } from 'node:path';
 import { LEGACY_DATA_DIR } from '../../../format/index.js';
 import { renameSync } from '../../../platform/index.js';
 import { isErrno } from '../../failures.js';
-import { isThere, unlinkIfThere } from '../files/file-steps.js';
+import { pathExists, unlinkIfThere } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
-import { makeFolder, pruneFolders, removeEmptyFolder, renameInto } from '../files/object-folder.js';
+import { makeFolder, pruneDirectories, removeEmptyFolder, renameInto } from '../files/object-folder.js';
 import { PinnedFiles } from '../files/pinned-files.js';
 import type { Removals } from '../files/removals.js';
 import type { DriveRoot } from '../files/root.js';
@@ -34,58 +34,58 @@ export class ObjectMoves {
   }
 
   /** Moves data dirs and then xl.meta into the object's directory. Skips steps that an earlier attempt completed. */
-  putIn(transaction: string, state: StagedState): void {
+  moveIntoPlace(transaction: string, state: StagedState): void {
     const { area, root } = this.tools;
-    const volumeFolder = root.folderOf(state.volume);
+    const volumeDirectory = root.folderOf(state.volume);
     // A key with another spelling may have been committed since this one was staged.
     root.resolveForWriting(state.volume, state.path);
     if (state.isNew) {
-      makeFolder(state.objectFolder, volumeFolder);
+      makeFolder(state.objectDirectory, volumeDirectory);
       // Some file systems change the spelling of a new name, and the object would be listed under another key.
       root.resolveForWriting(state.volume, state.path);
     }
     for (const [name, source] of state.dataDirs) {
-      const target = `${state.objectFolder}/${name}`;
+      const target = `${state.objectDirectory}/${name}`;
       if (name === LEGACY_DATA_DIR) {
-        makeFolder(state.objectFolder, volumeFolder);
+        makeFolder(state.objectDirectory, volumeDirectory);
         moveLegacyParts(source, target);
         removeEmptyFolder(source);
         continue;
       }
       try {
-        renameInto(source, state.objectFolder, name, volumeFolder);
+        renameInto(source, state.objectDirectory, name, volumeDirectory);
       } catch (error) {
         if (isErrno(error, 'ENOTEMPTY', 'EEXIST')) {
           state.displaced.add(`${DISPLACED}${name}`);
           renameSync(target, area.path(transaction, `${DISPLACED}${name}`));
           renameSync(source, target);
-        } else if (!isErrno(error, 'ENOENT') || !isThere(target)) throw error;
+        } else if (!isErrno(error, 'ENOENT') || !pathExists(target)) throw error;
       }
     }
     try {
-      renameInto(area.path(transaction, state.metaMember), state.objectFolder, 'xl.meta', volumeFolder);
+      renameInto(area.path(transaction, state.metaMember), state.objectDirectory, 'xl.meta', volumeDirectory);
     } catch (error) {
       if (!state.isVisible || !isErrno(error, 'ENOENT')) throw error;
     }
-    if (root.holdsOldObjects) this.#takeOver(state);
+    if (root.holdsOldObjects) this.#convertLegacy(state);
   }
 
   /** Once the object has an xl.meta, removes its xl.json and moves its part files to the legacy version. */
-  #takeOver({ objectFolder, dataDirs }: StagedState): void {
-    if (dataDirs.has(LEGACY_DATA_DIR)) removeBesideParts(objectFolder);
-    else if (usedDataDirs(this.tools.root, objectFolder)?.has(LEGACY_DATA_DIR) === true)
-      gatherLegacyParts(objectFolder);
-    unlinkIfThere(`${objectFolder}/xl.json`);
+  #convertLegacy({ objectDirectory, dataDirs }: StagedState): void {
+    if (dataDirs.has(LEGACY_DATA_DIR)) removeBesideParts(objectDirectory);
+    else if (usedDataDirs(this.tools.root, objectDirectory)?.has(LEGACY_DATA_DIR) === true)
+      gatherLegacyParts(objectDirectory);
+    unlinkIfThere(`${objectDirectory}/xl.json`);
   }
 
   /** Moves an object's xl.meta into the work area. */
   moveToWorkArea(transaction: string, state: StagedState): void {
     const { root, area } = this.tools;
-    const hasMeta = !root.holdsOldObjects || isThere(`${state.objectFolder}/xl.meta`);
+    const hasMeta = !root.holdsOldObjects || pathExists(`${state.objectDirectory}/xl.meta`);
     // The removal must not expose an xl.json that the xl.meta superseded.
-    if (root.holdsOldObjects && hasMeta) unlinkIfThere(`${state.objectFolder}/xl.json`);
+    if (root.holdsOldObjects && hasMeta) unlinkIfThere(`${state.objectDirectory}/xl.json`);
     try {
-      renameSync(`${state.objectFolder}/${hasMeta ? 'xl.meta' : 'xl.json'}`, area.path(transaction, 'removed'));
+      renameSync(`${state.objectDirectory}/${hasMeta ? 'xl.meta' : 'xl.json'}`, area.path(transaction, 'removed'));
     } catch (error) {
       // Gone already: removed by an earlier try, or never there on this drive.
       if (!isErrno(error, 'ENOENT')) throw error;
@@ -94,49 +94,49 @@ export class ObjectMoves {
 
   /** Removes a deleted object's empty directories and its removal markers; returns the deepest remaining directory. */
   removeEmptyDirectories(transaction: string, state: StagedState): string {
-    const folder = pruneFolders(state.objectFolder, this.tools.root.folderOf(state.volume));
+    const directory = pruneDirectories(state.objectDirectory, this.tools.root.folderOf(state.volume));
     this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
-    return folder;
+    return directory;
   }
 
   /** `removeEmptyDirectories` and then `syncRemoval`. */
   clearAndSync(transaction: string, state: StagedState): Promise<void> {
-    return this.#pins.during([state.objectFolder, this.tools.area.path(transaction, 'removed')], () =>
+    return this.#pins.during([state.objectDirectory, this.tools.area.path(transaction, 'removed')], () =>
       this.syncRemoval(state, this.removeEmptyDirectories(transaction, state)),
     );
   }
 
   /** Makes a removal durable by syncing its directory or, if that was removed since, the nearest existing parent. */
-  async syncRemoval(state: StagedState, folder: string): Promise<void> {
-    const volumeFolder = this.tools.root.folderOf(state.volume);
-    for (let path = folder; ; path = dirname(path)) {
+  async syncRemoval(state: StagedState, directory: string): Promise<void> {
+    const volumeDirectory = this.tools.root.folderOf(state.volume);
+    for (let path = directory; ; path = dirname(path)) {
       try {
         await this.tools.syncs.renames(path);
         return;
       } catch (error) {
-        if (!isErrno(error, 'ENOENT') || path.length <= volumeFolder.length) throw error;
+        if (!isErrno(error, 'ENOENT') || path.length <= volumeDirectory.length) throw error;
       }
     }
   }
   /** Undoes the half of a commit that failed between its two renames. */
-  async takeBack(transaction: string, state: StagedState): Promise<void> {
+  async rollBack(transaction: string, state: StagedState): Promise<void> {
     if (state.removesObject) return;
     const { area, removals, root } = this.tools;
-    const used = usedDataDirs(root, state.objectFolder);
+    const used = usedDataDirs(root, state.objectDirectory);
     if (used === undefined) return;
     for (const [name, source] of state.dataDirs) {
-      const moved = `${state.objectFolder}/${checkName(name)}`;
+      const moved = `${state.objectDirectory}/${checkName(name)}`;
       const displaced = area.path(transaction, `${DISPLACED}${name}`);
-      if (!isThere(moved) && isThere(displaced)) {
+      if (!pathExists(moved) && pathExists(displaced)) {
         renameSync(displaced, moved);
         continue;
       }
       // Uncommitted replacements for an old object's part files must not hide the originals.
-      const isUsed = used.has(name) && !(name === LEGACY_DATA_DIR && hasBesideParts(state.objectFolder));
-      if (isUsed || !isThere(moved) || isThere(source)) continue;
+      const isUsed = used.has(name) && !(name === LEGACY_DATA_DIR && hasBesideParts(state.objectDirectory));
+      if (isUsed || !pathExists(moved) || pathExists(source)) continue;
       if (source === area.path(transaction, name)) await removals.tree(moved);
       else renameSync(moved, source);
     }
-    pruneFolders(state.objectFolder, root.folderOf(state.volume));
+    pruneDirectories(state.objectDirectory, root.folderOf(state.volume));
   }
 }

@@ -63,9 +63,9 @@ export class StagedFiles {
     const metaMember = named ?? 'xl.meta';
     let file: number | undefined;
     try {
-      file = spares.take(use, area.path(transaction, metaMember), plan.bytes);
+      file = spares.acquire(use, area.path(transaction, metaMember), plan.bytes);
       if (file === undefined) return undefined;
-      if (named === undefined) spares.spend(use, () => createLink(link, area.path(transaction, 'target')));
+      if (named === undefined) spares.withSpace(use, () => createLink(link, area.path(transaction, 'target')));
       return { file, metaMember, hasLink: named === undefined };
     } catch (error) {
       if (file !== undefined) closeSync(file);
@@ -96,12 +96,13 @@ export class StagedFiles {
    * readily available. On a full drive nothing records the removal until its commit: freeing space must not require
    * space.
    */
-  writeRemoval(transaction: string, target: string, objectFolder: string, replaced: string | undefined): string {
+  writeRemoval(transaction: string, target: string, objectDirectory: string, replaced: string | undefined): string {
     const { area } = this;
     try {
       if (replaced !== undefined) createLink(replaced, area.path(transaction, 'replaced'));
       const named = namedRemoval(target);
-      if (named !== undefined && linkIfPossible(`${objectFolder}/xl.meta`, area.path(transaction, named))) return named;
+      if (named !== undefined && linkIfPossible(`${objectDirectory}/xl.meta`, area.path(transaction, named)))
+        return named;
       createLink(target, area.path(transaction, 'removal'));
     } catch (error) {
       if (!isFull(error)) throw error;

@@ -5,7 +5,7 @@ import { unlessStorageError } from '../../../base/index.js';
 import { parseXlMeta, SYSTEM_VOLUME, type XlMeta } from '../../../format/index.js';
 import { readLink } from '../files/links.js';
 import type { StagedTransaction } from '../../drive.js';
-import { isThere, namesIn } from '../files/file-steps.js';
+import { pathExists, namesIn } from '../files/file-steps.js';
 import { linkTarget } from '../files/object-folder.js';
 import type { Removals } from '../files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
@@ -50,10 +50,10 @@ export const DISPLACED = 'displaced-';
 export interface StagedState {
   readonly volume: string;
   readonly path: string;
-  readonly objectFolder: string;
+  readonly objectDirectory: string;
   /** The transaction's member that is the staged xl.meta or the removal marker. */
   readonly metaMember: string;
-  /** Data dirs to move into the object's folder: name -> where they are until then. */
+  /** Data dirs to move into the object's directory: name -> where they are until then. */
   readonly dataDirs: ReadonlyMap<string, string>;
   readonly removesObject: boolean;
   /** Data dir that nothing uses after the commit. */
@@ -78,7 +78,7 @@ export function membersOf(root: DriveRoot, transaction: string): string[] {
   return namesIn(root.tmp).flatMap((name) => (name.startsWith(start) ? [name.slice(start.length)] : []));
 }
 
-/** Data dirs that are links in the work area, not folders. */
+/** Data dirs that are links in the work area, not directories. */
 export function linkedDataDirs(area: WorkArea, transaction: string, state: StagedState): string[] {
   return [...state.dataDirs].flatMap(([name, source]) => (source === area.path(transaction, name) ? [] : [name]));
 }
@@ -97,12 +97,12 @@ export function readStagedState(
   const link = linkOf(path, metaMember);
   const target = link === undefined ? undefined : linkTarget(root, link);
   if (target === undefined) return undefined;
-  const objectFolder = root.resolve(target.volume, target.path);
+  const objectDirectory = root.resolve(target.volume, target.path);
   const replaced = readLink(path('replaced'));
   const displaced = new Set([...members].filter((member) => member.startsWith(DISPLACED)));
   const common = {
     ...target,
-    objectFolder,
+    objectDirectory,
     metaMember,
     replaced,
     removesObject,
@@ -115,7 +115,8 @@ export function readStagedState(
     const isVisible = members.has('removed');
     if (
       !isVisible &&
-      (isOutdated(path(removal), objectFolder) || (removal !== 'removal' && isAnotherFile(path(removal), objectFolder)))
+      (isOutdated(path(removal), objectDirectory) ||
+        (removal !== 'removal' && isAnotherFile(path(removal), objectDirectory)))
     )
       return undefined;
     return { ...common, dataDirs: new Map(), isVisible };
@@ -123,10 +124,10 @@ export function readStagedState(
   const dataDirs = heldDataDirs(root, path, members);
   if (!members.has(metaMember)) return { ...common, dataDirs, isVisible: true };
   const meta = readMeta(root, path(metaMember));
-  if (meta === undefined || isOutdated(path(metaMember), objectFolder)) return undefined;
+  if (meta === undefined || isOutdated(path(metaMember), objectDirectory)) return undefined;
   // Data dirs that an interrupted commit had already moved are in the object's directory.
   for (const name of dataDirsOf(meta))
-    if (!dataDirs.has(name) && isThere(`${objectFolder}/${name}`)) dataDirs.set(name, path(name));
+    if (!dataDirs.has(name) && pathExists(`${objectDirectory}/${name}`)) dataDirs.set(name, path(name));
   return { ...common, dataDirs, isVisible: false };
 }
 
@@ -176,7 +177,7 @@ export function stagedBefore(root: DriveRoot, area: WorkArea): Map<string, strin
     if (id === '' || area.isLive(id)) continue;
     const state = readStagedState(root, area, id, members);
     if (state !== undefined && !state.isVisible)
-      staged.set(state.objectFolder, [...(staged.get(state.objectFolder) ?? []), id]);
+      staged.set(state.objectDirectory, [...(staged.get(state.objectDirectory) ?? []), id]);
   }
   return staged;
 }
@@ -216,14 +217,14 @@ function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
 }
 
 /** True if the object's xl.meta is newer than the staged file: committing would undo that later change. */
-function isOutdated(file: string, objectFolder: string): boolean {
+function isOutdated(file: string, objectDirectory: string): boolean {
   const staged = lstatSync(file, { bigint: true });
-  const current = statSync(`${objectFolder}/xl.meta`, { bigint: true, throwIfNoEntry: false });
+  const current = statSync(`${objectDirectory}/xl.meta`, { bigint: true, throwIfNoEntry: false });
   return current !== undefined && current.mtimeNs > staged.mtimeNs;
 }
 
 /** True if the object's xl.meta is not the one that was staged for removal. */
-function isAnotherFile(file: string, objectFolder: string): boolean {
-  const current = statSync(`${objectFolder}/xl.meta`, { bigint: true, throwIfNoEntry: false });
+function isAnotherFile(file: string, objectDirectory: string): boolean {
+  const current = statSync(`${objectDirectory}/xl.meta`, { bigint: true, throwIfNoEntry: false });
   return current !== undefined && current.ino !== lstatSync(file, { bigint: true }).ino;
 }

@@ -33,7 +33,7 @@ import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedSt
 import { planChange } from './version-change.js';
 
 /** What transactions work with, all of one drive's thread. */
-interface TransactionTools extends MoveTools {
+interface TransactionDependencies extends MoveTools {
   readonly readers: DataReaders;
   readonly writers: PartWriters;
   readonly spares: SpareFiles;
@@ -51,7 +51,7 @@ export class Transactions {
   /** The changes that wait for a spare file, in the order of their arrival. */
   readonly #waiting = new Set<AbortController>();
 
-  constructor(private readonly tools: TransactionTools) {
+  constructor(private readonly tools: TransactionDependencies) {
     this.#files = new StagedFiles(tools.area, tools.spares);
     this.#moves = new ObjectMoves(tools);
   }
@@ -78,9 +78,9 @@ export class Transactions {
     const { root, area, writers, spares } = this.tools;
     // Another disk in its place would get this drive's shard.
     root.check();
-    const objectFolder = root.resolveForWriting(volume, path);
+    const objectDirectory = root.resolveForWriting(volume, path);
     const action = `stage a change of ${volume}/${path}`;
-    const current = readCurrent(root, volume, objectFolder, change, action);
+    const current = readCurrent(root, volume, objectDirectory, change, action);
     const { isNew, newest, plan } = planChange(current, change);
     const result = {
       changed: plan !== undefined,
@@ -89,7 +89,7 @@ export class Transactions {
     };
     await this.#guarded(SYSTEM_VOLUME, action, async () => {
       this.#unstage(transaction);
-      await this.#dropEarlier(transaction, objectFolder);
+      await this.#dropEarlier(transaction, objectDirectory);
       if (plan === undefined) return;
       spares.fill();
       const spareUse = spareUseOf(volume, path, change, isNew);
@@ -99,7 +99,7 @@ export class Transactions {
       const common = {
         volume,
         path,
-        objectFolder,
+        objectDirectory,
         dataDirs,
         removesObject,
         replaced,
@@ -111,7 +111,7 @@ export class Transactions {
       };
       if (removesObject) {
         const metaMember = area.create(transaction, () =>
-          this.#files.writeRemoval(transaction, link, objectFolder, replaced),
+          this.#files.writeRemoval(transaction, link, objectDirectory, replaced),
         );
         this.#states.set(transaction, { metaMember, hasLink: false, ...common });
         return;
@@ -131,16 +131,16 @@ export class Transactions {
    * staging order. They are rare: their server died or lost the object's lock. Those of an earlier process count too,
    * because other servers write before recovery has handled them.
    */
-  async #dropEarlier(transaction: string, objectFolder: string): Promise<void> {
+  async #dropEarlier(transaction: string, objectDirectory: string): Promise<void> {
     this.#before ??= stagedBefore(this.tools.root, this.tools.area);
-    for (const left of this.#before.get(objectFolder) ?? []) this.#state(left);
-    this.#before.delete(objectFolder);
+    for (const left of this.#before.get(objectDirectory) ?? []) this.#state(left);
+    this.#before.delete(objectDirectory);
     const earlier = [...this.#states].filter(
-      ([other, state]) => other !== transaction && state.objectFolder === objectFolder && !state.isVisible,
+      ([other, state]) => other !== transaction && state.objectDirectory === objectDirectory && !state.isVisible,
     );
     if (earlier.length === 0) return;
     for (const [other, state] of earlier) {
-      await this.#moves.takeBack(other, state);
+      await this.#moves.rollBack(other, state);
       await this.#drop(other, state);
     }
     await this.tools.syncs.folder(this.tools.root.tmp);
@@ -163,17 +163,17 @@ export class Transactions {
     const state = this.#state(transaction);
     if (state === undefined || state.isDurable) return false;
     await this.#guarded(state.volume, `commit a change of ${state.volume}/${state.path}`, async () => {
-      if (leavesTrace) spares.spend(state.spareUse, () => this.#leaveTrace(transaction, state));
+      if (leavesTrace) spares.withSpace(state.spareUse, () => this.#leaveTrace(transaction, state));
       if (state.removesObject) {
         this.#moves.moveToWorkArea(transaction, state);
         state.isVisible = true;
-        if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectFolder);
+        if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectDirectory);
         else await this.#moves.clearAndSync(transaction, state);
       } else {
-        spares.spend(state.spareUse, () => this.#moves.putIn(transaction, state));
+        spares.withSpace(state.spareUse, () => this.#moves.moveIntoPlace(transaction, state));
         state.isVisible = true;
         spares.refill();
-        await syncs.renames(state.objectFolder);
+        await syncs.renames(state.objectDirectory);
       }
       state.isDurable = true;
     }).catch((error: unknown) => {
@@ -193,7 +193,7 @@ export class Transactions {
         const state = this.#state(transaction);
         if (state?.isVisible === true) await this.#settleVisible(transaction, state);
         else {
-          if (state !== undefined) await this.#moves.takeBack(transaction, state);
+          if (state !== undefined) await this.#moves.rollBack(transaction, state);
           await this.#drop(transaction, state);
         }
       } catch (error) {
@@ -208,11 +208,11 @@ export class Transactions {
   /** Removes what a visible change replaced; if that is being read, after the last reader closes. */
   async #settleVisible(transaction: string, state: StagedState): Promise<void> {
     const { root, area, readers, removals } = this.tools;
-    const replaced = state.replaced === undefined ? undefined : `${state.objectFolder}/${checkName(state.replaced)}`;
+    const replaced = state.replaced === undefined ? undefined : `${state.objectDirectory}/${checkName(state.replaced)}`;
     const finish = async (): Promise<void> => {
       // Check again: an undo may have restored a version that uses it.
-      if (replaced !== undefined && usedDataDirs(root, state.objectFolder)?.has(state.replaced ?? '') === false) {
-        if (state.replaced === LEGACY_DATA_DIR) removeLegacyParts(state.objectFolder);
+      if (replaced !== undefined && usedDataDirs(root, state.objectDirectory)?.has(state.replaced ?? '') === false) {
+        if (state.replaced === LEGACY_DATA_DIR) removeLegacyParts(state.objectDirectory);
         else await removals.tree(replaced);
       }
       for (const member of state.displaced) await removals.tree(area.path(transaction, member));
@@ -249,7 +249,7 @@ export class Transactions {
     state.hasLink = true;
   }
 
-  /** Data dirs that the commit moves into the object's folder: name -> where they are now. */
+  /** Data dirs that the commit moves into the object's directory: name -> where they are now. */
   #dataDirs(transaction: string, change: VersionChange): Map<string, string> {
     const { root, area } = this.tools;
     const dataDirs = new Map<string, string>();

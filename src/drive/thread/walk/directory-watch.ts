@@ -44,12 +44,12 @@ export class DirectoryWatch {
   readonly #watcher: FSWatcher;
 
   private constructor(
-    folder: string,
+    directory: string,
     private readonly listener: WatchListener,
   ) {
     // Events about the directory itself carry its own name.
-    const ownName = basename(folder);
-    this.#watcher = watch(folder, { persistent: false }, (_, name) => {
+    const ownName = basename(directory);
+    this.#watcher = watch(directory, { persistent: false }, (_, name) => {
       countEvent();
       if (name === null || name === ownName) this.lose();
       else if (watches.has(this)) listener.onEntry(name);
@@ -59,11 +59,11 @@ export class DirectoryWatch {
   }
 
   /** Undefined if the directory cannot be watched reliably, or the user's inotify limits are reached. */
-  static start(folder: string, listener: WatchListener): DirectoryWatch | undefined {
+  static start(directory: string, listener: WatchListener): DirectoryWatch | undefined {
     try {
-      if (process.platform !== 'linux' || !LOCAL_FILE_SYSTEMS.has(statfsSync(folder).type)) return undefined;
+      if (process.platform !== 'linux' || !LOCAL_FILE_SYSTEMS.has(statfsSync(directory).type)) return undefined;
       eventsInTurnMax ??= Number(readFileSync('/proc/sys/fs/inotify/max_queued_events', 'utf8')) / 2;
-      return eventsInTurnMax > 0 ? new DirectoryWatch(folder, listener) : undefined;
+      return eventsInTurnMax > 0 ? new DirectoryWatch(directory, listener) : undefined;
     } catch {
       // The caller then validates by timestamps, and reports a failing drive when it reads the directory.
       return undefined;

@@ -24,7 +24,7 @@ export function identityOf({ dev, ino, birthtimeNs }: BigIntStats): string {
 
 interface LargeDirectoryOptions {
   readonly root: DriveRoot;
-  readonly folder: string;
+  readonly directory: string;
   readonly identity: string;
   /** The position that must be covered if the names exceed `bytesMax`. */
   readonly from: string;
@@ -46,14 +46,14 @@ export class LargeDirectory implements DirectoryNames {
   constructor(private readonly options: LargeDirectoryOptions) {
     this.#names = new NameSet(options.bytesMax, options.from);
     // Before reading: entries that change meanwhile may be missing from what the file system returns.
-    this.#watch = DirectoryWatch.start(options.folder, {
+    this.#watch = DirectoryWatch.start(options.directory, {
       onEntry: (name) => this.#update(name),
       onLost: () => {
         this.#watch = undefined;
         options.onStale();
       },
     });
-    this.#entries = entriesIn(options.folder, 128);
+    this.#entries = entriesIn(options.directory, 128);
   }
 
   get bytes(): number {
@@ -125,12 +125,12 @@ export class LargeDirectory implements DirectoryNames {
 
   /** Undefined if that cannot be determined. */
   #exists(name: string): boolean | undefined {
-    const { root, folder, identity } = this.options;
-    const path = `${folder}/${name}`;
+    const { root, directory, identity } = this.options;
+    const path = `${directory}/${name}`;
     try {
       if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return root.isAmbiguous(path) ? undefined : true;
       // The path may no longer lead to the watched directory.
-      return identityOf(statSync(folder, { bigint: true })) === identity ? false : undefined;
+      return identityOf(statSync(directory, { bigint: true })) === identity ? false : undefined;
     } catch {
       return undefined;
     }

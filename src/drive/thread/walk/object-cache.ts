@@ -1,5 +1,5 @@
 /**
- * What was read of the objects in one directory. A note is valid while the object's own directory is unchanged: an
+ * What was read of the objects in one directory. An entry is valid while the object's own directory is unchanged: an
  * xl.meta is always replaced by another file, and so is everything else in that directory.
  */
 import type { Stats } from 'node:fs';
@@ -12,13 +12,13 @@ const FIRST_BYTES = 4096;
 /** What an entry of a `Map` costs. */
 const ENTRY_BYTES = 40;
 
-/** Bytes that notes may still take. */
+/** Bytes that entries may still take. */
 export interface CacheBudget {
   left: number;
 }
 
 export class ObjectCache {
-  /** Where a note begins, by the inode of the object's directory. */
+  /** Where an entry begins, by the inode of the object's directory. */
   readonly #offsets = new Map<number, number>();
   #bytes = Buffer.alloc(0);
   #used = 0;
@@ -26,8 +26,8 @@ export class ObjectCache {
 
   constructor(private readonly budget: CacheBudget) {}
 
-  /** A view that the next `keep` may overwrite; undefined if nothing is known, or the object's directory has changed. */
-  find(name: string, { ctimeMs, ino }: Stats): Uint8Array | undefined {
+  /** A view that the next `set` may overwrite; undefined if nothing is known, or the object's directory has changed. */
+  get(name: string, { ctimeMs, ino }: Stats): Uint8Array | undefined {
     const at = this.#offsets.get(ino);
     if (at === undefined || this.#bytes.readDoubleLE(at) !== ctimeMs) return undefined;
     // Inode numbers beyond 2^53 lose digits, and some file systems do not keep them unique.
@@ -36,9 +36,9 @@ export class ObjectCache {
     return this.#bytes.subarray(start, start + this.#bytes.readUInt16LE(at + 12));
   }
 
-  /** @param stats of the object's directory, taken at `lookedMs` and before `meta` was read */
-  keep(name: string, { ctimeMs, ino }: Stats, lookedMs: number, meta: Uint8Array): void {
-    if (this.#isClosed || meta.length > META_BYTES_MAX || !hasSettled(ctimeMs, lookedMs)) return;
+  /** @param stats of the object's directory, taken at `checkedMs` and before `meta` was read */
+  set(name: string, { ctimeMs, ino }: Stats, checkedMs: number, meta: Uint8Array): void {
+    if (this.#isClosed || meta.length > META_BYTES_MAX || !hasSettled(ctimeMs, checkedMs)) return;
     let at = this.#offsets.get(ino);
     if (at === undefined || this.#bytes.readUInt16LE(at + 12) < meta.length) {
       if (this.budget.left < ENTRY_BYTES || !this.#reserve(HEAD_BYTES + meta.length)) return;

@@ -6,7 +6,7 @@
 const TICK_MS = 100;
 const WHOLE_SECONDS_MS = 2100;
 
-/** @param lookedMs the time just before the directory's stat */
-export function hasSettled(ctimeMs: number, lookedMs: number): boolean {
-  return lookedMs - ctimeMs > (ctimeMs % 1000 === 0 ? WHOLE_SECONDS_MS : TICK_MS);
+/** @param checkedMs the time just before the directory's stat */
+export function hasSettled(ctimeMs: number, checkedMs: number): boolean {
+  return checkedMs - ctimeMs > (ctimeMs % 1000 === 0 ? WHOLE_SECONDS_MS : TICK_MS);
 }

@@ -18,11 +18,11 @@ import type { WalkOptions } from '../../drive.js';
 import { driveFailure, isErrno } from '../../failures.js';
 import { hasEntry } from '../files/entries.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
-import { readOldFolder } from '../old/old-folders.js';
+import { readOldDirectory } from '../old/old-directories.js';
 import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from '../transactions/version-change.js';
 import { leadsToKey } from './first-key.js';
-import type { FolderNames } from './folder-names.js';
+import type { DirectoryCache } from './directory-cache.js';
 import { DIRECTORY_SUFFIX, firstFrom, nameOf, precedes, SmallDirectory, type DirectoryNames } from './key-parts.js';
 import { isLarge } from './large-directory.js';
 import type { ObjectCache } from './object-cache.js';
@@ -41,7 +41,7 @@ interface WalkStep {
   readonly meta: Uint8Array | undefined;
 }
 
-interface Below {
+interface Subdirectory {
   readonly name: string;
   /** Its subdirectories, if they were already read. */
   readonly names?: readonly string[];
@@ -49,24 +49,24 @@ interface Below {
 
 /** A directory being traversed. */
 interface Frame {
-  readonly folder: string;
+  readonly directory: string;
   readonly keyPrefix: string;
   /** What the wanted names begin with. */
   readonly namePrefix: string;
   /** Undefined until the first page is needed. */
   names: DirectoryNames | undefined;
-  /** Set with the first page: false for entries that belong to an object stored in this folder. */
+  /** Set with the first page: false for entries that belong to an object stored in this directory. */
   isChild: ((name: string) => boolean) | undefined;
   /** What is known of the objects in it, if the walk may use that. */
-  notes: ObjectCache | undefined;
+  objectCache: ObjectCache | undefined;
   /** Key parts of the current page, of which those from `next` to `end` are still to come. */
   page: readonly string[];
   next: number;
   end: number;
   /** Where the next page starts; undefined after the last wanted one. */
   nextPage: string | undefined;
-  /** Folders to go into after names that sort before their `/`; the last one is the first to come. */
-  readonly below: Below[];
+  /** Directories to go into after names that sort before their `/`; the last one is the first to come. */
+  readonly below: Subdirectory[];
 }
 
 /** A step without an entry: `nothing` after a short one, `slow` after one that read or sorted many names. */
@@ -81,24 +81,24 @@ export class Walk {
 
   constructor(
     private readonly root: DriveRoot,
-    private readonly folders: FolderNames,
+    private readonly directories: DirectoryCache,
     private readonly volume: string,
     private readonly options: Omit<WalkOptions, 'signal'>,
   ) {
     this.#isBeforeFrom = precedes(options.from);
     root.check();
-    const folder = root.folderOf(volume);
-    if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
+    const directory = root.folderOf(volume);
+    if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
       throw root.missing(volume, `volume ${volume}`);
     const keyPrefix = options.prefix.slice(0, options.prefix.lastIndexOf('/') + 1);
     if (keyPrefix === '') {
-      this.#enter(folder, '');
+      this.#enter(directory, '');
       return;
     }
     const path = keyPrefix.slice(0, -1);
     const start = this.#resolve(path);
     if (start === undefined) return;
-    // The object `dir/` lies beside the folder `dir`, and belongs to the prefix `dir/`.
+    // The object `dir/` lies beside the directory `dir`, and belongs to the prefix `dir/`.
     if (options.prefix === keyPrefix && compareKeys(keyPrefix, options.from) >= 0) {
       const meta = this.#readMeta(`${start}${DIRECTORY_SUFFIX}`);
       if (meta instanceof Uint8Array) this.#first = { key: keyPrefix, meta: Uint8Array.from(this.#detail(meta)) };
@@ -113,15 +113,15 @@ export class Walk {
       this.#first = undefined;
       return first;
     }
-    if (this.#search !== undefined) return this.#searchOn(this.#search.prefix, this.#search.walk);
+    if (this.#search !== undefined) return this.#continueSearch(this.#search.prefix, this.#search.walk);
     const frame = this.#frames.at(-1);
     if (frame === undefined) return undefined;
-    if (frame.next >= frame.end && frame.nextPage !== undefined) return this.#turnPage(frame, frame.nextPage);
+    if (frame.next >= frame.end && frame.nextPage !== undefined) return this.#loadPage(frame, frame.nextPage);
     const keyPart = frame.next < frame.end ? frame.page[frame.next] : undefined;
     const below = frame.below.at(-1);
     if (below !== undefined && (keyPart === undefined || compareKeys(`${below.name}/`, keyPart) < 0)) {
       frame.below.pop();
-      return this.#goBelow(frame, below);
+      return this.#descend(frame, below);
     }
     if (keyPart === undefined) {
       this.#frames.pop()?.names?.release();
@@ -148,25 +148,25 @@ export class Walk {
     const isBelowWanted =
       (!this.#isBeforeFrom(belowPrefix) || (this.options.recursive && from.startsWith(belowPrefix))) &&
       (belowPrefix.startsWith(prefix) || prefix.startsWith(belowPrefix));
-    const folder = `${frame.folder}/${name}`;
+    const directory = `${frame.directory}/${name}`;
     let meta: Uint8Array | undefined;
     let names: readonly string[] | undefined;
     if (isWanted) {
-      const lookedMs = Date.now();
-      const stats = isBelowWanted ? statSync(folder, { throwIfNoEntry: false }) : undefined;
-      const noted = stats && frame.notes?.find(name, stats);
+      const checkedMs = Date.now();
+      const stats = isBelowWanted ? statSync(directory, { throwIfNoEntry: false }) : undefined;
+      const noted = stats && frame.objectCache?.get(name, stats);
       if (noted !== undefined) return { key, meta: noted };
-      const bytes = this.#readMeta(folder);
-      if (bytes === 'no folder') return 'nothing';
+      const bytes = this.#readMeta(directory);
+      if (bytes === 'no directory') return 'nothing';
       if (bytes !== undefined && isBelowWanted && !(stats !== undefined && isLarge(stats))) {
-        // Two links: no folder in it, so neither a data dir nor keys below. Some file systems do not count them: one link.
-        const folders = stats?.nlink === 2 ? [] : this.#foldersIn(folder, bytes);
-        if (stats !== undefined && folders.length === 0 && bytes.length > 0) {
+        // Two links: no directory in it, so neither a data dir nor keys below. Some file systems do not count them: one link.
+        const directories = stats?.nlink === 2 ? [] : this.#directoriesIn(directory, bytes);
+        if (stats !== undefined && directories.length === 0 && bytes.length > 0) {
           const detail = this.#detail(bytes);
-          if (detail.length > 0) frame.notes?.keep(name, stats, lookedMs, detail);
+          if (detail.length > 0) frame.objectCache?.set(name, stats, checkedMs, detail);
           return { key, meta: detail };
         }
-        names = folders.filter((child) => !isLeftover(folder, child, bytes));
+        names = directories.filter((child) => !isOrphanedData(directory, child, bytes));
       }
       meta = bytes;
     }
@@ -176,25 +176,25 @@ export class Walk {
   }
 
   /** Enters a directory, or (in a non-recursive walk) returns it as a prefix if it has a key below it. */
-  #goBelow(frame: Frame, below: Below): WalkStep | 'nothing' {
-    const folder = `${frame.folder}/${below.name}`;
+  #descend(frame: Frame, below: Subdirectory): WalkStep | 'nothing' {
+    const directory = `${frame.directory}/${below.name}`;
     const keyPrefix = `${frame.keyPrefix}${below.name}/`;
     if (!this.options.recursive) {
       const prefix = { key: keyPrefix, meta: undefined };
-      if (below.names === undefined && !this.#holdsFolders(folder))
-        return readOldFolder(this.root, folder + DIRECTORY_SUFFIX) === undefined ? 'nothing' : prefix;
-      if (leadsToKey(folder, (path) => this.#isListedKey(path))) return prefix;
+      if (below.names === undefined && !this.#hasSubdirectories(directory))
+        return readOldDirectory(this.root, directory + DIRECTORY_SUFFIX) === undefined ? 'nothing' : prefix;
+      if (leadsToKey(directory, (path) => this.#isListedKey(path))) return prefix;
       // Empty directories, data that is still being read after its deletion, or a key further on.
       const options = { prefix: keyPrefix, from: keyAfter(keyPrefix), recursive: true, detail: 'records' } as const;
-      this.#search = { prefix: keyPrefix, walk: new Walk(this.root, this.folders, this.volume, options) };
+      this.#search = { prefix: keyPrefix, walk: new Walk(this.root, this.directories, this.volume, options) };
       return 'nothing';
     }
-    const old = this.#oldFolder(folder, keyPrefix);
-    if (old === 'nothing') this.#enter(folder, keyPrefix, below.names && new SmallDirectory(below.names));
+    const old = this.#oldDirectory(directory, keyPrefix);
+    if (old === 'nothing') this.#enter(directory, keyPrefix, below.names && new SmallDirectory(below.names));
     return old;
   }
 
-  #searchOn(prefix: string, walk: Walk): WalkStep | Pause {
+  #continueSearch(prefix: string, walk: Walk): WalkStep | Pause {
     const step = walk.step();
     const isFound = typeof step === 'object' && step.meta !== undefined && isListed(step.meta);
     if (!isFound && step !== undefined) return step === 'slow' ? step : 'nothing';
@@ -203,29 +203,29 @@ export class Walk {
     return isFound ? { key: prefix, meta: undefined } : 'nothing';
   }
 
-  #isListedKey(folder: string): boolean {
-    const meta = this.#readMeta(folder);
+  #isListedKey(directory: string): boolean {
+    const meta = this.#readMeta(directory);
     return meta instanceof Uint8Array && isListed(meta);
   }
 
-  /** An empty folder: a key by itself on some old drives. */
-  #oldFolder(folder: string, key: string): WalkStep | 'nothing' {
+  /** An empty directory: a key by itself on some old drives. */
+  #oldDirectory(directory: string, key: string): WalkStep | 'nothing' {
     const isWanted = key.startsWith(this.options.prefix) && !this.#isBeforeFrom(key);
-    const meta = isWanted ? readOldFolder(this.root, folder + DIRECTORY_SUFFIX) : undefined;
+    const meta = isWanted ? readOldDirectory(this.root, directory + DIRECTORY_SUFFIX) : undefined;
     return meta === undefined ? 'nothing' : { key, meta: this.#detail(meta) };
   }
 
-  #enter(folder: string, keyPrefix: string, names?: DirectoryNames): void {
+  #enter(directory: string, keyPrefix: string, names?: DirectoryNames): void {
     const { from, prefix } = this.options;
     const namePrefix = prefix.slice(keyPrefix.length);
     const bound = from.startsWith(keyPrefix) ? from.slice(keyPrefix.length) : '';
     this.#frames.push({
-      folder,
+      directory,
       keyPrefix,
       namePrefix,
       names,
       isChild: undefined,
-      notes: undefined,
+      objectCache: undefined,
       page: [],
       next: 0,
       end: 0,
@@ -235,10 +235,10 @@ export class Walk {
   }
 
   /** Loads the page that starts at `from`, or reads more of a large directory. */
-  #turnPage(frame: Frame, from: string): Pause {
-    const { folder, namePrefix } = frame;
-    const page = this.#reading(folder, undefined, () =>
-      (frame.names ??= this.folders.open(folder, from, this.options.expected !== undefined)).pageAt(from),
+  #loadPage(frame: Frame, from: string): Pause {
+    const { directory, namePrefix } = frame;
+    const page = this.#reading(directory, undefined, () =>
+      (frame.names ??= this.directories.open(directory, from, this.options.expected !== undefined)).pageAt(from),
     );
     if (page === 'outside') {
       frame.names?.release();
@@ -255,14 +255,14 @@ export class Walk {
     return frame.page.length > SHORT_PAGE_MAX ? 'slow' : 'nothing';
   }
 
-  /** Runs once a folder's names are known. */
+  /** Runs once a directory's names are known. */
   #begin(frame: Frame, names: DirectoryNames, from: string): void {
-    const { folder, keyPrefix, namePrefix } = frame;
+    const { directory, keyPrefix, namePrefix } = frame;
     const { detail } = this.options;
-    if (detail === 'brief' || detail === 'headers') frame.notes = this.folders.notes(folder, detail);
-    // A folder may be named xl.meta too: then it belongs to a key, and this folder is not an object's.
-    const meta = names.mayHave('xl.meta') || names.mayHave('xl.json') ? this.#readMeta(folder) : undefined;
-    frame.isChild = meta instanceof Uint8Array ? this.#childTest(folder, meta) : () => true;
+    if (detail === 'brief' || detail === 'headers') frame.objectCache = this.directories.objectCache(directory, detail);
+    // A directory may be named xl.meta too: then it belongs to a key, and this directory is not an object's.
+    const meta = names.mayHave('xl.meta') || names.mayHave('xl.json') ? this.#readMeta(directory) : undefined;
+    frame.isChild = meta instanceof Uint8Array ? this.#childTest(directory, meta) : () => true;
     // Of the names before `from`, only those that it begins with can have later keys below them.
     const partEnd = from.includes('/') ? from.indexOf('/') : from.length;
     const isBefore = precedes(from);
@@ -276,15 +276,16 @@ export class Walk {
   }
 
   /** Returns a test for the entries of an object's directory that may be or hold keys: not its xl.meta or data dirs. */
-  #childTest(folder: string, meta: Uint8Array): (name: string) => boolean {
+  #childTest(directory: string, meta: Uint8Array): (name: string) => boolean {
     const kept = Uint8Array.from(meta);
     const dataDirs = namedDataDirs(kept);
-    return (name) => !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isLeftover(folder, name, kept);
+    return (name) =>
+      !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isOrphanedData(directory, name, kept);
   }
 
   /** The entries of an object's directory other than its xl.meta and the data dirs that `meta` names. */
-  #foldersIn(folder: string, meta: Uint8Array): string[] {
-    const others = this.#reading(folder, [], () => readdirSync(folder)).filter((name) => !this.#isMeta(name));
+  #directoriesIn(directory: string, meta: Uint8Array): string[] {
+    const others = this.#reading(directory, [], () => readdirSync(directory)).filter((name) => !this.#isMeta(name));
     if (!others.some(isUuid)) return others;
     const dataDirs = namedDataDirs(meta);
     return others.filter((name) => !isUuid(name) || !dataDirs.has(name));
@@ -294,37 +295,39 @@ export class Walk {
     return name === 'xl.meta' || (name === 'xl.json' && this.root.holdsOldObjects);
   }
 
-  #holdsFolders(folder: string): boolean {
-    const stats = statSync(folder, { throwIfNoEntry: false });
+  #hasSubdirectories(directory: string): boolean {
+    const stats = statSync(directory, { throwIfNoEntry: false });
     if (stats === undefined || stats.nlink === 2) return false;
-    const meta = hasObjectMeta(this.root, folder) && !isLarge(stats) ? this.#readMeta(folder) : undefined;
+    const meta = hasObjectMeta(this.root, directory) && !isLarge(stats) ? this.#readMeta(directory) : undefined;
     if (meta instanceof Uint8Array)
-      return this.#foldersIn(folder, meta).some((name) => !isLeftover(folder, name, meta));
-    return stats.nlink > 2 || this.#reading(folder, false, () => hasEntry(folder, (entry) => entry.isDirectory()));
+      return this.#directoriesIn(directory, meta).some((name) => !isOrphanedData(directory, name, meta));
+    return (
+      stats.nlink > 2 || this.#reading(directory, false, () => hasEntry(directory, (entry) => entry.isDirectory()))
+    );
   }
 
   /** Reads a directory. One that has vanished counts as empty, unless the whole volume or drive is gone. */
-  #reading<T>(folder: string, nothing: T, read: () => T): T {
+  #reading<T>(directory: string, nothing: T, read: () => T): T {
     try {
       return read();
     } catch (error) {
-      // No folder can have a name that is too long.
+      // No directory can have a name that is too long.
       if (isErrno(error, 'ENAMETOOLONG')) return nothing;
-      if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw driveFailure(error, `list ${folder}`, this.root.path);
-      const missing = this.root.missing(this.volume, folder);
+      if (!isErrno(error, 'ENOENT', 'ENOTDIR')) throw driveFailure(error, `list ${directory}`, this.root.path);
+      const missing = this.root.missing(this.volume, directory);
       if (missing.code === 'file-not-found') return nothing;
       throw missing;
     }
   }
 
   /** The needed part of a directory's xl.meta: empty if it is unreadable, undefined if there is none. */
-  #readMeta(folder: string): Uint8Array | 'no folder' | undefined {
+  #readMeta(directory: string): Uint8Array | 'no directory' | undefined {
     try {
       return this.options.detail === 'whole'
-        ? readObjectMeta(this.root, folder, WHOLE_FILE_BYTES)
-        : readObjectMeta(this.root, folder, INDEX_PIECE_BYTES, indexLength);
+        ? readObjectMeta(this.root, directory, WHOLE_FILE_BYTES)
+        : readObjectMeta(this.root, directory, INDEX_PIECE_BYTES, indexLength);
     } catch (error) {
-      if (isErrno(error, 'ENOTDIR')) return 'no folder';
+      if (isErrno(error, 'ENOTDIR')) return 'no directory';
       return isErrno(error, 'ENOENT', 'EISDIR', 'ENAMETOOLONG') ? undefined : UNREADABLE;
     }
   }
@@ -364,19 +367,19 @@ function namedDataDirs(meta: Uint8Array): Set<string> {
 }
 
 /**
- * True for a data dir in an object's folder that holds part files or a backup of an xl.meta, but no keys: one that
+ * True for a data dir in an object's directory that holds part files or a backup of an xl.meta, but no keys: one that
  * nothing names any more, or that of legacy versions. A key may have a part with such a name.
  */
-function isLeftover(objectFolder: string, name: string, meta: Uint8Array): boolean {
+function isOrphanedData(objectDirectory: string, name: string, meta: Uint8Array): boolean {
   if (!isUuid(name) && !(name === LEGACY_DATA_DIR && namedDataDirs(meta).has(name))) return false;
-  const folder = `${objectFolder}/${name}`;
-  if (statSync(`${folder}/xl.meta`, { throwIfNoEntry: false }) !== undefined) return false;
-  const links = statSync(folder, { throwIfNoEntry: false })?.nlink ?? 2;
-  return links === 1 ? !hasEntry(folder, (entry) => entry.isDirectory()) : links === 2;
+  const directory = `${objectDirectory}/${name}`;
+  if (statSync(`${directory}/xl.meta`, { throwIfNoEntry: false }) !== undefined) return false;
+  const links = statSync(directory, { throwIfNoEntry: false })?.nlink ?? 2;
+  return links === 1 ? !hasEntry(directory, (entry) => entry.isDirectory()) : links === 2;
 }
 
-/** Keeps the folder that comes first at the end. Nearly always that is the newest: it begins with the names before it. */
-function pushInOrder(frame: Frame, below: Below): void {
+/** Keeps the directory that comes first at the end. Nearly always that is the newest: it begins with the names before it. */
+function pushInOrder(frame: Frame, below: Subdirectory): void {
   let index = frame.below.length;
   while (index > 0 && compareKeys(`${frame.below[index - 1]?.name ?? ''}/`, `${below.name}/`) < 0) index--;
   frame.below.splice(index, 0, below);

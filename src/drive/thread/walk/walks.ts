@@ -5,7 +5,7 @@ import { guarded } from '../../failures.js';
 import type { WalkBatch } from '../../messages.js';
 import type { DriveRoot } from '../files/root.js';
 import { drainEvents, nextTurn } from './directory-watch.js';
-import { FolderNames } from './folder-names.js';
+import { DirectoryCache } from './directory-cache.js';
 import { Walk } from './walk.js';
 
 /** A batch ends at the first of these: most pages of a listing fit in one, and other calls wait a few milliseconds at most. */
@@ -13,22 +13,26 @@ const BATCH_ENTRIES_MAX = 1024;
 const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_MS = 5;
 /** Steps between two clock checks. */
-const STEPS_PER_LOOK = 16;
+const STEPS_PER_CLOCK_CHECK = 16;
 
 export class Walks {
   readonly #walks = new Map<number, { readonly walk: Walk; expected: number }>();
-  readonly #folders: FolderNames;
+  readonly #directories: DirectoryCache;
   #metas = new Uint8Array(BATCH_BYTES_MAX);
 
   constructor(private readonly root: DriveRoot) {
-    this.#folders = new FolderNames(root);
+    this.#directories = new DirectoryCache(root);
   }
 
   /** Returns the first batch. The walk finds every key that was on the drive before this call. */
   async open(id: number, volume: string, options: Omit<WalkOptions, 'signal'>): Promise<WalkBatch> {
-    const walk = guarded(`walk ${volume}`, this.root.path, () => new Walk(this.root, this.#folders, volume, options));
+    const walk = guarded(
+      `walk ${volume}`,
+      this.root.path,
+      () => new Walk(this.root, this.#directories, volume, options),
+    );
     this.#walks.set(id, { walk, expected: options.expected ?? Infinity });
-    return this.#nextAfter(id, this.#folders.isWatching ? drainEvents() : nextTurn());
+    return this.#nextAfter(id, this.#directories.isWatching ? drainEvents() : nextTurn());
   }
 
   next(id: number): Promise<WalkBatch> {
@@ -61,7 +65,7 @@ export class Walks {
 
   closeAll(): void {
     for (const id of this.#walks.keys()) this.close(id);
-    this.#folders.clear();
+    this.#directories.clear();
   }
 
   #batch(walk: Walk, entriesMax: number): WalkBatch {
@@ -71,7 +75,7 @@ export class Walks {
     let isLast = false;
     const endMs = performance.now() + BATCH_MS;
     for (let steps = 1; keys.length < entriesMax && used < BATCH_BYTES_MAX; steps++) {
-      if (steps % STEPS_PER_LOOK === 0 && performance.now() > endMs) break;
+      if (steps % STEPS_PER_CLOCK_CHECK === 0 && performance.now() > endMs) break;
       const step = walk.step();
       if (step === undefined) {
         isLast = true;

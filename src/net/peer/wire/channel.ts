@@ -31,7 +31,7 @@ export interface ChannelEvents extends Omit<InboxEvents, 'frame'> {
   /** Called once. `why` ends a sentence: "the peer closed the connection". */
   closed(why: string): void;
   /** @param aheadMs how far the other clock is ahead of ours */
-  clockSeen(aheadMs: number, roundTripMs: number): void;
+  clockSampled(aheadMs: number, roundTripMs: number): void;
 }
 
 export class Channel {
@@ -217,7 +217,7 @@ export class Channel {
       const theirsMs = body.readDoubleBE(8);
       // Half the round trip has passed since the other side read its clock.
       if (roundTripMs >= 0 && Number.isFinite(theirsMs))
-        this.events.clockSeen(theirsMs + roundTripMs / 2 - clock.now(), roundTripMs);
+        this.events.clockSampled(theirsMs + roundTripMs / 2 - clock.now(), roundTripMs);
     } else {
       this.events.frame(kind, id, body);
     }

@@ -12,7 +12,7 @@ import type { WalkOptions } from '../../../../src/drive/index.js';
 import { Removals } from '../../../../src/drive/thread/files/removals.js';
 import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
 import { drainEvents } from '../../../../src/drive/thread/walk/directory-watch.js';
-import { FolderNames } from '../../../../src/drive/thread/walk/folder-names.js';
+import { DirectoryCache } from '../../../../src/drive/thread/walk/directory-cache.js';
 import { Walk } from '../../../../src/drive/thread/walk/walk.js';
 import { Walks } from '../../../../src/drive/thread/walk/walks.js';
 import { serializeXlMeta } from '../../../../src/format/index.js';
@@ -108,7 +108,7 @@ describe('a large directory', () => {
   });
 
   it('includes keys that are added while it is being read', async () => {
-    const folders = new FolderNames(new DriveRoot(root));
+    const folders = new DirectoryCache(new DriveRoot(root));
     const first = folders.open(big, '', true);
     expect(first.pageAt('')).toBe('reading');
     for (let index = 0; index < 50; index++) put(`big/meanwhile-${index}`);
@@ -164,7 +164,7 @@ describe('a large directory', () => {
 
   it('is listed completely, range by range, if its names exceed the memory limit', () => {
     const drive = new DriveRoot(root);
-    const folders = new FolderNames(drive, 40_000);
+    const folders = new DirectoryCache(drive, 40_000);
     const walk = new Walk(drive, folders, 'bucket', OPTIONS);
     const found: string[] = [];
     for (let step = walk.step(); step !== undefined; step = walk.step())

@@ -27,14 +27,14 @@ describe('the object cache of a walk', () => {
   const walk = async (detail: WalkOptions['detail']): Promise<Map<string, Uint8Array>> => {
     const reported = new Map<string, Uint8Array>();
     const options = { prefix: '', from: '', recursive: true, detail, expected: 1000 };
-    let { batch } = (await calls.answer([1, 'openWalk', [1, 'bucket', options]], [])) as WalkResponse;
+    let { batch } = (await calls.execute([1, 'openWalk', [1, 'bucket', options]], [])) as WalkResponse;
     for (;;) {
       let at = 0;
       if (batch.sizes.length > 0)
         for (const [i, key] of batch.keys.split('\0').entries())
           reported.set(key, batch.metas.subarray(at, (at += batch.sizes[i] ?? 0)));
       if (batch.isLast) return reported;
-      ({ batch } = (await calls.answer([1, 'nextWalk', [1]], [])) as WalkResponse);
+      ({ batch } = (await calls.execute([1, 'nextWalk', [1]], [])) as WalkResponse);
     }
   };
   /** Sizes by key. */

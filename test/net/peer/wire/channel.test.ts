@@ -29,7 +29,7 @@ it('a connection that goes silent right after a response is closed at the timeou
       frame: unused,
       memoryFor: unused,
       giveBack: () => undefined,
-      clockSeen: unused,
+      clockSampled: unused,
       closed: () => (closedMs = Date.now() - startedMs),
     },
   );

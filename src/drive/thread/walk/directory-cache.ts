@@ -19,7 +19,7 @@ const CACHED_BYTES_MAX = 96 * 1024 * 1024;
 /** What a name in a small directory costs beside its characters. */
 const NAME_OVERHEAD_BYTES = 32;
 /** For what was read of objects, some 150 bytes each. */
-const NOTES_BYTES_MAX = 16 * 1024 * 1024;
+const OBJECT_CACHE_BYTES_MAX = 16 * 1024 * 1024;
 /** Each takes one of the user's inotify watches. */
 const LARGE_DIRECTORIES_MAX = 64;
 /** A large directory that no walk has used for this long is dropped, which ends the cost of following its changes. */
@@ -30,17 +30,17 @@ interface Cached {
   readonly identity: string;
   /** Undefined if the directory had changed too recently for its timestamps to reveal the next change. */
   readonly stamp: string | undefined;
-  readonly notes: Map<WalkOptions['detail'], ObjectCache>;
+  readonly objectCache: Map<WalkOptions['detail'], ObjectCache>;
   readonly idleTimer?: NodeJS.Timeout;
   /** As counted in the cache's total. */
   bytes: number;
 }
 
-export class FolderNames {
+export class DirectoryCache {
   /** The most recently used is last. */
   readonly #cached = new Map<string, Cached>();
   readonly #large = new Map<string, LargeDirectory>();
-  readonly #budget: CacheBudget = { left: NOTES_BYTES_MAX };
+  readonly #budget: CacheBudget = { left: OBJECT_CACHE_BYTES_MAX };
   #bytes = 0;
 
   constructor(
@@ -58,76 +58,81 @@ export class FolderNames {
    * @param from the first position that the caller needs
    * @param isPage false if the names are unlikely to be needed again soon: then only large directories are cached
    */
-  open(folder: string, from: string, isPage: boolean): DirectoryNames {
-    const known = this.#cached.get(folder);
-    const lookedMs = Date.now();
-    const stat = statSync(folder, { bigint: true });
+  open(directory: string, from: string, isPage: boolean): DirectoryNames {
+    const known = this.#cached.get(directory);
+    const checkedMs = Date.now();
+    const stat = statSync(directory, { bigint: true });
     const identity = identityOf(stat);
     const times = `${stat.mtimeNs}:${stat.ctimeNs}`;
     if (known?.identity === identity) {
       const { names } = known;
       const isSmall = names instanceof SmallDirectory;
       if (isSmall ? known.stamp === times : (names.isWatched || known.stamp === times) && names.covers(from)) {
-        this.#touch(folder, known);
+        this.#touch(directory, known);
         return isSmall ? names : names.retain();
       }
     }
-    const stamp = hasSettled(Number(stat.ctimeNs) / 1e6, lookedMs) ? times : undefined;
-    if (isLarge(stat)) return this.#openLarge(folder, from, { identity, stamp, notes: this.#takeNotes(folder) });
-    const names = new SmallDirectory(readdirSync(folder));
+    const stamp = hasSettled(Number(stat.ctimeNs) / 1e6, checkedMs) ? times : undefined;
+    if (isLarge(stat))
+      return this.#openLarge(directory, from, { identity, stamp, objectCache: this.#detachObjectCache(directory) });
+    const names = new SmallDirectory(readdirSync(directory));
     if (!isPage) return names;
-    if (names.keyParts.length < CACHED_NAMES_MIN) this.#drop(folder);
+    if (names.keyParts.length < CACHED_NAMES_MIN) this.#drop(directory);
     else {
-      const entry = { names, identity, stamp, notes: this.#takeNotes(folder), bytes: 0 };
+      const entry = { names, identity, stamp, objectCache: this.#detachObjectCache(directory), bytes: 0 };
       const bytes = names.keyParts.reduce((sum, name) => sum + NAME_OVERHEAD_BYTES + name.length, 0);
-      this.#touch(folder, entry, bytes);
+      this.#touch(directory, entry, bytes);
     }
     return names;
   }
 
   /** What was read of the objects in a directory; undefined unless its names are cached. */
-  notes(folder: string, detail: WalkOptions['detail']): ObjectCache | undefined {
-    const notes = this.#cached.get(folder)?.notes;
-    if (notes === undefined) return undefined;
-    let found = notes.get(detail);
-    if (found === undefined) notes.set(detail, (found = new ObjectCache(this.#budget)));
+  objectCache(directory: string, detail: WalkOptions['detail']): ObjectCache | undefined {
+    const objectCache = this.#cached.get(directory)?.objectCache;
+    if (objectCache === undefined) return undefined;
+    let found = objectCache.get(detail);
+    if (found === undefined) objectCache.set(detail, (found = new ObjectCache(this.#budget)));
     for (const [other, entry] of this.#cached) {
-      if (this.#budget.left > NOTES_BYTES_MAX / 4) break;
-      if (other !== folder) forgetNotes(entry);
+      if (this.#budget.left > OBJECT_CACHE_BYTES_MAX / 4) break;
+      if (other !== directory) closeObjectCache(entry);
     }
     return found;
   }
 
   clear(): void {
-    for (const folder of this.#cached.keys()) this.#drop(folder);
+    for (const directory of this.#cached.keys()) this.#drop(directory);
   }
 
-  #openLarge(folder: string, from: string, state: Pick<Cached, 'identity' | 'stamp' | 'notes'>): LargeDirectory {
-    const isCached = (): boolean => this.#cached.get(folder) === entry;
+  #openLarge(
+    directory: string,
+    from: string,
+    state: Pick<Cached, 'identity' | 'stamp' | 'objectCache'>,
+  ): LargeDirectory {
+    const isCached = (): boolean => this.#cached.get(directory) === entry;
     const names: LargeDirectory = new LargeDirectory({
       root: this.root,
-      folder,
+      directory,
       identity: state.identity,
       from,
       bytesMax: this.bytesMax,
-      onUse: () => isCached() && this.#touch(folder, entry, names.bytes),
-      onStale: () => isCached() && this.#drop(folder),
+      onUse: () => isCached() && this.#touch(directory, entry, names.bytes),
+      onStale: () => isCached() && this.#drop(directory),
     });
-    const idleTimer = setTimeout(() => this.#drop(folder), IDLE_MS).unref();
+    const idleTimer = setTimeout(() => this.#drop(directory), IDLE_MS).unref();
     const entry: Cached = { ...state, names, idleTimer, bytes: 0 };
-    this.#touch(folder, entry);
-    const [oldest = folder] = this.#large.keys();
+    this.#touch(directory, entry);
+    const [oldest = directory] = this.#large.keys();
     if (this.#large.size > LARGE_DIRECTORIES_MAX) this.#drop(oldest);
     return names.retain();
   }
 
   /** Makes an entry the most recently used one, and drops the least recently used ones that exceed the limit. */
-  #touch(folder: string, entry: Cached, bytes = entry.bytes): void {
-    this.#cached.delete(folder);
-    this.#cached.set(folder, entry);
+  #touch(directory: string, entry: Cached, bytes = entry.bytes): void {
+    this.#cached.delete(directory);
+    this.#cached.set(directory, entry);
     if (entry.names instanceof LargeDirectory) {
-      this.#large.delete(folder);
-      this.#large.set(folder, entry.names);
+      this.#large.delete(directory);
+      this.#large.set(directory, entry.names);
     }
     entry.idleTimer?.refresh();
     this.#bytes += bytes - entry.bytes;
@@ -138,29 +143,29 @@ export class FolderNames {
     }
   }
 
-  /** Drops a directory's names but keeps its notes, which are validated one by one. */
-  #takeNotes(folder: string): Cached['notes'] {
-    const entry = this.#cached.get(folder);
-    const notes = new Map(entry?.notes);
-    entry?.notes.clear();
-    this.#drop(folder);
-    return notes;
+  /** Drops a directory's names but keeps its object cache, whose entries are validated one by one. */
+  #detachObjectCache(directory: string): Cached['objectCache'] {
+    const entry = this.#cached.get(directory);
+    const objectCache = new Map(entry?.objectCache);
+    entry?.objectCache.clear();
+    this.#drop(directory);
+    return objectCache;
   }
 
-  #drop(folder: string): void {
-    const entry = this.#cached.get(folder);
+  #drop(directory: string): void {
+    const entry = this.#cached.get(directory);
     if (entry === undefined) return;
-    this.#cached.delete(folder);
-    this.#large.delete(folder);
+    this.#cached.delete(directory);
+    this.#large.delete(directory);
     this.#bytes -= entry.bytes;
     clearTimeout(entry.idleTimer);
-    forgetNotes(entry);
+    closeObjectCache(entry);
     if (entry.names instanceof LargeDirectory) entry.names.unwatch();
     entry.names.release();
   }
 }
 
-function forgetNotes({ notes }: Cached): void {
-  for (const one of notes.values()) one.close();
-  notes.clear();
+function closeObjectCache({ objectCache }: Cached): void {
+  for (const one of objectCache.values()) one.close();
+  objectCache.clear();
 }

@@ -6,13 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
 import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
-import { FolderNames } from '../../../../src/drive/thread/walk/folder-names.js';
+import { DirectoryCache } from '../../../../src/drive/thread/walk/directory-cache.js';
 import type { DirectoryNames, NamePage } from '../../../../src/drive/thread/walk/key-parts.js';
 
 describe('the names in a directory', () => {
   let folder: string;
   let reads = 0;
-  let names: FolderNames;
+  let names: DirectoryCache;
   let last: DirectoryNames | undefined;
   const read = (): readonly string[] => {
     const opened = names.open(folder, '', true);
@@ -23,7 +23,7 @@ describe('the names in a directory', () => {
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'mts-names-'));
-    names = new FolderNames(new DriveRoot(folder));
+    names = new DirectoryCache(new DriveRoot(folder));
     reads = 0;
   });
   afterEach(() => {

@@ -14,14 +14,14 @@ import { DIRECTORY_SUFFIX } from '../walk/key-parts.js';
 const SETTLED_MS = 60 * 60_000;
 
 /** The xl.meta of the key stored as `dir__XLDIR__`, if only an empty `dir` exists; otherwise undefined. */
-export function readOldFolder(root: DriveRoot, objectFolder: string): Uint8Array | undefined {
-  if (root.oldFolder === undefined || !objectFolder.endsWith(DIRECTORY_SUFFIX)) return undefined;
-  const folder = plainFolderOf(objectFolder);
+export function readOldDirectory(root: DriveRoot, objectDirectory: string): Uint8Array | undefined {
+  if (root.oldDirectory === undefined || !objectDirectory.endsWith(DIRECTORY_SUFFIX)) return undefined;
+  const directory = plainDirectoryOf(objectDirectory);
   try {
-    const stat = statSync(folder, { throwIfNoEntry: false });
+    const stat = statSync(directory, { throwIfNoEntry: false });
     if (stat?.isDirectory() !== true || Date.now() - stat.mtimeMs < SETTLED_MS) return undefined;
-    return !hasEntry(folder) && statSync(objectFolder, { throwIfNoEntry: false }) === undefined
-      ? root.oldFolder
+    return !hasEntry(directory) && statSync(objectDirectory, { throwIfNoEntry: false }) === undefined
+      ? root.oldDirectory
       : undefined;
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR', 'ENAMETOOLONG')) return undefined;
@@ -33,20 +33,22 @@ export function readOldFolder(root: DriveRoot, objectFolder: string): Uint8Array
  * Before a change, writes the key's synthetic xl.meta. A crash at any point leaves the old or the new form. Returns
  * undefined for any other key.
  */
-export function adoptOldFolder(
+export function adoptOldDirectory(
   root: DriveRoot,
   volumes: { writeFile(volume: string, path: string, bytes: Uint8Array): Promise<void> },
   volume: string,
   path: string,
 ): Promise<void> | undefined {
-  if (root.oldFolder === undefined || !path.endsWith(DIRECTORY_SUFFIX)) return undefined;
-  const objectFolder = root.resolveForWriting(volume, path);
-  const meta = readOldFolder(root, objectFolder);
+  if (root.oldDirectory === undefined || !path.endsWith(DIRECTORY_SUFFIX)) return undefined;
+  const objectDirectory = root.resolveForWriting(volume, path);
+  const meta = readOldDirectory(root, objectDirectory);
   return meta === undefined
     ? undefined
-    : volumes.writeFile(volume, `${path}/xl.meta`, meta).then(() => removeEmptyFolder(plainFolderOf(objectFolder)));
+    : volumes
+        .writeFile(volume, `${path}/xl.meta`, meta)
+        .then(() => removeEmptyFolder(plainDirectoryOf(objectDirectory)));
 }
 
-function plainFolderOf(objectFolder: string): string {
-  return objectFolder.slice(0, -DIRECTORY_SUFFIX.length);
+function plainDirectoryOf(objectDirectory: string): string {
+  return objectDirectory.slice(0, -DIRECTORY_SUFFIX.length);
 }
