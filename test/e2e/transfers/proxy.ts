@@ -74,6 +74,7 @@ export class Proxy {
   lastActivityMs = 0;
   /** The first exception of a rule. */
   failure: unknown;
+  #flips = 0;
   readonly #sockets = new Set<Socket>();
   readonly #server: http.Server;
   #port = 0;
@@ -216,7 +217,8 @@ export class Proxy {
         await sleep(30);
         throw new Error('cut');
       }
-      if (fault.damage === 'flip') rest[0]! ^= 1;
+      // The same damage in two reads cannot be told from an ETag that is not an MD5.
+      if (fault.damage === 'flip') rest[0]! ^= 1 << (this.#flips++ % 8);
       await write(rest);
     }
     to.end();
