@@ -21,6 +21,10 @@ export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
 /** The most spare slabs in use at once. With more transfers, each makes smaller calls and does not work ahead. */
 export const SPARE_SLABS_MAX = 32;
+/** The most leased and spare slabs together, since slow clients can hold all of them. */
+const LEASED_SLABS_MAX = 48;
+/** Spare slabs leave this many of them to new readers. */
+const LEASE_RESERVE = 8;
 
 const WASM_PAGE_SIZE = 65536;
 const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
@@ -56,6 +60,7 @@ export class Arena {
   readonly #cutSlots = new Map<number, number[]>();
   readonly #waiters = new Set<Waiter>();
   #spareCount = 0;
+  #leasedCount = 0;
 
   constructor({ sizeBytes = ARENA_SIZE_DEFAULT, reservedBytes = 0 }: ArenaOptions = {}) {
     this.#slotsStart = Math.ceil(reservedBytes / PAGE_SIZE) * PAGE_SIZE;
@@ -101,14 +106,26 @@ export class Arena {
 
   /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
-    const slab = this.#spareCount < SPARE_SLABS_MAX ? this.tryAcquire(size) : undefined;
+    const isAllowed =
+      this.#spareCount < SPARE_SLABS_MAX && this.#spareCount + this.#leasedCount < LEASED_SLABS_MAX - LEASE_RESERVE;
+    return isAllowed ? this.#tryCounted(size, (change) => (this.#spareCount += change)) : undefined;
+  }
+
+  /** A slab that a reader keeps for as long as its client takes, if few others do so. */
+  tryLease(size: number): Slab | undefined {
+    const isAllowed = this.#spareCount + this.#leasedCount < LEASED_SLABS_MAX;
+    return isAllowed ? this.#tryCounted(size, (change) => (this.#leasedCount += change)) : undefined;
+  }
+
+  #tryCounted(size: number, count: (change: 1 | -1) => void): Slab | undefined {
+    const slab = this.tryAcquire(size);
     if (slab === undefined) return undefined;
-    this.#spareCount++;
+    count(1);
     let isHeld = true;
     return {
       bytes: slab.bytes,
       release: () => {
-        if (isHeld) this.#spareCount--;
+        if (isHeld) count(-1);
         isHeld = false;
         slab.release();
       },

@@ -51,6 +51,11 @@ export function trySpareSlab(size: number): Slab | undefined {
   return processArena().trySpare(size);
 }
 
+/** A slab of the process's arena that a reader keeps for as long as its client takes, if few others do so. */
+export function tryLeaseSlab(size: number): Slab | undefined {
+  return processArena().tryLease(size);
+}
+
 /** The memory of the process's arena. Once it is sent to a thread, messages can refer to offsets in it. */
 export function arenaMemory(): SharedArrayBuffer {
   return processArena().memory.buffer;

@@ -3,6 +3,14 @@
  * the SIMD kernel. It opens no file except that kernel, and knows neither hashes nor drives.
  */
 export { Arena, LARGE_SLAB_SIZE, SMALL_SLAB_SIZE, SPARE_SLABS_MAX, type Slab } from './arena.js';
-export { acquireSlab, arenaMemory, erasureBodyName, erasureCodec, tryAcquireSlab, trySpareSlab } from './codec.js';
+export {
+  acquireSlab,
+  arenaMemory,
+  erasureBodyName,
+  erasureCodec,
+  tryAcquireSlab,
+  tryLeaseSlab,
+  trySpareSlab,
+} from './codec.js';
 export * from './geometry.js';
 export type { BodyName, Codec } from './kernel.js';

@@ -4,12 +4,12 @@ import type { SimulatedProcess, World } from './world.js';
 
 /** Replacements for the arena's methods, and what gives back all that is still held. */
 export function watchSlabs(world: World): {
-  readonly methods: Pick<Arena, 'tryAcquire' | 'trySpare' | 'acquire'>;
+  readonly methods: Pick<Arena, 'tryAcquire' | 'trySpare' | 'tryLease' | 'acquire'>;
   readonly giveBack: () => void;
 } {
   const held = new Map<Slab, SimulatedProcess | undefined>();
   // eslint-disable-next-line @typescript-eslint/unbound-method -- called on the arena below
-  const { tryAcquire, trySpare, acquire } = Arena.prototype;
+  const { tryAcquire, trySpare, tryLease, acquire } = Arena.prototype;
   const watched = (slab: Slab): Slab => {
     held.set(slab, world.current);
     return {
@@ -31,6 +31,10 @@ export function watchSlabs(world: World): {
       },
       trySpare(this: Arena, size: number) {
         const slab = trySpare.call(this, size);
+        return slab && watched(slab);
+      },
+      tryLease(this: Arena, size: number) {
+        const slab = tryLease.call(this, size);
         return slab && watched(slab);
       },
       async acquire(this: Arena, size: number, signal?: AbortSignal) {

@@ -10,7 +10,7 @@ export class ReadMemory {
   /** A hung call may still write into the memory at any time, so it is never reused. */
   #isLost = false;
 
-  private constructor(
+  constructor(
     private readonly slab: Slab,
     readonly dataShards: readonly number[],
     readonly bufferCount: number,

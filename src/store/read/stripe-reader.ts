@@ -4,10 +4,17 @@
  */
 import { groupBy, isStorageError, StorageError } from '../../base/index.js';
 import type { Drive } from '../../drive/index.js';
-import { LARGE_SLAB_SIZE, blockCount, shardSize as shardSizeOf } from '../../erasure/index.js';
+import {
+  LARGE_SLAB_SIZE,
+  SMALL_SLAB_SIZE,
+  blockCount,
+  shardSize as shardSizeOf,
+  tryLeaseSlab,
+} from '../../erasure/index.js';
 import { parseXlMeta, type ObjectVersion } from '../../format/index.js';
 import { outcomeOf } from '../outcomes.js';
 import type { ByteRange } from '../types.js';
+import { BlockCopier, COPIED_BLOCK_SIZE_MAX } from './block-copier.js';
 import { BlockQueue, type BlockRead } from './block-plan.js';
 import { describeShard, distinctShards, type DriveShard, type StoredVersion } from './drive-shard.js';
 import { isMultipart } from './etag-check.js';
@@ -58,6 +65,8 @@ export class StripeReader {
   #memory: ReadMemory | undefined;
   /** Held for one run each. */
   readonly #spares = new Set<ReadMemory>();
+  /** Used while there is no slab to lease. */
+  #copier: BlockCopier | undefined;
   /** The first blocks, if they were prefetched. */
   #early: Run | undefined;
   #isClosed = false;
@@ -99,7 +108,10 @@ export class StripeReader {
     const [part] = parts;
     if (size === 0 || part === undefined) return;
     if (readsAll || size <= erasure.blockSizeBytes) {
-      this.#early = await this.#readRun(new BlockQueue(this.#version, { start: 0, length: size }), RUN_SLABS_MAX);
+      const queue = new BlockQueue(this.#version, { start: 0, length: size });
+      const copier = this.#copierIfNeeded();
+      if (copier === undefined) this.#early = await this.#readRun(queue, RUN_SLABS_MAX);
+      else if (queue.next !== undefined) await copier.load(queue.next);
       return;
     }
     await raceShards(erasure.dataShards, this.#sources, (source) => source.find(part.number), this.#latency);
@@ -112,13 +124,16 @@ export class StripeReader {
       const queue = new BlockQueue(this.#version, range);
       let next: Run | Promise<Run> | undefined = this.#takeEarly(queue);
       while (next !== undefined || queue.next !== undefined) {
+        const copier = next === undefined ? this.#copierIfNeeded() : undefined;
+        if (copier !== undefined) {
+          for (const block of queue.take(1))
+            for await (const copy of copier.copies(block)) yield unlessAborted(copy, signal);
+          continue;
+        }
         const run: Run = await (next ?? this.#readRun(queue, slabCount));
         next = slabCount > 1 ? this.#readAhead(queue) : undefined;
         const startedMs = performance.now();
-        for (const slice of joinNeighbours(run.slices.flat())) {
-          if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
-          yield slice;
-        }
+        for (const slice of joinNeighbours(run.slices.flat())) yield unlessAborted(slice, signal);
         run.release();
         slabCount = performance.now() - startedMs > SLOW_BLOCK_MS * run.blocks.length ? 1 : RUN_SLABS_MAX;
       }
@@ -134,6 +149,22 @@ export class StripeReader {
     for (const source of this.#sources) source.close();
     for (const memory of this.#spares) memory.release();
     this.#memory?.release();
+    this.#copier?.release();
+  }
+
+  /** Leases a slab if the reader needs a large one, and returns the copier if there is none. */
+  #copierIfNeeded(): BlockCopier | undefined {
+    if (this.#copier?.isLoaded === true) return this.#copier;
+    const { dataShards, blockSizeBytes } = this.#version.erasure;
+    const slabSize = dataShards * this.#shardSize * this.#bufferCount;
+    const needsLease = slabSize > SMALL_SLAB_SIZE && blockSizeBytes <= COPIED_BLOCK_SIZE_MAX;
+    if (this.#memory !== undefined || !needsLease) return undefined;
+    this.#requireOpen();
+    const slab = tryLeaseSlab(slabSize);
+    if (slab === undefined)
+      return (this.#copier ??= new BlockCopier(this.#dataShards(), (block, memory) => this.#readOne(block, memory)));
+    this.#memory = new ReadMemory(slab, this.#dataShards(), this.#bufferCount);
+    return undefined;
   }
 
   /** The prefetched blocks with which the queue begins, trimmed to its range. */
@@ -150,12 +181,20 @@ export class StripeReader {
 
   /** The next blocks, in the reader's own memory and in spare slabs. */
   async #readRun(queue: BlockQueue, slabCount: number): Promise<Run> {
-    const { size, erasure } = this.#version;
-    const shardSize = shardSizeOf(Math.min(size, erasure.blockSizeBytes), erasure.dataShards);
-    const own = (this.#memory ??= await ReadMemory.open(this.#dataShards(), shardSize, this.#bufferCount));
-    if (!this.#isClosed) return this.#readPlaced(this.#place(queue, own, slabCount));
-    own.release();
-    throw new StorageError('aborted', 'The read was closed');
+    const own = (this.#memory ??= await ReadMemory.open(this.#dataShards(), this.#shardSize, this.#bufferCount));
+    if (this.#isClosed) own.release();
+    this.#requireOpen();
+    return this.#readPlaced(this.#place(queue, own, slabCount));
+  }
+
+  async #readOne(block: BlockRead, memory: ReadMemory): Promise<Uint8Array[]> {
+    const slices = await this.#readInPart([{ block, memory: memory.block(block.shardSize) }]);
+    this.#requireOpen();
+    return slices.flat();
+  }
+
+  #requireOpen(): void {
+    if (this.#isClosed) throw new StorageError('aborted', 'The read was closed');
   }
 
   /** With many readers there is no memory to spare for this, and the others fill the idle time. */
@@ -192,6 +231,12 @@ export class StripeReader {
     return [...read.filter((shard) => all.includes(shard)), ...all.filter((shard) => !read.includes(shard))];
   }
 
+  /** Of the largest block. */
+  get #shardSize(): number {
+    const { size, erasure } = this.#version;
+    return shardSizeOf(Math.min(size, erasure.blockSizeBytes), erasure.dataShards);
+  }
+
   /** The number of blocks that a slab holds. */
   get #bufferCount(): number {
     const { size, erasure } = this.#version;
@@ -218,7 +263,7 @@ export class StripeReader {
     const first = placed[0]?.block;
     if (first === undefined) return [];
     const sources = this.#partCheck === undefined ? this.#sources : await this.#partCheck.sourcesOf(first);
-    if (this.#isClosed) throw new StorageError('aborted', 'The read was closed');
+    this.#requireOpen();
     const memories = placed.map(({ memory }) => memory);
     let stripes: Shards[];
     try {
@@ -265,6 +310,11 @@ export class StripeReader {
     const isAsAssumed = shard.inline === undefined && shard.own.dataDir === assumed.own.dataDir;
     return isAsAssumed ? undefined : new ShardReader(shard, volume, path);
   }
+}
+
+function unlessAborted(bytes: Uint8Array, signal: AbortSignal | undefined): Uint8Array {
+  if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
+  return bytes;
 }
 
 /** True where the wanted bytes of the block reach into a data shard. */

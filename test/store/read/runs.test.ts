@@ -1,25 +1,28 @@
 /** Objects of many blocks, which are read and written in runs as far as there are spare slabs. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { trySpareSlab, type Slab } from '../../../src/erasure/index.js';
+import { tryLeaseSlab, trySpareSlab, type Slab } from '../../../src/erasure/index.js';
+import { BUFFER_COUNT } from '../../../src/store/read/block-copier.js';
 import { openObject } from '../../../src/store/read/get.js';
 import { scaled } from '../../soak.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 
 const MIB = 1024 * 1024;
 
-/** Takes the spare slabs of the process, except for `left`. */
-function takeSpares(left = 0): Disposable & { readonly count: number } {
+/** Takes all slabs that `take` grants, except for `left`. */
+function takeSlabs(take: typeof trySpareSlab, left = 0): Disposable & { readonly count: number } {
   const slabs: Slab[] = [];
-  for (let slab = trySpareSlab(1); slab !== undefined; slab = trySpareSlab(1)) slabs.push(slab);
+  for (let slab = take(1); slab !== undefined; slab = take(1)) slabs.push(slab);
   for (const slab of slabs.slice(0, left)) slab.release();
   return { count: slabs.length, [Symbol.dispose]: () => slabs.forEach((slab) => slab.release()) };
 }
 
-const spareCount = (): number => takeSpares(Infinity).count;
+const spareCount = (): number => takeSlabs(trySpareSlab, Infinity).count;
+const leaseCount = (): number => takeSlabs(tryLeaseSlab, Infinity).count;
 
 function corrupt(drive: string, key: string, offset: number): void {
   const directory = join(drive, BUCKET, key);
@@ -32,6 +35,7 @@ function corrupt(drive: string, key: string, offset: number): void {
 const cases = fc.record({
   size: fc.integer({ min: MIB, max: 14 * MIB }),
   spares: fc.constantFrom(0, 1, 2, 4, Infinity),
+  leases: fc.constantFrom(0, Infinity, Infinity),
   /** For each block, the drives on which it is corrupted. */
   damage: fc.array(fc.subarray([0, 1, 2, 3], { maxLength: 2 }), { maxLength: 14 }),
   bounds: fc.option(fc.tuple(fc.nat(), fc.nat()), { freq: 2 }),
@@ -43,8 +47,9 @@ it.each([4, 5])('returns the bytes that were written while each block has enough
   const frameSize = 32 + Math.ceil(MIB / (count - 2));
   const sparesBefore = spareCount();
   await fc.assert(
-    fc.asyncProperty(cases, async ({ size, spares, damage, bounds, readsAll }) => {
-      using _ = takeSpares(spares);
+    fc.asyncProperty(cases, async ({ size, spares, leases, damage, bounds, readsAll }) => {
+      using _spares = takeSlabs(trySpareSlab, spares);
+      using _leases = takeSlabs(tryLeaseSlab, leases);
       const bytes = content(size, size);
       await testSet.put('key', bytes);
       await testSet.idle();
@@ -70,4 +75,32 @@ it('frees its spare slabs after a failed upload and an abandoned download', asyn
   for (const drive of testSet.faulty) drive.misbehave('writePart', { fail: 'drive-faulty' }, 2);
   await expect(testSet.put('other', content(24 * MIB))).rejects.toThrow('only 0 of 4');
   await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
+});
+
+it('bounds the memory of stalled readers, serves others meanwhile, and lets them continue', async () => {
+  await using testSet = await TestSet.begin(4);
+  const bytes = content(2 * MIB + 12_345);
+  await testSet.put('key', bytes);
+  await testSet.idle();
+  const leasesBefore = leaseCount();
+  const begin = async (start: number): Promise<{ readonly held: number; readonly finish: () => Promise<void> }> => {
+    const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: start === 0 });
+    const chunks = opened.read({ start, length: bytes.length - start })[Symbol.asyncIterator]();
+    let step = await chunks.next();
+    const finish = async (): Promise<void> => {
+      let at = start;
+      for (let count = 1; step.done !== true; step = await chunks.next()) {
+        if (count++ % 7 === 0) await sleep(15);
+        expect(bytes.subarray(at, (at += step.value.length)).equals(step.value)).toBe(true);
+      }
+      expect(at).toBe(bytes.length);
+    };
+    return { held: (step.value as Uint8Array).length, finish };
+  };
+  const starts = Array.from({ length: leasesBefore + 2 * BUFFER_COUNT }, (_, index) => (index % 2) * index * 1001);
+  const readers = await Promise.all(starts.map(begin));
+  expect(readers.filter(({ held }) => held > 128 * 1024).length).toBeLessThanOrEqual(leasesBefore);
+  await (await begin(0)).finish();
+  await Promise.all(readers.map(({ finish }) => finish()));
+  await expect.poll(leaseCount).toBeGreaterThanOrEqual(leasesBefore);
 });

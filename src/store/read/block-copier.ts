@@ -1,0 +1,155 @@
+/**
+ * Reads for clients that got no slab of their own. They share a few block buffers and receive small copies, so a buffer
+ * can be taken from a client that has stalled. Its block is read again when it continues.
+ */
+import { copyBytes, IdleRelease, Slots } from '../../base/index.js';
+import type { BlockRead } from './block-plan.js';
+import { ReadMemory } from './read-memory.js';
+
+/** The largest block that fits a buffer. */
+export const COPIED_BLOCK_SIZE_MAX = 1024 * 1024;
+/** Each data shard is rounded up by less than a byte. */
+const BUFFER_SIZE = COPIED_BLOCK_SIZE_MAX + 16;
+export const BUFFER_COUNT = 32;
+/** The memory that a stalled client keeps. */
+const COPY_SIZE = 96 * 1024;
+/** A client that takes longer for one copy loses its buffer if another reader needs it. */
+const CLIENT_STALL_MS = 10;
+/** A read that takes longer no longer counts, so that hung drives do not delay the readers of other sets. */
+const DRIVE_STALL_MS = 1000;
+
+const turns = new Slots(BUFFER_COUNT);
+/** Readers that hold or wait for a turn. */
+let demand = 0;
+/** Longest stalled first. */
+const stalled = new Set<Turn>();
+const freeBuffers: Uint8Array[] = [];
+const idleRelease = new IdleRelease(
+  () => demand > 0,
+  () => (freeBuffers.length = 0),
+);
+
+/** The right to use one buffer. */
+class Turn {
+  #timer: NodeJS.Timeout | undefined;
+  #isOver = false;
+  #revoke = (): void => this.end();
+
+  private constructor(private readonly free: () => void) {}
+
+  static take(): Promise<Turn> {
+    const [longestStalled] = stalled;
+    if (++demand > BUFFER_COUNT && longestStalled !== undefined) longestStalled.#revoke();
+    idleRelease.touch();
+    return new Promise((resolve) => void turns.run(() => new Promise<void>((free) => resolve(new Turn(free)))));
+  }
+
+  /**
+   * After `ms` without another call, `revoke` is called as soon as another reader waits, or at once if the turn is over.
+   * It must end the turn.
+   */
+  keep(ms: number, revoke: () => void): void {
+    stalled.delete(this);
+    clearTimeout(this.#timer);
+    this.#revoke = revoke;
+    this.#timer = setTimeout(() => (this.#isOver || demand > BUFFER_COUNT ? revoke() : stalled.add(this)), ms);
+  }
+
+  end(): void {
+    stalled.delete(this);
+    clearTimeout(this.#timer);
+    if (this.#isOver) return;
+    this.#isOver = true;
+    demand--;
+    this.free();
+  }
+}
+
+function takeMemory(dataShards: readonly number[]): ReadMemory {
+  const bytes = freeBuffers.pop() ?? new Uint8Array(new SharedArrayBuffer(BUFFER_SIZE));
+  let isHeld = true;
+  const release = (): void => {
+    if (isHeld && freeBuffers.length < BUFFER_COUNT) freeBuffers.push(bytes);
+    isHeld = false;
+  };
+  return new ReadMemory({ bytes, release }, dataShards, 1);
+}
+
+/** Reads the wanted bytes of a block into the memory. */
+type ReadBlock = (block: BlockRead, memory: ReadMemory) => Promise<readonly Uint8Array[]>;
+
+interface LoadedBlock {
+  readonly block: BlockRead;
+  readonly slices: readonly Uint8Array[];
+  readonly memory: ReadMemory;
+  readonly turn: Turn;
+}
+
+export class BlockCopier {
+  #loaded: LoadedBlock | undefined;
+  #copy: Uint8Array | undefined;
+
+  constructor(
+    private readonly dataShards: readonly number[],
+    private readonly readBlock: ReadBlock,
+  ) {}
+
+  get isLoaded(): boolean {
+    return this.#loaded !== undefined;
+  }
+
+  /** Reads a block and keeps it for `copies`, as long as no other reader needs the buffer. */
+  async load(block: BlockRead): Promise<void> {
+    this.release();
+    const turn = await Turn.take();
+    turn.keep(DRIVE_STALL_MS, () => turn.end());
+    const memory = takeMemory(this.dataShards);
+    try {
+      this.#loaded = { block, slices: await this.readBlock(block, memory), memory, turn };
+    } catch (error) {
+      memory.release();
+      turn.end();
+      throw error;
+    }
+    turn.keep(CLIENT_STALL_MS, () => this.release());
+  }
+
+  /** The wanted bytes of a block; each copy is valid until the next is requested. */
+  async *copies(block: BlockRead): AsyncGenerator<Uint8Array, void> {
+    for (let from = block.from; from < block.to;) {
+      const rest = { ...block, from };
+      let loaded = this.#loaded;
+      while (loaded === undefined || !contains(loaded.block, rest)) {
+        await this.load(rest);
+        loaded = this.#loaded;
+      }
+      const copy = (this.#copy ??= new Uint8Array(COPY_SIZE)).subarray(0, block.to - from);
+      gather(loaded.slices, from - loaded.block.from, copy);
+      from += copy.length;
+      if (from === block.to) this.release();
+      else loaded.turn.keep(CLIENT_STALL_MS, () => this.release());
+      yield copy;
+    }
+  }
+
+  release(): void {
+    this.#loaded?.memory.release();
+    this.#loaded?.turn.end();
+    this.#loaded = undefined;
+  }
+}
+
+function contains(outer: BlockRead, { partNumber, index, from, to }: BlockRead): boolean {
+  return outer.partNumber === partNumber && outer.index === index && outer.from <= from && outer.to >= to;
+}
+
+/** Fills `target` with the bytes of the slices from `offset` on. */
+function gather(slices: readonly Uint8Array[], offset: number, target: Uint8Array): void {
+  let at = -offset;
+  for (const slice of slices) {
+    const piece = slice.subarray(Math.max(0, -at), Math.max(0, target.length - at));
+    const start = Math.max(0, at);
+    if (piece.length > 0) copyBytes(piece, target.subarray(start, start + piece.length));
+    at += slice.length;
+  }
+}
