@@ -1,6 +1,6 @@
 import { Args, Command, Flags } from '@oclif/core';
 
-import { lenient, spellBooleans, UsageError } from '../src/base/index.js';
+import { lenient, spellValues, UsageError } from '../src/base/index.js';
 
 /** MINIO_OPTS and scripts may repeat a flag; for a single-valued flag the last one wins. */
 const lastOf = { multiple: true, multipleNonGreedy: true } as const;
@@ -117,7 +117,7 @@ export default class Server extends Command {
     // The command line overrides MINIO_OPTS, because the last of a repeated flag wins.
     const { flags, argv } = await this.parse(
       { ...Server, flags: lenient(Server.flags) },
-      spellBooleans([...words, ...this.argv], Server.flags),
+      spellValues([...words, ...this.argv], Server.flags),
     );
     if (flags.ftp !== undefined)
       throw new UsageError(

@@ -23,12 +23,13 @@ export default class EncryptSet extends MtsCommand<typeof EncryptSet> {
   ];
 
   async run(): Promise<void> {
-    const [type = '', ...rest] = await this.given(2, 3);
+    const [given = '', ...rest] = await this.given(2, 3);
+    const type = given.toLowerCase();
     const target = rest.pop() ?? '';
     const [keyId] = rest;
     if (type !== 'sse-s3' && type !== 'sse-kms')
       throw new UsageError(
-        `Invalid encryption algorithm. Unknown argument \`${type}\` passed.`,
+        `Invalid encryption algorithm. Unknown argument \`${given}\` passed.`,
         'Valid values: sse-s3, sse-kms.',
       );
     if ((type === 'sse-kms') !== (keyId !== undefined))

@@ -22,7 +22,8 @@ export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd
     id: Flags.string({ description: 'rule ID [default: a random one]' }),
     replicate: Flags.string({
       default: 'delete-marker,delete,existing-objects,metadata-sync',
-      description: 'also replicate these, separated by commas: delete, delete-marker, existing-objects, metadata-sync',
+      description:
+        'also replicate these, separated by commas: delete, delete-marker, existing-objects; metadata-sync is always on',
     }),
     region: Flags.string({ description: 'region of the target bucket' }),
     sync: Flags.boolean({ description: 'replicate before a write is acknowledged' }),
@@ -57,6 +58,8 @@ export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd
       tags: flags.tags ? readTags(flags.tags) : [],
       storageClass: flags['storage-class'] ?? '',
       ...parseKinds(flags.replicate),
+      // As in mc. Otherwise a two-way replication set up by an mc script would miss changes of tags and locks.
+      replicaModifications: true,
     };
     const target = {
       ...parseRemoteBucket(remote, (name) => this.session.aliases.find(name)),

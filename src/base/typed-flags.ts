@@ -1,4 +1,4 @@
-/** Adapts MinIO's and mc's flag syntax to oclif: `--force=false`, and repeated options. */
+/** Adapts MinIO's and mc's flag syntax to oclif: `--force=false`, `--state Enable`, and repeated options. */
 import { UsageError } from './errors.js';
 
 interface FlagKind {
@@ -6,6 +6,7 @@ interface FlagKind {
   readonly char?: string | undefined;
   readonly aliases?: readonly string[] | undefined;
   readonly multiple?: boolean | undefined;
+  readonly options?: readonly string[] | undefined;
 }
 
 /** What Go's flag package takes for a boolean, as mc does. */
@@ -26,27 +27,35 @@ export function switchOf(text: string): boolean | undefined {
 }
 
 /**
- * Rewrites `--force=false` and `--force=true` to oclif's `--no-force` and `--force`. Any other value throws a
- * UsageError. The flags passed to oclif must be `lenient`.
+ * Rewrites `--force=false` and `--force=true` to oclif's `--no-force` and `--force`; any other value of a boolean throws
+ * a UsageError. A value from a flag's `options` gets the case that it has there. The flags passed to oclif must be
+ * `lenient`.
  */
-export function spellBooleans(argv: readonly string[], flags: Readonly<Record<string, FlagKind>>): string[] {
+export function spellValues(argv: readonly string[], flags: Readonly<Record<string, FlagKind>>): string[] {
   const known = new Map(
-    Object.entries(flags).flatMap(([name, { type, char, aliases = [] }]) =>
-      [name, ...aliases, ...(char === undefined ? [] : [char])].map((word) => [word, { name, type }] as const),
+    Object.entries(flags).flatMap(([name, { type, char, aliases = [], options }]) =>
+      [name, ...aliases, ...(char === undefined ? [] : [char])].map((word) => [word, { name, type, options }] as const),
     ),
   );
   const end = argv.indexOf('--');
   return argv.map((text, index) => {
+    if (end >= 0 && index > end) return text;
+    const before = known.get(/^--?([^=]+)$/.exec(argv[index - 1] ?? '')?.[1] ?? '');
+    if (before?.type === 'option') return listedForm(text, before.options);
     const [, word = '', value = ''] = /^--?([^=]+)=(.*)$/s.exec(text) ?? [];
     const flag = known.get(word);
-    const before = /^--?([^=]+)$/.exec(argv[index - 1] ?? '')?.[1];
-    const isValue = before !== undefined && known.get(before)?.type === 'option';
-    if (flag?.type !== 'boolean' || isValue || (end >= 0 && index > end)) return text;
+    if (flag === undefined) return text;
+    if (flag.type === 'option') return text.slice(0, text.length - value.length) + listedForm(value, flag.options);
     const isOn = BOOLEANS[value];
     if (isOn === undefined)
       throw new UsageError(`Invalid boolean value \`${value}\` for --${word}.`, 'Use true or false.');
     return isOn ? `--${flag.name}` : `--no-${flag.name}`;
   });
+}
+
+function listedForm(value: string, options: readonly string[] = []): string {
+  if (options.includes(value)) return value;
+  return options.find((option) => option.toLowerCase() === value.toLowerCase()) ?? value;
 }
 
 /**

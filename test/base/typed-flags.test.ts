@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
-import { lastValues, lenient, spellBooleans } from '../../src/base/index.js';
+import { lastValues, lenient, spellValues } from '../../src/base/index.js';
 
 const flags = {
   force: { type: 'boolean', aliases: ['force-start'] },
   recursive: { type: 'boolean', char: 'r' },
   print: { type: 'option', char: 'p' },
+  state: { type: 'option', char: 's', options: ['enable', 'S3v4', 's3v4'] },
 } as const;
 
 test.each([
@@ -18,12 +19,20 @@ test.each([
   ['--print=--force=false', '--print=--force=false'],
   ['-- --force=false', '-- --force=false'],
   ['a=false', 'a=false'],
+  ['--state Enable ENABLE', '--state enable ENABLE'],
+  ['--state=ENABLE', '--state=enable'],
+  ['-s S3V4', '-s S3v4'],
+  ['--state s3v4', '--state s3v4'],
+  ['--state Enabled', '--state Enabled'],
+  ['--print Enable', '--print Enable'],
+  ['--print --state=ENABLE', '--print --state=ENABLE'],
+  ['-- --state ENABLE', '-- --state ENABLE'],
 ])('%s means %s', (typed, meant) => {
-  expect(spellBooleans(typed.split(' '), flags).join(' ')).toBe(meant);
+  expect(spellValues(typed.split(' '), flags).join(' ')).toBe(meant);
 });
 
 test.each(['--force=maybe', '--force=', '-r=no'])('%s is refused', (typed) => {
-  expect(() => spellBooleans([typed], flags)).toThrow(/Invalid boolean value/);
+  expect(() => spellValues([typed], flags)).toThrow(/Invalid boolean value/);
 });
 
 test('uses the last value of a repeated option, unless the option takes several', () => {

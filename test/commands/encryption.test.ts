@@ -32,6 +32,9 @@ it('a bucket encrypts new objects from `encrypt set` to `encrypt clear`', async 
   ]);
   expect((await run('encrypt', 'set', 'sse-s3', 'my-key', 'loc/photos')).stderr).toContain('does not accept a key ID');
   expect((await run('encrypt', 'set', 'sse-s3', 'loc/photos/part')).stderr).toContain('a path within a bucket');
+  expect((await run('encrypt', 'set', '--json', 'SSE-S3', 'loc/photos')).objects).toMatchObject([
+    { status: 'success', encryption: { algorithm: 'sse-s3' } },
+  ]);
   expect((await run('encrypt', 'clear', 'loc/photos')).code).toBe(0);
   expect(defaultEncryption(await api.store.bucketSettings('photos'))).toBeUndefined();
 });

@@ -58,6 +58,18 @@ export async function replicateCommands(source: TestSite, target: TestSite): Pro
   expect(await mts('replicate', 'remove', url, '--id', 'all')).toMatchObject({ code: 0 });
   expect(await source.setting('replication')).toBe('');
   expect(await source.admin.targets(BUCKET)).toEqual([]);
+
+  // As in mc, a new rule has metadata-sync even if the list omits it.
+  await mts('replicate', 'add', url, ...remote, '--id', 'some', '--replicate', 'delete');
+  expect((await mts('replicate', 'list', url, '--status', 'Enabled', '--json')).objects).toMatchObject([
+    {
+      rule: {
+        DeleteMarkerReplication: { Status: 'Disabled' },
+        SourceSelectionCriteria: { ReplicaModifications: { Status: 'Enabled' } },
+      },
+    },
+  ]);
+  expect(await mts('replicate', 'remove', url, '--id', 'some')).toMatchObject({ code: 0 });
 }
 
 /** Stops the target. */

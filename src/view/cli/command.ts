@@ -4,7 +4,7 @@
  */
 import { setMaxListeners } from 'node:events';
 import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
-import { lastValues, lenient, spellBooleans, UsageError, withLimit } from '../../base/index.js';
+import { lastValues, lenient, spellValues, UsageError, withLimit } from '../../base/index.js';
 import type { Encryption, S3Options } from '../../client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
 import type { CommandLine } from './command-line.js';
@@ -104,7 +104,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     // Arguments are counted by `given`, which prints the help as mc does.
     const parsed = await this.parse(
       { flags: lenient(flags), baseFlags: lenient(globalFlags), strict: false },
-      spellBooleans(this.argv, all),
+      spellValues(this.argv, all),
     ).catch((error: unknown) => {
       refuseUnsupportedFlags(this.words, this.argv);
       throw error;
