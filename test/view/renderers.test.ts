@@ -7,7 +7,7 @@ import { listingLine, listingObject } from '../../src/view/objects/listing.js';
 import { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from '../../src/view/output/size.js';
 import { renderTable } from '../../src/view/output/table.js';
 import { loadPalette } from '../../src/view/output/terminal.js';
-import { formatJsonTime, formatLongDuration } from '../../src/view/output/time.js';
+import { formatJsonTime, formatLongDuration, formatTime } from '../../src/view/output/time.js';
 
 test.each([
   [0, '0 B'],
@@ -106,4 +106,8 @@ test('a missing file is named', () => {
 
 test("tables have mc's lines", async () => {
   expect(await renderTable(['A', 'B'], [['1', '22']])).toBe('┌───┬────┐\n│ A │ B  │\n│ 1 │ 22 │\n└───┴────┘');
+});
+
+test('the zero time of a server that does not know a date has a year of four digits', () => {
+  expect(formatTime(new Date('0001-01-02T12:00:00Z'))).toMatch(/^0001-01-0\d /);
 });

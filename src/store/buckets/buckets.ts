@@ -140,10 +140,11 @@ export class Buckets {
     return Promise.all(
       [...found.values()]
         .sort((a, b) => (a.name < b.name ? -1 : 1))
-        .map(async ({ name, createdMs }): Promise<BucketInfo> => ({
-          name,
-          createdMs: (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? createdMs,
-        })),
+        .map(async ({ name, createdMs }): Promise<BucketInfo> => {
+          // A bucket that was created with mkdir has no recorded time.
+          const recordedMs = (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? 0;
+          return { name, createdMs: recordedMs > 0 ? recordedMs : createdMs };
+        }),
     );
   }
 

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { SystemClock, silentLog, systemRandom, type StorageError } from '../../../src/base/index.js';
@@ -9,6 +9,19 @@ import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { body, content, finalizeWithMd5 } from '../test-set.js';
 
 const PUT = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 } as const;
+
+it('lists a bucket that was created with mkdir with the time of its directory, also after it is configured', async () => {
+  await using fresh = new FreshDeployment(4);
+  const directories = fresh.paths.map((path) => join(path, 'manual'));
+  for (const directory of directories) mkdirSync(directory);
+  const times = directories
+    .map((directory) => statSync(directory))
+    .map((stat) => Math.trunc(stat.birthtimeMs || stat.ctimeMs));
+  const store = storeOver(fresh);
+  expect(times).toContain((await store.listBuckets())[0]?.createdMs);
+  await store.updateBucket('manual', new Map([['OwnershipControlsXML', Buffer.from('<a/>')]]));
+  expect(times).toContain((await store.listBuckets())[0]?.createdMs);
+});
 
 describe('removing a bucket', () => {
   it('waits for the drives to finish cleaning up after its deleted objects', async () => {
