@@ -17,10 +17,8 @@ process.env.NODE_ENV = 'production';
 // npm checked the engine when it installed.
 process.env.OCLIF_DISABLE_ENGINE_WARNING ??= '1';
 
-// Deprecations concern the developers of mts, not its users.
-process.noDeprecation ||= true;
-// Log rotation scripts send this signal, on which Node.js would open a debugger without authentication.
-process.on('SIGUSR1', () => {});
+const startedAs = (process.argv[1] ?? '').replace(/^.*\/|\.js$/g, '');
+require('./process.js').prepareProcess(startedAs === 'run' ? 'mts' : startedAs);
 
 // In a container the user often has no entry in /etc/passwd, where Node.js and the framework look if these are unset.
 if (!process.env.HOME || !process.env.SHELL) {

@@ -20,8 +20,10 @@ const filesIn = (folder: string, ending: string): string[] =>
     .map((file) => join(folder, file.replace(/\.ts$/, '.js')))
     .sort();
 
+const WORKER_PROCESS = 'src/server/workers/worker-process.js';
+
 /** Modules that are started by their path, as a thread or a process. */
-const STARTED = [...filesIn('src', '-thread.ts'), 'src/server/workers/worker-process.js'];
+const STARTED = [...filesIn('src', '-thread.ts'), WORKER_PROCESS];
 
 function write(file: string, text: string | Buffer): void {
   mkdirSync(dirname(file), { recursive: true });
@@ -89,12 +91,15 @@ write('dist/bundles/LICENSES', licenseFile(components));
 write('dist/bundles/sbom.cdx.json', sbomFile(components));
 
 // Importing a CommonJS module would first load Node's parser for its exports.
-for (const file of STARTED)
+for (const file of STARTED) {
+  const bin = posix.relative(dirname(`dist/${file}`), 'bin');
+  const preparation = file === WORKER_PROCESS ? `require('${bin}/process.js').prepareWorkerProcess();\n` : '';
   write(
     `dist/${file}`,
     `const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);
-await require('${posix.relative(dirname(`dist/${file}`), 'bin/bundles.js')}').load('${basename(file, '.js')}');\n`,
+${preparation}await require('${bin}/bundles.js').load('${basename(file, '.js')}');\n`,
   );
+}
 for (const file of ['src/erasure/kernel.wasm', 'src/hash/md5.wasm']) {
   mkdirSync(dirname(`dist/${file}`), { recursive: true });
   copyFileSync(file, `dist/${file}`);

@@ -7,6 +7,7 @@
 import type { ForkOptions } from 'node:child_process';
 import type { WorkerOptions } from 'node:worker_threads';
 import type Bundles from '../../bin/bundles.js';
+import type * as OwnProcess from '../../bin/process.js';
 import type * as Addons from './load-addon.js';
 
 declare const $ASSETS: readonly string[];
@@ -119,8 +120,7 @@ const [, script, first = ''] = process.argv;
 if (script === '[worker eval]') {
   load(first);
 } else if (first === WORKER_ARGUMENT && process.send !== undefined) {
-  // The kernel would name the process `exe`.
-  process.title = `${path.basename(process.argv0)} ${WORKER_ARGUMENT}`;
+  (require('../../bin/process.js') as typeof OwnProcess).prepareWorkerProcess();
   load('worker-process');
 } else {
   process.argv[1] = withSlashes(process.argv0).replace(/\.exe$/i, '');

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { temporaryFolder, WAIT_MS } from './server-process.js';
+import { temporaryFolder, WAIT_MS, workersOf } from './server-process.js';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -14,16 +14,25 @@ it('has its own name, reports the packaged password, and opens no debugger', asy
   const home = String(folder);
   const packaged = readFileSync(join(root, 'deploy/mts.default'), 'utf8');
   const [user, password] = [...packaged.matchAll(/^MINIO_ROOT_\w+='(.*)'$/gm)].map(([, value]) => value);
-  const env = { HOME: home, MINIO_CI_CD: '1', MINIO_ROOT_USER: user, MINIO_ROOT_PASSWORD: password };
+  const env = {
+    HOME: home,
+    MINIO_CI_CD: '1',
+    MTS_REQUEST_WORKERS: '2',
+    MINIO_ROOT_USER: user,
+    MINIO_ROOT_PASSWORD: password,
+  };
   const args = ['--inspect-port=0', join(root, 'bin/minio.js'), 'server', '--address', '127.0.0.1:0', join(home, 'd')];
   const server = spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   onTestFinished(() => void server.kill('SIGKILL'));
   let stderr = '';
   server.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   await expect.poll(() => stderr, { timeout: WAIT_MS }).toContain('the root password is a published example');
-  expect(readFileSync(`/proc/${server.pid}/comm`, 'utf8')).toBe('minio\n');
+  const pids = (): number[] => [server.pid!, ...workersOf({ pid: server.pid! })];
+  await expect
+    .poll(() => pids().map((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8')))
+    .toEqual(['minio\n', 'mts-worker\n', 'mts-worker\n']);
 
-  server.kill('SIGUSR1');
+  for (const pid of pids()) process.kill(pid, 'SIGUSR1');
   const alias = `http://${user}:${password}@${/^API: http:\/\/(\S+)/m.exec(stderr)?.[1]}`;
   const report = await new Promise((resolve) =>
     execFile(

@@ -76,8 +76,9 @@ export function openS3(
 
 async function warnWithoutCompressor(log: Log): Promise<void> {
   if ((await loadSnappy()) !== undefined) return;
+  // The executable contains the module, and has already reported why it does not load.
+  const advice = process.getBuiltinModule('node:sea').isSea() ? '' : '; reinstall mts without --omit=optional';
   log.warn(
-    'compression is enabled, but the native Snappy module cannot be loaded, so new objects are stored uncompressed; ' +
-      'reinstall mts without --omit=optional',
+    `compression is enabled, but the native Snappy module cannot be loaded, so new objects are stored uncompressed${advice}`,
   );
 }

@@ -9,7 +9,6 @@ import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
-import { nameProcess } from './process-name.js';
 import { rateLimitedLog } from './rate-limited-log.js';
 import { StoppedError } from '../node/stopping.js';
 import { openServer, type OpenServer } from '../server.js';
@@ -61,7 +60,6 @@ export async function runServer(options: RunOptions): Promise<number> {
   const log = rateLimitedLog(
     isJson ? jsonLog(process.stdout, isQuiet) : humanLog((line) => process.stderr.write(`${line}\n`), isQuiet),
   );
-  nameProcess(options.isMinioCommand ? 'minio' : 'mts');
   const stop = signalled(log);
   let address = options.address;
   for (;;) {

@@ -11,6 +11,7 @@ export const WORKER_SCRIPT = new URL('./worker-process.js', import.meta.url);
 const FILES = [
   './worker-process.js',
   '../../../../bin/bundles.js',
+  '../../../../bin/process.js',
   '../../../../package.json',
   ...['worker-process', 'drive-thread', 'digest-thread', 'cipher-thread'].map((name) => `../../../bundles/${name}.js`),
 ].map((path) => new URL(path, WORKER_SCRIPT));

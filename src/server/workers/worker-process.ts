@@ -7,7 +7,7 @@ import { RequestWorker } from './request-worker.js';
 assert(process.send !== undefined, 'this module is the entry of a process that the server starts');
 
 // The main process stops its workers, so ignore signals that a terminal or init system sends to the process group.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1'] as const) process.on(signal, () => undefined);
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
 
 /** Returns false if the IPC channel is full. If it is broken, the process is about to exit. */
 const sendToMain = (message: WorkerMessage): boolean =>
@@ -17,7 +17,6 @@ const calls = new RequestWorker(sendToMain) as unknown as Record<
   (...args: readonly unknown[]) => unknown
 >;
 limitHeaps();
-process.noDeprecation ||= true;
 
 // A worker cannot lock or commit without its main process.
 process.on('disconnect', () => process.exit(0));
