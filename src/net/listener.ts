@@ -382,7 +382,7 @@ function listenFailure(error: NodeJS.ErrnoException, host: string | undefined, p
     case 'EACCES':
       return new UsageError(
         `this user is not permitted to listen on ${where}`,
-        `choose a port above 1023, for example ${flag}:9000`,
+        `choose a port above 1023, for example ${flag}:9000, or give the server the capability CAP_NET_BIND_SERVICE`,
       );
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
