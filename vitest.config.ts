@@ -86,7 +86,18 @@ export default defineConfig({
       { extends: true, test: { name: 'seeds', include: [seeds], maxWorkers: 2, sequence: { groupOrder: 2 } } },
       { extends: true, test: { name: 'timed', include: timed, maxWorkers: 2, sequence: { groupOrder: 2 } } },
       ...(withRelease
-        ? [{ extends: true as const, test: { name: 'release', include: [release], sequence: { groupOrder: 4 } } }]
+        ? [
+            {
+              extends: true as const,
+              test: {
+                name: 'release',
+                include: [release],
+                globalSetup: ['./test/release/setup.ts'],
+                maxWorkers: 2,
+                sequence: { groupOrder: 4 },
+              },
+            },
+          ]
         : []),
       ...(process.env['MTS_MINIO'] === undefined
         ? []

@@ -1,5 +1,5 @@
 // @module-tag system
-/** The Helm chart. Its pods run this checkout; image.test.ts runs one on the real image. */
+/** The Helm chart. Its pods run this checkout; release/containers.test.ts runs one on the real image. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,9 +37,8 @@ it.each([
   expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
 });
 
-it('accepts the condition of a parent chart, and numbers and booleans as text', () => {
+it('accepts numbers and booleans as text', () => {
   const values = {
-    enabled: true,
     image: { repository: 'mts', tag: 20240101 },
     environment: { A: 10_000_000, B: false },
   };

@@ -57,8 +57,11 @@ export function render(values: object): Resource[] {
     encoding: 'utf8',
     stdio: 'pipe',
   });
-  return parseAllDocuments(text).map((document) => document.toJS() as Resource);
+  return resourcesIn(text);
 }
+
+export const resourcesIn = (text: string): Resource[] =>
+  parseAllDocuments(text).map((document) => document.toJS() as Resource);
 
 export const statefulSetOf = (resources: readonly Resource[]): StatefulSet =>
   resources.find(({ kind }) => kind === 'StatefulSet') as StatefulSet;

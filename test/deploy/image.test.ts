@@ -8,7 +8,6 @@ import { parse } from 'yaml';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { one } from '../net/test-certificates.js';
-import { passesProbes, render, startPod, statefulSetOf } from './helm.js';
 import { buildImage, Container, type Image } from './image.js';
 
 const POLL = { timeout: 100_000, interval: 200 };
@@ -121,19 +120,6 @@ it('runs the container command and the provisioning job of a Helm release as an 
   expect(await container.stop()).toBe(0);
 });
 
-it("runs the pod of mts's chart, whose root file system is read-only", async () => {
-  const set = statefulSetOf(render({ environment: { MTS_REQUEST_WORKERS: '2' } }));
-  await using pod = startPod(image, set);
-  await expect.poll(() => passesProbes(pod, set), POLL).toBe(true);
-  const output = await succeeds(
-    pod,
-    `mts alias set own http://localhost:9000 "$MINIO_ROOT_USER" "$MINIO_ROOT_PASSWORD"
-    mts mb own/files`,
-  );
-  expect(output).toContain('Bucket created');
-  expect(await pod.stop()).toBe(0);
-});
-
 it('forms a cluster when the names of its nodes resolve only later', async () => {
   const drives = ['http://store-0.svc:9000/export-0', 'http://store-1.svc:9001/export-1'];
   const env = { ...CREDENTIALS, MINIO_DEFAULT_BUCKETS: 'assets:download', MINIO_CI_CD: 'on' };
@@ -169,11 +155,4 @@ it('still serves /data1 and the certificate in /config, as the user that MINIO_U
   });
   await untilPrinted(container, 'API: https://');
   expect(statSync(join(data, '.minio.sys')).uid).toBe(1234);
-});
-
-it("stores its data in the volume of a Compose file for Bitnami's image", async () => {
-  const data = volume({}, 0);
-  await using container = new Container(image, { volumes: { '/bitnami/minio/data': data } });
-  await untilPrinted(container, 'API: http://');
-  expect(statSync(join(data, '.minio.sys')).isDirectory()).toBe(true);
 });

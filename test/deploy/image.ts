@@ -4,7 +4,7 @@
  */
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
@@ -124,11 +124,23 @@ function registryAccess(): { readonly env: Variables; readonly cache: string } {
   return { env: { ...(Object.fromEntries(proxies) as Variables), ...npm }, cache };
 }
 
-/** Replays deploy/Dockerfile in an empty directory. Throws on an instruction that it does not implement. */
-export async function buildImage(repository: string, directory: string): Promise<Image> {
+/** Mounts with which the Dockerfile's npm and apt-get do nothing, and the release is already built. */
+function prebuilt(release: string, directory: string): Variables {
+  const programs = join(directory, 'programs');
+  mkdirSync(programs);
+  for (const name of ['npm', 'apt-get']) symlinkSync('/bin/true', join(programs, name));
+  return { '/usr/local/sbin': programs, '/build/release': release };
+}
+
+/**
+ * Replays deploy/Dockerfile in an empty directory. Throws on an instruction that it does not implement.
+ * @param release a directory with the files of a release, to use instead of building them
+ */
+export async function buildImage(repository: string, directory: string, release?: string): Promise<Image> {
   const context = join(directory, 'context');
   copyContext(repository, context);
   const registries = registryAccess();
+  const mounts = release === undefined ? { '/root/.npm': registries.cache } : prebuilt(release, directory);
   const stages = new Map<string, Image>();
   let image: Image | undefined;
   const lines = readFileSync(join(repository, 'deploy/Dockerfile'), 'utf8').replaceAll('\\\n', '').split('\n');
@@ -140,7 +152,7 @@ export async function buildImage(repository: string, directory: string): Promise
         throw new Error(`this machine cannot stand in for: ${line}`);
       image = await baseImage(directory, { hasNode: line.startsWith('FROM node:') });
       stages.set(words[2] ?? '', image);
-    } else if (instruction === 'RUN') await step(image, { '/root/.npm': registries.cache }, rest, registries.env);
+    } else if (instruction === 'RUN') await step(image, mounts, rest, registries.env);
     else if (instruction === 'COPY') await copy(image, words, context, stages);
     else if (instruction === 'WORKDIR') image.workdir = resolve(image.workdir, rest);
     else if (instruction === 'ENV') image.env = { ...image.env, ...variablesOf(words) };
@@ -243,6 +255,13 @@ export class Container implements AsyncDisposable {
         done({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
       ).stdin?.end();
     });
+  }
+
+  /** Returns the standard output of a script. Throws with its output if one of its commands fails. */
+  async run(script: string): Promise<string> {
+    const { code, stdout, stderr } = await this.exec(`set -e\n${script}`);
+    if (code !== 0) throw new Error(`exit code ${code} of:\n${script}\n${stdout}${stderr}`);
+    return stdout;
   }
 
   /** As `docker stop`; returns the exit code. */

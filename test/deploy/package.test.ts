@@ -74,12 +74,6 @@ describe('an install', () => {
     execFileSync(process.execPath, [join(home, 'bin/install.js')], { cwd: home });
   }
 
-  it('provides `minio` to a project for its test suites', () => {
-    const packages = join(folder.toString(), 'project/node_modules');
-    install(packages, join(packages, '.bin'));
-    expect(execFileSync(join(packages, '.bin/minio'), ['--version'], { encoding: 'utf8' })).toMatch(/^minio version /);
-  });
-
   it('provides only `mts` when global, so that it does not shadow MinIO', () => {
     const commands = join(folder.toString(), 'usr/bin');
     install(join(folder.toString(), 'usr/lib/node_modules'), commands);

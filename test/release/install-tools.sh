@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Installs Wine, and the Node.js binaries from which the release tests build executables. Never publish those.
+# Installs MinIO, Helm, Wine, and the Node.js binaries from which the release tests build executables. Never publish those.
 set -euo pipefail
 cache=$PWD/node_modules/.cache
+source test/beside-minio/install.sh
+[ -x "$cache/test-linters/bin/helm" ] && command -v systemctl >/dev/null || bash test/install-tools.sh
 
 # conda-forge's Node.js for Linux needs shared libraries. This package is a third party's copy of nodejs.org's.
 if ! [ -x "$cache/test-node-linux/bin/node" ]; then

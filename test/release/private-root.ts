@@ -42,14 +42,3 @@ export function inBareRoot(folder: string, executable: string, tmpOption: 'exec'
     ]);
   return { data, program: (name) => join(folder, name) };
 }
-
-/** A script that runs a shell command with private copies of /etc, /usr and /var, which last from one call to the next. */
-export function inOverlay(folder: string): string {
-  const mounts = ['etc', 'usr', 'var'].map((name) => {
-    const [upper, work] = [join(folder, name), join(folder, `${name}-work`)];
-    for (const path of [upper, work]) mkdirSync(path, { recursive: true });
-    return `mount -t overlay overlay -o lowerdir=/${name},upperdir=${upper},workdir=${work} /${name}`;
-  });
-  // An empty /run hides this machine's systemd.
-  return writeScript(join(folder, 'shell'), [...mounts, 'mount -t tmpfs tmpfs /run', 'exec sh -ec "$1"']);
-}

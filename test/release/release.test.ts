@@ -1,39 +1,35 @@
 /** The files that `npm run release` writes, installed and used as users do. Needs root. */
-import { execFile, execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, workersOf } from '../e2e/server-process.js';
 import { Host } from '../platform/host.js';
 import { testPlatform } from '../platform/scenario.js';
-import { inBareRoot, inOverlay } from './private-root.js';
+import { execute, NODE, NODE_EXE, ROOT, version, wineEnvironment } from './artifacts.js';
+import { inBareRoot } from './private-root.js';
 
-const ROOT = join(import.meta.dirname, '../..');
-const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
 const folder = temporaryFolder('release');
+afterAll(() => folder[Symbol.dispose]());
 const at = (...path: string[]): string => join(String(folder), ...path);
-const EXECUTABLE = at('release/mts-linux-x64');
-const NODE = join(ROOT, 'node_modules/.cache/test-node-linux/bin/node');
-const NODE_EXE = join(ROOT, 'node_modules/.cache/test-node-windows/node.exe');
-const wine = {
-  WINEPREFIX: at('wine'),
-  WINEDEBUG: '-all',
-  // Wine would offer to download .NET and a browser, and wait in its debugger after a crash.
-  WINEDLLOVERRIDES: 'mscoree,mshtml,winedbg.exe,winemenubuilder.exe=',
-  LC_ALL: 'C.UTF-8',
-};
-
-/** Without the variables that describe this checkout to npm. */
-const environment = Object.fromEntries(
-  Object.entries(process.env).filter(([name]) => !/^npm_(?!config_)|^npm_config_.*prefix$|^INIT_CWD$/.test(name)),
-);
+const released = (name = ''): string => join(inject('release'), name);
+const EXECUTABLE = released('mts-linux-x64');
+const wine = wineEnvironment(inject('winePrefix'));
 
 async function run(program: string, args: string[], cwd = at(), env: NodeJS.ProcessEnv = {}): Promise<string> {
-  return (await promisify(execFile)(program, args, { cwd, env: { ...environment, ...env } })).stdout;
+  return (await execute(program, args, cwd, env)).stdout;
 }
 
 const aliasOf = ({ url }: ServerProcess): NodeJS.ProcessEnv => ({
@@ -54,25 +50,16 @@ async function expectRoundTrip(
   expect(readFileSync(join(directory, 'out.bin')).equals(content)).toBe(true);
 }
 
-beforeAll(async () => {
-  await run('bash', ['test/release/install-tools.sh'], ROOT);
-  await run('wine', ['winecfg', '-v', 'win10'], at(), wine);
-  await run(NODE, ['--import', 'tsx', 'packaging/release.ts', '--windows', NODE_EXE, at('release')], ROOT, wine);
-}, 900_000);
-afterAll(async () => {
-  await run('wineserver', ['--wait'], at(), wine).finally(() => folder[Symbol.dispose]());
-});
-
 it('has checksums', async () => {
-  const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], at('release'));
-  expect(checked.match(/: OK$/gm)).toHaveLength(readdirSync(at('release')).length - 1);
+  const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], released());
+  expect(checked.match(/: OK$/gm)).toHaveLength(readdirSync(released()).length - 1);
 });
 
 it.each(['linux-x64', 'windows-x64.exe'])('lists what mts-%s contains, with the text of every licence', (name) => {
-  const sbom = readFileSync(at(`release/sbom-${name.replace('.exe', '')}.cdx.json`), 'utf8');
+  const sbom = readFileSync(released(`sbom-${name.replace('.exe', '')}.cdx.json`), 'utf8');
   const { components } = JSON.parse(sbom) as { components: { name: string; purl: string }[] };
   // esbuild names each CommonJS or lazily loaded module after its file.
-  const modules = readFileSync(at(`release/mts-${name}`), 'latin1').matchAll(
+  const modules = readFileSync(released(`mts-${name}`), 'latin1').matchAll(
     /\(\{"node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\//g,
   );
   const packages = [...new Set([...modules].map(([, found]) => found))];
@@ -80,14 +67,14 @@ it.each(['linux-x64', 'windows-x64.exe'])('lists what mts-%s contains, with the 
   const expected = [...packages, 'Node.js', 'preact', 'snappy', 'snap', 'highway', 'lz4_flex', 'smallvec'];
   expect(expected.filter((one) => !components.some((component) => component.name === one))).toEqual([]);
 
-  const sections = readFileSync(at('release/THIRD-PARTY-LICENSES'), 'utf8').split(/^(?=pkg:)/m);
+  const sections = readFileSync(released('THIRD-PARTY-LICENSES'), 'utf8').split(/^(?=pkg:)/m);
   const hasTerms = (purl: string): boolean =>
     sections.some((text) => text.startsWith(`${purl}\n`) && /warrant/i.test(text));
   expect(components.filter(({ purl }) => !hasTerms(purl))).toEqual([]);
 });
 
 describe('the Windows executable under Wine', () =>
-  testPlatform(new Host({ platform: 'win32', mts: [at('release/mts-windows-x64.exe')], node: NODE_EXE, wine })));
+  testPlatform(new Host({ platform: 'win32', mts: [released('mts-windows-x64.exe')], node: NODE_EXE, wine })));
 
 describe('the executable', () => {
   it('is Node.js 24 and at most 35 MB more', async () => {
@@ -100,9 +87,7 @@ describe('the executable', () => {
     const env = { MINIO_BROWSER: 'on', MINIO_COMPRESSION_ENABLE: 'on', MINIO_CI_CD: '1', MTS_REQUEST_WORKERS: '2' };
     await using server = await ServerProcess.start(['/data/drive{1...4}'], env, { program: program('minio') });
     const mts = (...args: string[]): Promise<string> => run(program('mc'), args, at(), aliasOf(server));
-    const workers = (): string[] =>
-      readFileSync(`/proc/${server.pid}/task/${server.pid}/children`, 'utf8').match(/\d+/g) ?? [];
-    await expect.poll(workers).toHaveLength(2);
+    await expect.poll(() => workersOf(server)).toHaveLength(2);
     expect(statSync(`/proc/${server.pid}`).uid).toBe(65534);
     expect(await run(program('minio'), ['--version'])).toMatch(/^minio version RELEASE/);
 
@@ -142,39 +127,49 @@ describe('the executable', () => {
 
   it('works without its add-ons if /tmp is mounted with noexec, and says so', async () => {
     const { data, program } = inBareRoot(at('noexec'), EXECUTABLE, 'noexec');
-    await using server = await ServerProcess.start(['/data/drive'], {}, { program: program('mts') });
+    const env = { MINIO_COMPRESSION_ENABLE: 'on' };
+    await using server = await ServerProcess.start(['/data/drive'], env, { program: program('mts') });
     await expectRoundTrip((...args) => run(program('mts'), args, at(), aliasOf(server)), data, '/data');
     expect(server.output.match(/Set TMPDIR/g)).toHaveLength(1);
+    expect(server.output).toContain('stored uncompressed');
+    expect(server.output).not.toMatch(/npm|--omit/);
+  });
+
+  it('does not behave like Node.js in any of its processes and threads', async () => {
+    const [minio, mc, preload] = [at('minio'), at('mc'), at('preload.cjs')];
+    for (const link of [minio, mc]) symlinkSync(EXECUTABLE, link);
+    writeFileSync(preload, `require('node:fs').writeFileSync(${JSON.stringify(at('preloaded'))}, '');`);
+    const env = { NODE_OPTIONS: `--require ${preload} --max-old-space-size=8`, NODE_PENDING_DEPRECATION: '1' };
+    await using server = await ServerProcess.start(
+      [at('drive')],
+      { ...env, MTS_REQUEST_WORKERS: '2' },
+      { program: minio },
+    );
+    const mts = (...args: string[]): Promise<string> => run(mc, args, at(), { ...env, ...aliasOf(server) });
+    const client = spawn(mc, ['admin', 'trace', 'srv'], { env: { ...env, ...aliasOf(server), HOME: at() } });
+    onTestFinished(() => void client.kill());
+    let trace = '';
+    for (const stream of [client.stdout, client.stderr])
+      stream.on('data', (chunk: Buffer) => (trace += chunk.toString()));
+    await expect.poll(() => fetch(`${server.url}/traced`).then(() => trace)).toContain('/traced');
+
+    const pids = (): number[] => [client.pid!, server.pid, ...workersOf(server)];
+    const names = (): string[] => pids().map((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8').trim());
+    await expect.poll(names).toEqual(['mc', 'minio', 'mts-worker', 'mts-worker']);
+    const signalled = pids();
+    for (const pid of signalled) process.kill(pid, 'SIGUSR1');
+
+    await expectRoundTrip(mts, at());
+    writeFileSync(at('a.csv'), 'name\na\n');
+    await mts('cp', 'a.csv', 'srv/files');
+    expect(await mts('sql', '-e', 'select name from s3object', 'srv/files/a.csv')).toBe('a\n');
+    expect([pids(), client.signalCode, existsSync(at('preloaded'))]).toEqual([signalled, null, false]);
+    expect(server.output + trace).not.toMatch(/debugger|inspector|\(node:/i);
   });
 });
 
-it('has a Debian package that keeps configuration and data through an upgrade and a removal', async () => {
-  const shell = inOverlay(at('debian'));
-  const sh = (script: string): Promise<string> => run(shell, [script]);
-  const deb = at(
-    'release',
-    readdirSync(at('release')).find((name) => name.endsWith('.deb'))!,
-  );
-  await sh(`dpkg-deb --raw-extract ${deb} older && sed -i 's/^Version: .*/Version: 0.0.1/' older/DEBIAN/control
-    dpkg-deb -Znone --build older older.deb && dpkg --install older.deb
-    echo MINIO_SITE_NAME=kept >>/etc/default/mts
-    install -d -o mts -g mts /var/lib/mts && echo kept >/var/lib/mts/data`);
-  await sh(`dpkg --install ${deb}`);
-  expect(await sh('dpkg-query --show mts')).toBe(`mts\t${version}\n`);
-  expect(await sh('setpriv --reuid mts /usr/bin/mts --version')).toContain(`mts version ${version} `);
-  expect(await sh('stat -c %a /etc/default/mts; tail -1 /etc/default/mts')).toBe('600\nMINIO_SITE_NAME=kept\n');
-  expect(await sh('systemd-analyze verify --man=no --recursive-errors=no mts.service 2>&1')).toBe('');
-  const complete = 'COMP_WORDS=(mts); COMP_LINE="mts dashb"; COMP_POINT=9; _mts; echo $COMPREPLY';
-  expect(await sh(`bash -c '. /usr/share/bash-completion/completions/mts; ${complete}'`)).toBe('dashboard\n');
-
-  await sh('dpkg --remove mts; test ! -e /usr/bin/mts');
-  expect(await sh('tail -1 /etc/default/mts')).toBe('MINIO_SITE_NAME=kept\n');
-  await sh('dpkg --purge mts; test ! -e /etc/default/mts');
-  expect(await sh('cat /var/lib/mts/data; stat -c %U /var/lib/mts')).toBe('kept\nmts\n');
-});
-
 describe('the npm package', () => {
-  const tarball = (): string => at(`release/mts-${version}.tgz`);
+  const tarball = (): string => released(`mts-${version}.tgz`);
 
   /** A repository with the files of the working tree. */
   function gitUrl(): string {
@@ -213,7 +208,6 @@ describe('the npm package', () => {
   }
 
   it('installs globally from the tarball', () => expectInstallation(tarball(), true));
-  it('installs into a project from the tarball', () => expectInstallation(tarball(), false));
   it('installs globally from a git URL', { timeout: 900_000 }, () => expectInstallation(gitUrl(), true));
   it('installs into a project from a git URL', { timeout: 900_000, tags: ['soak'] }, () =>
     expectInstallation(gitUrl(), false),
