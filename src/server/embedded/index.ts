@@ -11,6 +11,9 @@ import type { ServerMessage, StartRequest } from './messages.js';
 
 const YOUNG_HEAP_MB = 24;
 
+/** Before Node.js 24, a test's VM context has no `Symbol.asyncDispose`, and a compiled `await using` looks for this. */
+const COMPILED_DISPOSE = Symbol.for('Symbol.asyncDispose');
+
 let thread: Worker | undefined;
 
 /** An uncaught exception in the thread is one in the caller too. Only the port of a server keeps the process alive. */
@@ -31,11 +34,12 @@ export function startInThread({ log, ...given }: StartServerOptions): Promise<Ru
       port.postMessage('close');
       return closed;
     };
+    const methods = { close, [Symbol.asyncDispose]: close, [COMPILED_DISPOSE]: close };
     const closed = new Promise<void>((resolve, reject) => {
       port.once('close', () => reject(new Error('The thread of the server has ended.')));
       port.on('message', (message: ServerMessage) => {
         if (message.kind === 'log') log?.[message.level](...message.entry);
-        else if (message.kind === 'started') started({ ...message.address, close, [Symbol.asyncDispose]: close });
+        else if (message.kind === 'started') started({ ...message.address, ...methods });
         else if (message.kind === 'closed') resolve();
         else reject(message.kind === 'refused' ? new UsageError(message.message, message.hint) : message.error);
       });
