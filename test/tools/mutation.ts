@@ -1,135 +1,152 @@
 /**
- * `npm run test:mutation AREA [COUNT [SEED]]` plants a sample of small bugs in a copy of the checkout, one at a time, and
- * reports those that the area's tests miss.
+ * `npm run test:mutation AREA` plants a sample of small bugs in a copy of the checkout, and reports those that the area's
+ * tests miss. The copy contains all of them, each behind a switch, so it is built once.
  */
-import { execFileSync, spawn } from 'node:child_process';
 import { hash, randomInt } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { transformSync } from 'esbuild';
+import { readFileSync } from 'node:fs';
+import { relative } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { TestSpecification } from 'vitest/node';
 
-import { mutantsOf, type Mutant } from './mutants.js';
+import { InstrumentedCopy, sourceFiles } from './instrumented.js';
+import { MutantRunner, type Run } from './mutant-runner.js';
+import { mutantsOf } from './mutants.js';
+import { AREAS, STAGES } from './mutation-areas.js';
 
-interface Area {
-  /** Matches paths below src/. */
-  readonly sources: RegExp;
-  /** Filters for Vitest, below test/. The quick ones run first, and most mutants get no further. */
-  readonly quick: string;
-  readonly slow: string;
-}
+/** The limit of a test whose usual duration is unknown. */
+const STEP_LIMIT_MS = 120_000;
 
-const AREAS: Readonly<Record<string, Area>> = {
-  policy: { sources: /^iam\/policy\//, quick: 'iam/policy', slow: 'iam doctor server/access-model' },
-  authorization: {
-    sources: /^s3\/access\/|^admin\/authorization/,
-    quick: 's3/access.test s3/authorization-context',
-    slow: 'server/access admin/ s3/sts s3/largest-requests',
+const { positionals: names, values } = parseArgs({
+  allowPositionals: true,
+  options: {
+    count: { type: 'string', default: '30' },
+    seed: { type: 'string', default: String(randomInt(1e9)) },
+    until: { type: 'string', default: 'processes' },
+    only: { type: 'string' },
+    tests: { type: 'string' },
   },
-  quorum: {
-    sources: /^store\/(?:quorum|record-order|read\/(?:read-version|merge-versions))/,
-    quick: 'store/quorum store/record-order store/read/',
-    slow: 'store/successive-outages store/failures store/drive-loss simulation/',
-  },
-  commit: {
-    sources: /^store\/write\/(?:transaction|recovery|interrupted|revisions|only-copy|delete|remove-from)/,
-    quick: 'store/write/ store/record-order store/contract',
-    slow: 'store/successive-outages store/failures store/concurrency simulation/',
-  },
-  heal: {
-    sources: /^store\/heal\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
-    quick: 'store/heal/heal-object store/heal/journal',
-    slow: 'store/heal/ simulation/',
-  },
-  lifecycle: {
-    sources: /^bucket\/(?:expiry|lifecycle|lifecycle-check)\.|^store\/scan\/bucket-expiry/,
-    quick: 'bucket/ store/scan/bucket-expiry',
-    slow: 'store/scan/ store/model/',
-  },
-  'object-lock': {
-    sources: /^bucket\/(?:legal-hold|object-lock|retention|version-lock)|^store\/write\/set-lock/,
-    quick: 'bucket/ store/object-lock store/record-order',
-    slow: 's3/handlers/ store/model/',
-  },
-  sites: { sources: /^sites\/(?:buckets|identities)\//, quick: 'sites/precedence', slow: 'sites/' },
-  transfer: {
-    sources: /^operations\/(?:transfer|mirror)\//,
-    quick: 'operations/transfer/',
-    slow: 'operations/mirror/ e2e/transfers/',
-  },
-};
-
-const [name = '', count = '30', seed = String(randomInt(1e9))] = process.argv.slice(2);
-const area = AREAS[name];
-if (area === undefined || !(Number(count) >= 1)) {
-  console.error(`usage: npm run test:mutation ${Object.keys(AREAS).join('|')} [COUNT [SEED]]`);
+});
+const stages = STAGES.slice(0, STAGES.findIndex((stage) => stage === values.until) + 1);
+if (
+  names.length === 0 ||
+  !names.every((name) => name in AREAS) ||
+  !(Number(values.count) >= 1) ||
+  stages.length === 0
+) {
+  console.error(`usage: npm run test:mutation -- AREA... [--count N] [--seed N] [--until ${STAGES.join('|')}]
+         [--only FILE:LINE:COLUMN,...] [--tests PREFIX,...]
+areas: ${Object.keys(AREAS).join(' ')}`);
   process.exit(2);
 }
 
-const sample = readdirSync('src', { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.ts') && area.sources.test(file))
-  .flatMap((file) => mutantsOf(`src/${file}`, readFileSync(`src/${file}`, 'utf8')))
-  .map((mutant) => ({ ...mutant, rank: hash('sha1', seed + JSON.stringify(mutant)) }))
-  .sort((a, b) => a.rank.localeCompare(b.rank))
-  .slice(0, Number(count));
+const places = values.only?.split(',');
+const sample = names
+  .flatMap((area) =>
+    sourceFiles()
+      .filter((file) => AREAS[area]!.sources.test(file))
+      .flatMap((file) => mutantsOf(file, readFileSync(file, 'utf8')))
+      .filter(({ place }) => places?.some((named) => place.endsWith(`/${named}`) || place === named) ?? true)
+      .map((mutant) => ({ ...mutant, area, rank: hash('sha1', values.seed + mutant.place + mutant.change) }))
+      .sort((a, b) => a.rank.localeCompare(b.rank))
+      .slice(0, places === undefined ? Number(values.count) : undefined),
+  )
+  .map((mutant, id) => ({ ...mutant, id, state: 'UNREACHED' as 'UNREACHED' | 'SURVIVED' | 'killed' | 'timeout' }));
+type Sampled = (typeof sample)[number];
 
-const interrupted = new AbortController();
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interrupted.abort());
+const isAlive = ({ state }: Sampled): boolean => state === 'UNREACHED' || state === 'SURVIVED';
+const describe = ({ state, place, change }: Sampled): string => `${state.padEnd(9)} ${place} ${change.slice(0, 120)}`;
+if (places === undefined) console.log(`seed ${values.seed}`);
 
-// Beside the checkout, so that its packages can be hard links.
-const copy = mkdtempSync(`${resolve('.')}-mutation-`);
+const listSurvivors = (): void => sample.filter(isAlive).forEach((mutant) => console.log(describe(mutant)));
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.on(signal, () => {
+    listSurvivors();
+    process.exit(1);
+  });
 
-/** A mutant can make the tests hang, so their whole process group ends with the limit. */
-async function passes(filters: string, limitMs: number, errors: 'inherit' | 'ignore' = 'ignore'): Promise<boolean> {
-  const files = filters.split(' ').map((filter) => `test/${filter}`);
-  const args = ['vitest', 'run', '--bail=1', '--tags-filter=!soak', ...files];
-  const child = spawn('npx', args, { cwd: copy, stdio: ['ignore', 'ignore', errors], detached: true });
-  const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
-  try {
-    return (await once(child, 'exit', { signal: interrupted.signal }))[0] === 0;
-  } finally {
-    clearTimeout(timer);
-    try {
-      process.kill(-child.pid!, 'SIGKILL');
-    } catch {
-      // No process is left.
+const copy = new InstrumentedCopy(sample.map(({ wrap, id }) => wrap(id)));
+const runner = await MutantRunner.start(copy);
+const nameOf = (file: TestSpecification, { failed }: Run): string =>
+  `${relative(copy.root, file.moduleId)}: ${failed?.name.slice(0, 80) ?? 'outside the tests'}`;
+
+/** Tries each mutant alone, on the tests that reach it. False if the tests fail without a mutant. */
+async function tryEach(
+  file: TestSpecification,
+  mutants: readonly Sampled[],
+  only?: readonly string[],
+): Promise<boolean> {
+  const control = await runner.run(file, [], STEP_LIMIT_MS, only);
+  if (control.outcome !== 'passed') return false;
+  const limitMs = 5000 + 3 * control.longestStepMs;
+  const passing = new Set<string>();
+  for (const mutant of mutants.filter(isAlive)) {
+    const tests = control.reaching(mutant.id);
+    if (tests.length === 0) continue;
+    mutant.state = 'SURVIVED';
+    let run = await runner.run(file, [mutant.id], limitMs, tests);
+    if (run.outcome === 'passed') continue;
+    // A busy machine, or a test that needs an earlier one, must not count as a kill.
+    const upToFailure = tests.slice(0, tests.indexOf(run.failed?.id ?? '') + 1 || undefined);
+    const isControlled = upToFailure.every((test, index) => test === control.tests[index]);
+    if (run.outcome === 'timeout' || !(isControlled || passing.has(upToFailure.join()))) {
+      if ((await runner.run(file, [], limitMs / 2, upToFailure)).outcome === 'passed') passing.add(upToFailure.join());
+      else run = await runner.run(file, [mutant.id], STEP_LIMIT_MS, only);
     }
+    if (run.outcome === 'passed') continue;
+    mutant.state = run.outcome === 'failed' ? 'killed' : 'timeout';
+    console.log(`${describe(mutant)}\n            ${nameOf(file, run)}`);
+  }
+  return true;
+}
+
+async function tryWholeFile(file: TestSpecification, mutants: readonly Sampled[]): Promise<void> {
+  if (!(await tryEach(file, mutants))) console.log(`IGNORED   ${file.moduleId} fails without a mutant`);
+}
+
+/** Few mutants that survive the quick tests fail a given slow one, so they run together until a test fails. */
+async function tryTogether(file: TestSpecification, mutants: readonly Sampled[]): Promise<void> {
+  for (let rest: readonly string[] | undefined; rest?.length !== 0 && mutants.some(isAlive);) {
+    const alive = mutants.filter(isAlive);
+    const run = await runner.run(
+      file,
+      alive.map(({ id }) => id),
+      STEP_LIMIT_MS / 2,
+      rest,
+    );
+    for (const mutant of alive) if (run.reaching(mutant.id).length > 0) mutant.state = 'SURVIVED';
+    if (run.outcome === 'passed') return;
+    if (run.failed === undefined || !(await tryEach(file, alive, [run.failed.id]))) return tryWholeFile(file, alive);
+    rest = run.tests.slice(run.tests.indexOf(run.failed.id) + 1);
   }
 }
 
-async function limitOf(filters: string): Promise<number> {
-  const startMs = performance.now();
-  if (!(await passes(filters, 3_600_000, 'inherit'))) throw new Error(`These tests fail without a mutant: ${filters}`);
-  return 60_000 + 3 * (performance.now() - startMs);
+const done = new Set<string>();
+for (const stage of values.tests === undefined ? stages : (['slow'] as const)) {
+  const prefixesOf = (area: string): string[] => (values.tests ?? AREAS[area]![stage])?.split(/[\s,]+/) ?? [];
+  const prefixes = new Set(names.flatMap(prefixesOf));
+  if (stage === 'processes' && prefixes.size > 0 && sample.some(isAlive)) copy.bundle();
+  for (const prefix of prefixes)
+    for (const file of await runner.files(prefix)) {
+      const isDone = ({ id }: Sampled): boolean => done.has(`${id} ${file.moduleId}`);
+      const mutants = sample.filter((one) => isAlive(one) && prefixesOf(one.area).includes(prefix) && !isDone(one));
+      if (mutants.length === 0) continue;
+      for (const { id } of mutants) done.add(`${id} ${file.moduleId}`);
+      const startMs = performance.now();
+      await (stage === 'quick' ? tryWholeFile : tryTogether)(file, mutants);
+      const seconds = Math.round((performance.now() - startMs) / 1000);
+      console.log(
+        `# ${relative(copy.root, file.moduleId)}: ${seconds} s, ${sample.filter(isAlive).length} mutants left`,
+      );
+    }
 }
+await runner.close();
 
-function writeSource(file: string, text: string): void {
-  const { code } = transformSync(text, { loader: 'ts', target: 'es2023' });
-  writeFileSync(join(copy, file), text);
-  writeFileSync(join(copy, 'dist', file.replace(/ts$/, 'js')), code);
+listSurvivors();
+for (const name of names) {
+  const own = sample.filter(({ area }) => area === name);
+  const count = (state: Sampled['state']): number => own.filter((mutant) => mutant.state === state).length;
+  const drawn = places === undefined ? `seed ${values.seed}` : 'named mutants';
+  console.log(`${name}, ${drawn}: ${count('killed')} of ${own.length} killed, ${count('timeout')} timed out`);
 }
-
-/** Child processes and threads run the bundles. */
-const bundle = (): unknown => execFileSync('npm', ['run', 'build:commands'], { cwd: copy, stdio: 'ignore' });
-
-try {
-  const entries = readdirSync('.').filter((entry) => !['.git', 'data', 'node_modules', 'release'].includes(entry));
-  execFileSync('cp', ['-a', ...entries, copy]);
-  execFileSync('cp', ['-al', 'node_modules', copy]);
-  const [quickMs, slowMs] = [await limitOf(area.quick), await limitOf(area.slow)];
-  const survivors: Mutant[] = [];
-  for (const mutant of sample) {
-    const { file, line, start, end, replacement } = mutant;
-    const text = readFileSync(file, 'utf8');
-    writeSource(file, text.slice(0, start) + replacement + text.slice(end));
-    bundle();
-    const survives = (await passes(area.quick, quickMs)) && (await passes(area.slow, slowMs));
-    writeSource(file, text);
-    if (survives) survivors.push(mutant);
-    const change = `${text.slice(start, end)} -> ${replacement}`.replace(/\s+/g, ' ');
-    console.log(`${survives ? 'SURVIVED' : 'killed  '} ${file}:${line}: ${change}`);
-  }
-  console.log(`${name}, seed ${seed}: ${sample.length - survivors.length} of ${sample.length} mutants killed`);
-} finally {
-  rmSync(copy, { recursive: true, force: true });
-}
+// Vitest sets the exit status when a test fails.
+process.exit(0);
