@@ -1,7 +1,15 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { dueNow, expiries, uploadDueMs, type DatedVersion, type LifecycleRule } from '../../src/bucket/index.js';
+import {
+  datedVersion,
+  dueNow,
+  expiries,
+  expiryRules,
+  uploadDueMs,
+  type DatedVersion,
+  type LifecycleRule,
+} from '../../src/bucket/index.js';
 import { ManualClock } from '../doubles/manual-clock.js';
 import { expire } from '../store/model/expiry.js';
 import { Model } from '../store/model/model.js';
@@ -105,6 +113,55 @@ describe('lifecycle expiration', () => {
 
   it("applies to a delete marker after the shorter of its rule's two periods", () => {
     expect(gone([rule({ expiration: { days: 9 }, deleteMarkerDays: 3 })], [marker(5)], 10)).toEqual([0]);
+  });
+
+  it('waits until every affected version is replicated, and while a delete marker is kept for other sites', () => {
+    const pending = object(4, { awaitsReplication: true });
+    expect(gone([rule({ expiration: { days: 1, allVersions: true } })], [object(5), pending], 9)).toEqual([]);
+    expect(gone([rule({ expiration: { days: 1 }, noncurrent: { days: 1 } })], [object(5), pending], 9)).toEqual([0]);
+    const kept = { ...marker(5), keptUntilMs: noon(7) };
+    const markers = [rule({ expiration: { deleteMarker: true } })];
+    expect([6, 7].map((day) => gone(markers, [kept], day))).toEqual([[], [0]]);
+  });
+
+  it('deletes no more than the current version in a bucket with object lock', () => {
+    const actions = (inner: string, objectLockEnabled: boolean): unknown[] => {
+      const xml = `<LifecycleConfiguration><Rule><Status>Enabled</Status>${inner}</Rule></LifecycleConfiguration>`;
+      const [first] = expiryRules({
+        objectLockEnabled,
+        documents: new Map([['LifecycleConfigXML', Buffer.from(xml)]]),
+      });
+      return [first?.expiration?.days, first?.deleteMarkerDays];
+    };
+    const all = '<Expiration><Days>1</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>';
+    const current = '<Expiration><Days>1</Days></Expiration>';
+    const markers = '<DelMarkerExpiration><Days>2</Days></DelMarkerExpiration>';
+    expect(actions(all + markers, false)).toEqual([1, 2]);
+    expect(actions(all, true)).toEqual([undefined, undefined]);
+    expect(actions(current + markers, true)).toEqual([1, undefined]);
+  });
+
+  it('reads the time, size and tags of a stored version', () => {
+    const stored = { kind: 'object', modTimeNs: 2_000_000n, size: 5, metaUser: new Map([['X-Amz-Tagging', 'a=b+c']]) };
+    const tags = new Map([['a', 'b c']]);
+    expect(datedVersion(stored as never)).toEqual({ modTimeMs: 2, isDeleteMarker: false, size: 5, tags });
+    expect(datedVersion({ ...stored, kind: 'delete-marker' } as never)).toMatchObject({
+      isDeleteMarker: true,
+      size: 0,
+    });
+  });
+
+  it('predicts the expiration of each noncurrent version beyond those to retain', () => {
+    const versions = [object(50), object(40), object(30), object(20)];
+    const predicted = expiries([rule({ noncurrent: { days: 1, newerVersions: 1 } })], 'k', versions);
+    expect(predicted.map(({ dueMs }) => dueMs / DAY_MS)).toEqual([32, 42]);
+  });
+
+  it('treats the time zero as unknown, and a size limit of zero as none', () => {
+    const timeless = object(0, { modTimeMs: 0 });
+    expect(gone([rule({ expiration: { days: 1 }, noncurrent: { days: 1 } })], [timeless, timeless], 9)).toEqual([]);
+    const unlimited = rule({ expiration: { days: 1 }, filter: { tags: [], sizeAbove: 0, sizeBelow: 0 } });
+    expect(gone([unlimited], [object(1, { size: 0 })], 9)).toEqual([0]);
   });
 
   it('matches the bucket model for any versions and rules', () => {

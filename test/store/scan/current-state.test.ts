@@ -1,13 +1,15 @@
 /** A deletion or an overwrite is decided by the state at that moment, not by the state when it was planned. */
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { StorageError } from '../../../src/base/index.js';
 import { OBJECT_LOCK_DOCUMENT } from '../../../src/bucket/index.js';
 import { allSets } from '../../../src/cluster/index.js';
 import type { BucketDocumentName } from '../../../src/format/index.js';
 import { createStore, type ObjectInfo, type PutOptions, type Store } from '../../../src/store/index.js';
 import { keysOfSet, type SetKey } from '../../../src/store/list/set-keys.js';
 import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
-import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
+import { noScanTotals, type ScanTotals } from '../../../src/store/scan/totals.js';
+import { BUCKET, TestSet, body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 
 const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;
 const VERSIONING = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
@@ -76,19 +78,31 @@ class Bucket {
       .join('');
   }
 
-  /** One scan, with a change between reading the keys and deleting what is due. */
-  async scan(meanwhile: () => Promise<unknown> = () => Promise.resolve()): Promise<void> {
+  /** One scan that must not fail, with a change between reading the keys and deleting what is due. */
+  async scan(meanwhile?: () => Promise<unknown>): Promise<void> {
+    expect((await this.report(undefined, meanwhile)).failures).toEqual([]);
+    expect(this.testSet.warnings).toEqual([]);
+  }
+
+  async report(
+    remove: Store['delete'] = (...call) => this.store.delete(...call),
+    meanwhile?: () => Promise<unknown>,
+  ): Promise<{ totals: ScanTotals; failures: unknown[]; logged: unknown[] }> {
     const { store, testSet } = this;
+    const report = { totals: noScanTotals(), failures: [] as unknown[], logged: [] as unknown[] };
+    const write = (...line: unknown[]): void => void report.logged.push(line);
+    const context = { ...testSet.context, log: { info: write, warn: write, error: write } };
     await store.idle();
     const settings = { read: (name: string) => store.bucketSettings(name) };
-    const expiry = await expiryIn(testSet.context, settings, (...call) => store.delete(...call))(BUCKET, Date.now());
+    const fail = (failure: unknown): void => void report.failures.push(failure);
+    const expiry = await expiryIn(context, settings, remove)(BUCKET, Date.now(), fail, report.totals);
     const keys: SetKey[] = [];
-    for await (const key of keysOfSet(allSets(testSet.context.deployment)[0]!, BUCKET, { prefix: '', from: '' }))
+    for await (const key of keysOfSet(allSets(context.deployment)[0]!, BUCKET, { prefix: '', from: '' }))
       keys.push(key);
-    await meanwhile();
+    await meanwhile?.();
     for (const key of keys) await expiry?.visit(key);
     await expiry?.end();
-    expect(testSet.warnings).toEqual([]);
+    return report;
   }
 }
 
@@ -196,4 +210,78 @@ describe('a request that began before versioning was enabled keeps the null vers
     });
     expect(await bucket.history()).toBe('od');
   });
+});
+
+describe('the results of a scan', () => {
+  it('count expired objects and versions, and are logged', async () => {
+    const bucket = await Bucket.open({
+      VersioningConfigXML: VERSIONING,
+      LifecycleConfigXML: lifecycle(CURRENT + noncurrent()),
+    });
+    await bucket.write('ooo');
+    const { totals, failures, logged } = await bucket.report();
+    expect(totals).toMatchObject({ lifecycleVersions: 3, expiring: 0, expiredObjects: 1, expiredVersions: 2 });
+    expect([failures, logged]).toEqual([[], [['lifecycle rules expired objects', { bucket: BUCKET, versions: 3 }]]]);
+  });
+
+  it.each(['write-quorum', 'object-locked', 'precondition-failed'] as const)(
+    'include a deletion that ends in %s only if it is a fault',
+    async (code) => {
+      const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
+      await bucket.put();
+      const { totals, failures, logged } = await bucket.report(() => Promise.reject(new StorageError(code, 'refused')));
+      expect(totals).toMatchObject({ expiring: 0, expiredObjects: 0 });
+      const details = { bucket: BUCKET, versions: 1, reason: 'refused' };
+      expect([failures, logged]).toEqual(
+        code === 'write-quorum'
+          ? [
+              [{ bucket: BUCKET, key: 'key', reason: 'refused' }],
+              [[expect.stringContaining('could not be deleted'), details]],
+            ]
+          : [[], []],
+      );
+    },
+  );
+
+  it('include a bucket whose rules cannot be read, which is skipped like one without rules', async () => {
+    const failures: unknown[] = [];
+    const warnings: string[] = [];
+    const context = contextOver({ id: '', pools: [] }, { warn: (message) => warnings.push(message) });
+    const visitor = (read: () => Promise<unknown>): Promise<unknown> =>
+      expiryIn(context, { read } as never, undefined as never)(BUCKET, 0, (failure) => void failures.push(failure));
+    expect(await visitor(() => Promise.resolve({ documents: new Map() }))).toBeUndefined();
+    expect(await visitor(() => Promise.reject(new StorageError('read-quorum', 'offline')))).toBeUndefined();
+    await expect(visitor(() => Promise.reject(new TypeError('a bug')))).rejects.toThrow('a bug');
+    expect([failures, warnings.length]).toEqual([[{ bucket: BUCKET, key: '', reason: 'offline' }], 1]);
+  });
+});
+
+it.each<[string, string, string, (bucket: Bucket) => Promise<unknown>, string]>([
+  ['is overwritten with an old time', '', CURRENT, (bucket) => bucket.put(), 'o'],
+  ['is deleted', '', CURRENT, (bucket) => bucket.store.delete(BUCKET, 'key', {}), ''],
+  ['gets a newer version', VERSIONING, ALL_VERSIONS, (bucket) => bucket.put(), 'oo'],
+  [
+    'gets a rule that only hides it',
+    VERSIONING,
+    ALL_VERSIONS,
+    (bucket) => bucket.configure({ LifecycleConfigXML: lifecycle(CURRENT) }),
+    'o',
+  ],
+])(
+  'an object that %s during the scan waits for the next one',
+  async (_, VersioningConfigXML, action, change, after) => {
+    const bucket = await Bucket.open({ VersioningConfigXML, LifecycleConfigXML: lifecycle(action) });
+    await bucket.put();
+    await bucket.scan(() => change(bucket));
+    expect(await bucket.history()).toBe(after);
+  },
+);
+
+it('nothing expires by the time at which the scan began if the clock has been set back since', async () => {
+  const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
+  await bucket.put();
+  await bucket.scan(() =>
+    Promise.resolve(vi.spyOn(bucket.testSet.context.clock, 'now').mockReturnValue(Date.UTC(2020, 0, 1))),
+  );
+  expect(await bucket.history()).toBe('o');
 });
