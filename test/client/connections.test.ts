@@ -5,6 +5,7 @@ import { buffer, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { S3 } from '../../src/client/index.js';
+import { ReplicationAdmin } from '../../src/client/replication/index.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
 const BYTES = Buffer.from('data');
@@ -116,6 +117,16 @@ describe('silence', () => {
       });
     };
     await withServer([answer(200)], use, {}, OPTIONS);
+  });
+
+  it.concurrent('of a server that adds or removes sites is not a timeout', async ({ expect }) => {
+    const late: Reply = (_request, response) => void setTimeout(() => response.end('{"status":"done"}'), PAUSE_MS);
+    const use = async (s3: S3): Promise<void> => {
+      const admin = new ReplicationAdmin(s3);
+      const results = [admin.addSites([], { replicateILMExpiry: false, force: false }), admin.removeSites([], true)];
+      expect(await Promise.all(results)).toEqual([{ status: 'done' }, { status: 'done' }]);
+    };
+    await withServer([late, late], use, {}, OPTIONS);
   });
 
   it.concurrent('of the server is a timeout, also after a pause of the reader', async ({ expect }) => {

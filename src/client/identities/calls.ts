@@ -8,7 +8,7 @@ import type { Query } from '../sign.js';
 
 type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
-interface CallOptions {
+interface CallOptions extends Pick<S3Request, 'isSlow'> {
   readonly query?: Query;
   readonly body?: Uint8Array;
   /** 1 sends the request once only. */
@@ -16,9 +16,9 @@ interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-function requestOf(method: Method, path: string, { query, body, attempts, signal }: CallOptions): S3Request {
+function requestOf(method: Method, path: string, { query, body, attempts, signal, isSlow }: CallOptions): S3Request {
   const headers = body === undefined ? {} : { 'content-type': 'application/octet-stream' };
-  return { method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts, signal };
+  return { method, plainPath: `/minio/admin/v3/${path}`, query, headers, body, attempts, signal, isSlow };
 }
 
 export class IdentityCalls {

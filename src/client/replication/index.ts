@@ -124,8 +124,9 @@ export class ReplicationAdmin {
     return aggregated?.siteResync?.resyncID ? aggregated.siteResync : undefined;
   }
 
+  /** A server responds to a change only when it has applied it to every bucket and identity. */
   #site<T>(method: 'GET' | 'PUT', path: string, query: Query, body?: Uint8Array): Promise<T> {
-    const options = { query: { ...query, 'api-version': '1' }, ...(body && { body, attempts: 1 }) };
+    const options = { query: { ...query, 'api-version': '1' }, ...(body && { body, attempts: 1, isSlow: true }) };
     return this.#calls.json(method, `site-replication/${path}`, options);
   }
 
