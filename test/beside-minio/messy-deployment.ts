@@ -32,6 +32,9 @@ export class MessyDeployment {
   readonly #random: () => number;
   /** By `BUCKET/KEY`: the tags that requests to MinIO have replaced. */
   readonly #replacedOnMinio = new Map<string, string[]>();
+  /** MinIO ends the replication of a folder object's deletion by deleting it again, even if it was created since. */
+  readonly #foldersDeletedOnMinio = new Set<string>();
+  #isBuilt = false;
   #counter = 0;
 
   constructor(seed: number) {
@@ -76,6 +79,7 @@ export class MessyDeployment {
     await site.iam.users.add('dora', keyOf('dora').secretKey);
     await site.iam.policies.attach(['teams'], { user: 'dora' });
     await site.iam.accessKeys.create({ ...keyOf('dora-key'), targetUser: 'dora', policy: oddPolicy('photos') });
+    this.#isBuilt = true;
   }
 
   async changeUser(site: Member): Promise<void> {
@@ -93,24 +97,33 @@ export class MessyDeployment {
       return this.#put(site, bucket, key, key.endsWith('/') ? 0 : this.#pick([0, 100, 100, 200_000]));
     if (action === 'delete') {
       await site.s3.delete(bucket, key);
+      if (this.#isBuilt && !site.isMts && key.endsWith('/')) this.#foldersDeletedOnMinio.add(`${bucket}/${key}`);
       return void this.expected.set(`${bucket}/${key}`, undefined);
     }
     current.tag = action === 'tag' ? `t${++this.#counter}` : '';
     const document = `<Tagging><TagSet><Tag><Key>state</Key><Value>${current.tag}</Value></Tag></TagSet></Tagging>`;
     const query = { tagging: '' };
-    await (action === 'tag'
-      ? site.putDocument(bucket, key, query, document)
-      : site.call({ method: 'DELETE', bucket, key, query }));
+    try {
+      await (action === 'tag'
+        ? site.putDocument(bucket, key, query, document)
+        : site.call({ method: 'DELETE', bucket, key, query }));
+    } catch (error) {
+      if (!isS3Error(error, 'NoSuchKey') || !this.#foldersDeletedOnMinio.has(`${bucket}/${key}`)) throw error;
+      this.expected.set(`${bucket}/${key}`, undefined);
+    }
   }
 
-  /** When MinIO has replicated a version, it stores the tags that the version had at the start. Only those may return. */
-  async adoptTags(minio: Member): Promise<void> {
-    if (this.#replacedOnMinio.size === 0) return;
+  /** Accepts the two kinds of writes that MinIO undoes by itself, of which the guide warns. */
+  async adoptLosses(minio: Member): Promise<void> {
+    if (this.#replacedOnMinio.size + this.#foldersDeletedOnMinio.size === 0) return;
     for (const [path, found] of await this.read(minio)) {
       const expected = this.expected.get(path);
+      // When MinIO has replicated a version, it stores the tags that the version had at the start.
       if (expected && found && this.#replacedOnMinio.get(path)?.includes(found.tag)) expected.tag = found.tag;
+      if (found === undefined && this.#foldersDeletedOnMinio.has(path)) this.expected.set(path, undefined);
     }
     this.#replacedOnMinio.clear();
+    this.#foldersDeletedOnMinio.clear();
   }
 
   /** What a site holds itself, in the form of `expected`. */
