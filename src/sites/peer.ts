@@ -225,10 +225,16 @@ export class PeerClients {
     return peers.some(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
   }
 
-  /** The sender of a message that names none: the only peer that can be MinIO, if there is just one. */
-  soleMinio(peers: readonly Site[]): Site | undefined {
+  /** The peers that may have sent a message that names no sender. */
+  possibleMinios(peers: readonly Site[]): readonly Site[] {
     const candidates = peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts !== true);
-    return peers.length === 1 ? peers[0] : candidates.length === 1 ? candidates[0] : undefined;
+    return candidates.length > 0 ? candidates : peers;
+  }
+
+  /** The sender of a message that names none, if only one peer can be it. */
+  soleMinio(peers: readonly Site[]): Site | undefined {
+    const candidates = this.possibleMinios(peers);
+    return candidates.length === 1 ? candidates[0] : undefined;
   }
 
   /** A time in a message from MinIO, by this site's clock. With several MinIO peers, the smallest correction applies. */

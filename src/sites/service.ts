@@ -36,7 +36,7 @@ import {
 import { metainfo, type InfoQuery } from './metainfo.js';
 import { PeerClients } from './peer.js';
 import { Problems } from './problems.js';
-import { settingName, skippingRefusal } from './refusals.js';
+import { settingItem, skippingRefusal } from './refusals.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
 import { replicatesExpiry, siteSchema, SKEW_MS, timeMs, type Site, type SiteState } from './state.js';
 import { siteStatus } from './status.js';
@@ -220,7 +220,8 @@ export class SiteService {
     const item = readMessage(bucketItemSchema, body);
     const apply = (): Promise<void> => receiveSetting(this.#context, state, item);
     const isFromMinio = item.mts === undefined && who.accessKey === SITE_ACCESS_KEY;
-    await (isFromMinio ? skippingRefusal(this.#context, settingName(item.type, item.bucket), apply) : apply());
+    const senders = this.#context.clients.possibleMinios(state.peers);
+    await (isFromMinio ? skippingRefusal(this.#context, senders, settingItem(item.type, item.bucket), apply) : apply());
     if (state.peers.length > 1) void this.#delivery.run(state);
   }
 

@@ -2,7 +2,7 @@
 import { errorMessage } from '../base/index.js';
 import { siteRuleId } from '../bucket/index.js';
 import { namesIn } from '../iam/index.js';
-import type { Level, Load, TargetStatus } from '../replication/index.js';
+import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
 import { remoteDocument } from './buckets/compare.js';
 import { isLive } from './buckets/identity.js';
 import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
@@ -11,8 +11,9 @@ import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
 import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
+import { refusalWaits } from './refusals.js';
 import { wireSites, wireTime, type Site, type SiteState } from './state.js';
-import { exchangeWait } from './waits.js';
+import { backlogWait, exchangeWait } from './waits.js';
 
 const EVERYTHING: InfoQuery = {
   buckets: 'true',
@@ -172,6 +173,8 @@ export async function siteStatus(
   const own = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
   const peers = await Promise.all(state.peers.map((site) => peerStatus(context, delivery, site, query)));
   const exchanges = await Promise.all(state.peers.map((site) => exchangeWait(context, state, site)));
+  const objects = await context.replication.status();
+  const backlogs = state.peers.map((site) => backlogWait(state, site, targetsOf(objects, site)));
   const infos = [own, ...peers.flatMap(({ info }) => info ?? [])];
   const summaries = new Map<SiteInfo, Record<string, number>>(infos.map((info) => [info, {}]));
   const compared = sections(state).map((section) => compare(section, summaries, query['entity'] === section.entity));
@@ -180,9 +183,9 @@ export async function siteStatus(
     Sites: wireSites(state.sites),
     StatsSummary: Object.fromEntries([...summaries].map(([info, summary]) => [info.DeploymentID, summary])),
     ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
-    Metrics: query['metrics'] === 'true' ? await objectMetrics(context, peers) : {},
+    Metrics: query['metrics'] === 'true' ? objectMetrics(context, objects, peers) : {},
     mts: {
-      waits: [...exchanges.flatMap((wait) => wait ?? []), ...context.problems.refusals()],
+      waits: [...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []), ...(await refusalWaits(context, state))],
       incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
       peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({
         name,
@@ -259,21 +262,26 @@ async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, 
   }
 }
 
-async function objectMetrics({ replication, clock }: SiteContext, peers: readonly PeerStatus[]): Promise<object> {
-  const { targets, buckets, loads } = await replication.status();
+const targetsOf = ({ targets }: ReplicationStatus, { endpoint }: Site): TargetStatus[] =>
+  targets.filter((target) => target.endpoint === new URL(endpoint).origin);
+
+function objectMetrics(
+  { replication, clock }: SiteContext,
+  objects: ReplicationStatus,
+  peers: readonly PeerStatus[],
+): object {
+  const { buckets, loads } = objects;
   const sum = <Item>(items: readonly Item[], value: (item: Item) => number): number =>
     items.reduce((total, item) => total + value(item), 0);
   const amount = (some: readonly TargetStatus[], of: (target: TargetStatus) => { count: number; bytes: number }) => ({
     count: sum(some, (target) => of(target).count),
     bytes: sum(some, (target) => of(target).bytes),
   });
-  const targetsOf = ({ endpoint }: Site): TargetStatus[] =>
-    targets.filter((target) => target.endpoint === new URL(endpoint).origin);
-  const all = peers.flatMap(({ site }) => targetsOf(site));
+  const all = peers.flatMap(({ site }) => targetsOf(objects, site));
   const level = (name: keyof Load, of: keyof Level): number => sum(loads, (load) => load[name][of]);
   const queued = (of: keyof Level) => ({ count: level('backlogCount', of), bytes: level('backlogBytes', of) });
   const metrics = peers.map(({ site, online }) => {
-    const some = targetsOf(site);
+    const some = targetsOf(objects, site);
     const [first] = some;
     const { current = 0, average = 0, max = 0 } = first?.latencyMs ?? {};
     const metric = {

@@ -1,5 +1,8 @@
 /** Describes each wait of site replication, with the command that ends it. Site names stand for aliases. */
+import { plural } from '../base/index.js';
+import type { TargetStatus } from '../replication/index.js';
 import type { SiteContext } from './context.js';
+import { refusalWaits } from './refusals.js';
 import type { Site, SiteState } from './state.js';
 
 /** A catch-up that has waited this long for the same thing is a warning. */
@@ -22,9 +25,26 @@ export async function exchangeWait(
   return failure === undefined ? text : `${text} (${failure}); if it is lost, run "${removalCommand(state, site)}"`;
 }
 
+/** Undefined unless the peer responds, and has failed to accept a change of an object. */
+export function backlogWait({ self }: SiteState, site: Site, targets: readonly TargetStatus[]): string | undefined {
+  const failing = targets.filter(({ online, failing: { count } }) => online && count > 0);
+  const [first] = failing;
+  if (first === undefined) return undefined;
+  const { bucket, lastError } = first;
+  const changes = plural(
+    failing.reduce((sum, target) => sum + target.failing.count, 0),
+    'change',
+  );
+  const example =
+    lastError?.key === undefined
+      ? ''
+      : `, such as ${JSON.stringify(`${bucket}/${lastError.key}`)} (${lastError.message})`;
+  return `site ${site.name} has not accepted ${changes} of objects${example}; see "mts replicate status ${self.name}/${bucket}"`;
+}
+
 export async function waitWarnings(context: SiteContext, state: SiteState): Promise<string[]> {
   const { problems, clock } = context;
-  const warnings = problems.refusals();
+  const warnings = await refusalWaits(context, state);
   for (const site of state.peers) {
     const prefix = `${site.deploymentID}/`;
     const exchange = problems.exchanges.has(site.deploymentID) ? await exchangeWait(context, state, site) : undefined;

@@ -2,9 +2,11 @@
 /** What a site does while it waits for a peer, and how it reports the wait. */
 import { expect, it } from 'vitest';
 
+import { Admin } from '../../src/client/admin/admin.js';
 import { runMts } from '../../test/commands/mts.js';
+import { Site } from '../replication/site.js';
 import { Member, shortenTimers } from './model/member.js';
-import { WAIT } from './site.js';
+import { allowing, WAIT } from './site.js';
 
 it('names what a catch-up waits for, and does not take an object that has yet to arrive for a missing one', async () => {
   shortenTimers();
@@ -34,6 +36,30 @@ it('names what a catch-up waits for, and does not take an object that has yet to
   await expect.poll(async () => (await a.targets('docs'))[0]?.failing.count, WAIT).toBeGreaterThan(0);
   b.gateway.refuses = undefined;
   expect(await removal).toMatchObject({ code: 0 });
+});
+
+it('lists a refused change until the item is changed here or is gone', async () => {
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.join([b]);
+  // As MinIO sends it: with the sites' key, and without naming the sender.
+  const peer = new Site({ url: b.address.url, ...b.siteKey });
+  const send = (path: string, message: object) =>
+    peer.admin('PUT', `site-replication/peer/${path}`, {}, Buffer.from(JSON.stringify(message)));
+  const refused = async () =>
+    (await b.sites.sitesStatus({})).mts!.waits.flatMap((wait) => /^(.*) from another site/.exec(wait)?.[1] ?? []);
+  for (const bucket of ['changed', 'deleted']) {
+    await b.s3.createBucket(bucket);
+    await send('bucket-meta', { type: 'quota-config', bucket, quota: { quota: -1 } });
+  }
+  await send('iam-item', { type: 'policy', name: 'odd', policy: { Statment: [] } });
+  peer.close();
+  expect(await refused()).toHaveLength(3);
+  await new Admin(b.s3).setQuota('changed', 1000);
+  await b.s3.deleteBucket('deleted');
+  expect(await refused()).toEqual(['the policy "odd"']);
+  await b.iam.policies.create('odd', JSON.stringify(allowing('ListBucket')));
+  expect(await refused()).toEqual([]);
 });
 
 it("replaces the marker of a lifecycle rule with a peer's, so that one undo restores the object", async () => {

@@ -113,6 +113,12 @@ export class ReplicationAdmin {
     return this.#site('PUT', 'resync/op', { operation }, Buffer.from(JSON.stringify(site)));
   }
 
+  /** Sends an identity as a peer site does. Only the root user may, and only to a site that has peers. */
+  async sendIdentity(item: object): Promise<void> {
+    const body = Buffer.from(JSON.stringify(item));
+    await this.#calls.bytes('PUT', 'site-replication/peer/iam-item', { body, attempts: 1 });
+  }
+
   /** Undefined if there was no resync to this site. */
   async siteResync({ deploymentID }: Site): Promise<SiteResyncProgress | undefined> {
     const query = { types: String(SITE_RESYNC_METRICS), n: '1', interval: '1s', 'by-depID': deploymentID };

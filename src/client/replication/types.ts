@@ -128,9 +128,9 @@ export interface SitesStatus {
   /** By deployment ID, for the sites that were compared. */
   readonly StatsSummary?: Readonly<Record<string, object>> | null;
   readonly mts?: {
-    /** The buckets that have not yet received the existing versions of the `awaited` sites. */
-    /** Unfinished exchanges of state, and changes of peers that were refused. */
+    /** Unfinished exchanges of state, and changes that this site or a peer has refused. */
     readonly waits?: readonly string[];
+    /** The buckets that have not yet received the existing versions of the `awaited` sites. */
     readonly incomplete?: readonly {
       readonly bucket: string;
       readonly site: string;

@@ -1,5 +1,5 @@
 /** The users, groups, policies and access keys of a server, in a form that can be compared with another's. */
-import { readZip, writeZip } from '../../zip/index.js';
+import { readZip } from '../../zip/index.js';
 import { Identities } from '../identities/index.js';
 import type { S3 } from '../s3.js';
 import { policyPermissions } from './canonical.js';
@@ -11,8 +11,8 @@ export interface Identity {
   readonly isLocal?: boolean;
   /** The values include secret keys, and are never shown. */
   readonly fields: Readonly<Record<string, string>>;
-  /** Its entry in a file of the export. */
-  readonly exported?: readonly [file: string, entry: unknown];
+  /** The message with which a peer site would send it. */
+  readonly item?: object;
 }
 
 interface Exported {
@@ -27,6 +27,8 @@ interface Exported {
   readonly expiration?: string | null;
 }
 
+const EXTERNAL_USER_TYPE = 1;
+
 const sorted = (names: readonly string[] | null | undefined): string => JSON.stringify([...new Set(names)].sort());
 const statusOf = ({ status = '' }: Exported): string => (['off', 'disabled'].includes(status) ? 'disabled' : 'enabled');
 
@@ -39,11 +41,12 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
     return Object.entries((JSON.parse(Buffer.from(bytes ?? '').toString() || '{}') ?? {}) as Record<string, Exported>);
   };
   const users = new Map(read('users'));
-  const attachments = (kind: string, file: string, all = read(file)): Identity[] =>
-    all.flatMap(([name, entry]) => {
-      const { policy = '' } = entry;
+  const attachments = (all: readonly [string, Exported][], isGroup: boolean, userType = 0): Identity[] =>
+    all.flatMap(([name, { policy = '' }]) => {
+      const kind = `policies of ${isGroup ? 'group' : 'user'}`;
+      const item = { type: 'policy-mapping', policyMapping: { userOrGroup: name, userType, isGroup, policy } };
       const policies = sorted(policy.split(',').map((one) => one.trim()));
-      return policy === '' ? [] : { kind, name, fields: { policies }, exported: [file, entry] };
+      return policy === '' ? [] : { kind, name, fields: { policies }, item };
     });
   // The others belong to temporary credentials.
   const ldapUsers = read('stsuser_mappings', true).filter(([name]) => /^\w+=.+,/.test(name));
@@ -52,24 +55,30 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
       kind: 'policy',
       name,
       fields: { statements: sorted(policyPermissions(policy)) },
-      exported: ['policies', policy] as const,
+      item: { type: 'policy', name, policy },
     })),
     ...[...users].map(([name, user]) => ({
       kind: 'user',
       name,
       fields: { secretKey: user.secretKey ?? '', status: statusOf(user) },
-      exported: ['users', user] as const,
+      item: {
+        type: 'iam-user',
+        iamUser: { accessKey: name, userReq: { secretKey: user.secretKey, status: statusOf(user) } },
+      },
     })),
     ...read('groups').map(([name, group]) => ({
       kind: 'group',
       name,
       fields: { members: sorted(group.members), status: statusOf(group) },
-      exported: ['groups', group] as const,
+      item: {
+        type: 'group-info',
+        groupInfo: { updateReq: { group: name, members: group.members, groupStatus: statusOf(group) } },
+      },
     })),
     ...read('svcaccts').flatMap(([name, key]) => accessKey(name, key, users)),
-    ...attachments('policies of user', 'user_mappings'),
-    ...attachments('policies of user', 'stsuser_mappings', ldapUsers),
-    ...attachments('policies of group', 'group_mappings'),
+    ...attachments(read('user_mappings'), false),
+    ...attachments(ldapUsers, false, EXTERNAL_USER_TYPE),
+    ...attachments(read('group_mappings'), true),
   ];
 }
 
@@ -87,16 +96,6 @@ function accessKey(name: string, key: Exported, users: ReadonlyMap<string, unkno
     policy: sorted(policyPermissions(sessionPolicy)),
     expiration: String(expirySeconds),
   };
-  return [{ kind: 'access key', name, isLocal: isOfRoot, fields, exported: ['svcaccts', key] }];
-}
-
-/** Needs `admin:ImportIAM`. Throws if the server refuses it. */
-export async function importIdentity(s3: S3, { name, exported }: Identity): Promise<void> {
-  const [file, entry] = exported ?? [];
-  const bytes = Buffer.from(JSON.stringify({ [name]: entry }));
-  const report = await new Identities(s3).import(writeZip([{ name: `iam-assets/${file}.json`, bytes }]));
-  const failures = Object.values(report?.failed ?? {})
-    .flat()
-    .filter(Boolean);
-  if (failures.length > 0) throw new Error(`the import failed: ${JSON.stringify(failures)}`);
+  const item = { type: 'service-account', serviceAccountChange: { crSvcAccCreate: { ...key, accessKey: name } } };
+  return [{ kind: 'access key', name, isLocal: isOfRoot, fields, item }];
 }

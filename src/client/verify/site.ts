@@ -12,7 +12,7 @@ import { NO_REMEDY, REPAIR, unreadable } from './causes.js';
 import { compareBuckets } from './compare.js';
 import { s3Repairs, withRepair } from './repair.js';
 import { s3Side } from './s3-side.js';
-import { identitiesOf, importIdentity, type Identity } from './site-identities.js';
+import { identitiesOf, type Identity } from './site-identities.js';
 import { BUCKET_SETTINGS, type BucketSetting } from './site-settings.js';
 import type { SiteDifference, SiteLine, VerifyOptions } from './types.js';
 
@@ -122,7 +122,7 @@ class SiteComparison {
 
   async *#identities(read: (s3: S3) => Promise<Identity[]>): Lines {
     const idOf = ({ kind, name }: Identity): string => `${kind}\n${name}`;
-    const mayImport = await this.#mayImport();
+    const mayCopy = await this.#mayCopy();
     const [here, there] = await this.#both(read);
     const copies = new Map(there.map((copy) => [idOf(copy), copy]));
     for (const identity of here) {
@@ -135,13 +135,13 @@ class SiteComparison {
       const difference =
         copy === undefined ? ({ difference: 'missing' } as const) : ({ difference: 'different', fields } as const);
       const isReplaceable = (kind === 'user' || kind === 'access key') && !fields.includes('status');
-      const isRepairable = mayImport && !isLocal && (copy === undefined || isReplaceable);
+      const isRepairable = mayCopy && !isLocal && (copy === undefined || isReplaceable);
       const repair = async (): Promise<void> => {
-        // An import of what was revoked since the comparison would grant it again on all sites.
-        const current = (await this.#mayImport()) ? await read(this.old) : [];
+        // A copy of what was revoked since the comparison would grant it again on all sites.
+        const current = (await this.#mayCopy()) ? await read(this.old) : [];
         if (!current.some((one) => idOf(one) === idOf(identity) && isDeepStrictEqual(one.fields, identity.fields)))
           throw new Error('an identity was changed meanwhile');
-        await importIdentity(this.next, identity);
+        await new ReplicationAdmin(this.next).sendIdentity(identity.item ?? {});
       };
       const line = { ...subject, ...difference, ...(isRepairable && { remedy: REPAIR }) };
       yield await withRepair(line, this.options.repair, isRepairable ? repair : undefined);
@@ -150,8 +150,8 @@ class SiteComparison {
       if (isLocal !== true) yield { kind, name, difference: 'extra', isLoss: this.#isJoined };
   }
 
-  /** MinIO does not repeat a change of an identity. Importing it could undo a revocation that mts has yet to deliver. */
-  async #mayImport(): Promise<boolean> {
+  /** MinIO does not repeat a change of an identity. Copying it could undo a revocation that mts has yet to deliver. */
+  async #mayCopy(): Promise<boolean> {
     if (!this.#isKnownJoined) return false;
     const statuses = await this.#both((s3) =>
       new ReplicationAdmin(s3).sitesStatus({ entity: 'policy', entityvalue: 'readonly' }),

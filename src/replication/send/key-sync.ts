@@ -329,7 +329,12 @@ function isUnchanged(sent: Version, current: Version): boolean {
 function failureOf(error: unknown): KeyFailure {
   if (isS3Error(error)) {
     const isRejection = isRejectionStatus(error.status, error.code);
-    return { message: `${error.code}: ${error.message.slice(0, 300)}`, isRejection, isDenied: error.status === 403 };
+    const remedy = error.code === 'XMinioAdminBucketQuotaExceeded' ? '; raise the quota with "mts quota set"' : '';
+    return {
+      message: `${error.code}: ${error.message.slice(0, 300)}${remedy}`,
+      isRejection,
+      isDenied: error.status === 403,
+    };
   }
   const isUnreadable = isStorageError(
     error,

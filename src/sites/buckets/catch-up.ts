@@ -41,6 +41,11 @@ export class CatchUp {
     const { store, clients, clock, signal, log, problems } = this.context;
     const { peers, updatedMs, self } = state;
     const names = only === undefined ? (await store.listBuckets()).map(({ name }) => name) : [only];
+    if (only === undefined) {
+      const existing = new Set(names);
+      for (const id of problems.catchUps.keys())
+        if (!existing.has(id.slice(id.indexOf('/') + 1))) problems.catchUps.delete(id);
+    }
     const incomplete = await Promise.all(
       peers.map(async (site) => {
         let peer: Peer | string | undefined;

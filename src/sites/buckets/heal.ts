@@ -4,7 +4,8 @@ import { bucketSiteState, siteRuleId } from '../../bucket/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
-import { settingName, skippingRefusal } from '../refusals.js';
+import type { Refusal } from '../problems.js';
+import { settingItem, skippingRefusal } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { compareSetting, remoteDocument, remoteTimeMs } from './compare.js';
 import { bucketOn, findBucket, isLive, remoteIdentity } from './identity.js';
@@ -19,6 +20,7 @@ const JOIN_MS = 5 * 60_000;
 export async function healBuckets(context: SiteContext, state: SiteState, peer: Peer): Promise<void> {
   const { store, clock, log, signal } = context;
   const startedMs = clock.now();
+  const refusals = context.problems.refusals(peer.site.deploymentID);
   const { Buckets: remote } = await peer.client.info(peer.site, { buckets: 'true', showDeleted: 'true' });
   const names = new Set([...(await store.listBuckets()).map(({ name }) => name), ...remote.keys()]);
   const recorded = await recordedBuckets(context);
@@ -30,6 +32,7 @@ export async function healBuckets(context: SiteContext, state: SiteState, peer: 
         remote: remote.get(name),
         startedMs,
         isRecorded: recorded.has(name),
+        refusals,
       });
     } catch (error) {
       if (signal.aborted) throw error;
@@ -48,6 +51,8 @@ interface Compared {
   readonly startedMs: number;
   /** A join may have reset its settings. */
   readonly isRecorded: boolean;
+  /** Of the peer's changes, from before its listing. */
+  readonly refusals: readonly Refusal[];
 }
 
 async function healBucket(context: SiteContext, state: SiteState, peer: Peer, compared: Compared): Promise<void> {
@@ -89,14 +94,19 @@ async function healBucket(context: SiteContext, state: SiteState, peer: Peer, co
     const change = { kind: setting.type, name, atMs: current.updatedMs.get(setting.document) ?? 0 };
     const compare = (info: BucketInfo | undefined): string =>
       isLive(info) ? compareSetting(setting, { peer, name, settings: current, remote: info }) : 'same';
-    if (compare(remote) === 'same' || (await outbox.pending(peer.site, change)) !== undefined) continue;
+    const isSame = compare(remote) === 'same';
+    const refusal = compared.refusals.find((one) => one.kind === setting.type && one.name === name);
+    if (isSame && refusal !== undefined) context.problems.endRefusal(refusal);
+    if (isSame || (await outbox.pending(peer.site, change)) !== undefined) continue;
     // A change may have been delivered since the listing.
     const latest = await bucketOn(peer, name);
     if (compare(latest) === 'newer') await outbox.queue([peer.site], change);
     if (latest === undefined || compare(latest) !== 'older') continue;
     const sentMs = Math.max(remoteTimeMs(peer, setting, latest), source.originMs);
     const received = { setting, bytes: remoteDocument(setting, latest), sentMs, source };
-    await skippingRefusal(context, settingName(setting.type, name), () => applySetting(context, state, name, received));
+    await skippingRefusal(context, [peer.site], settingItem(setting.type, name), () =>
+      applySetting(context, state, name, received),
+    );
   }
 }
 

@@ -11,6 +11,7 @@ import type { SiteContext } from '../context.js';
 import type { SiteInfo } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
 import type { Peer } from '../peer.js';
+import { isIdentity } from '../refusals.js';
 import { timeMs, type SiteState } from '../state.js';
 import { hasAccessKey } from './confirm.js';
 import { keyOf } from './known.js';
@@ -129,8 +130,15 @@ export async function healIdentities(context: SiteContext, state: SiteState, pee
   const siteSecret = peer.epoch && (await context.recorder.secretKey());
   const own = [...ownIdentities(await changes.directory(), changes.root, startedMs, siteSecret)];
   const pending = await outbox.pendingTest(site, 'identities');
+  const refusals = context.problems.refusals(site.deploymentID).filter(isIdentity);
   const info = await client.info(site, IDENTITY_QUERY);
   if (!hasLoadedIdentities(info)) return false;
+  for (const refusal of refusals) {
+    const [here, there] = [own.find((one) => keyOf(one) === keyOf(refusal)), peerIdentity(info, refusal)];
+    // Of a user or access key, MinIO lists only the status.
+    const isUnproven = here !== undefined && isCredential(refusal.kind);
+    if (here?.content === there?.content && !isUnproven) context.problems.endRefusal(refusal);
+  }
   for (const identity of own) {
     signal.throwIfAborted();
     const { kind, name, atMs, content } = identity;

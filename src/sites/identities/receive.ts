@@ -27,7 +27,7 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { IdentityItem } from '../messages.js';
 import { FORWARDED } from '../outbox.js';
-import { skippingRefusal } from '../refusals.js';
+import { skippingRefusal, type RefusableItem } from '../refusals.js';
 import { SKEW_MS, timeMs, type SiteState } from '../state.js';
 import { creationTimeMs, documentTimeMs, isCredential, revokes, withCreationTime, type Lineage } from './precedence.js';
 import { REVOKED_CLAIM } from './send.js';
@@ -63,7 +63,7 @@ export async function receiveIdentity(
   const sender = from === '' ? undefined : { from, removedMs, createdMs };
   const apply = async (): Promise<void> => applyIdentity(context, state, await changeIn(context, item), sentMs, sender);
   if (sender !== undefined || !isSiteKey) return apply();
-  await skippingRefusal(context, itemName(item), () =>
+  await skippingRefusal(context, context.clients.possibleMinios(state.peers), refusableItem(item), () =>
     apply().catch((error: unknown) => {
       if (!(error instanceof ForeignIdentity)) throw error;
       context.log.warn(
@@ -77,18 +77,20 @@ export async function receiveIdentity(
   );
 }
 
-function itemName({
-  type,
-  name,
-  iamUser,
-  groupInfo,
-  policyMapping,
-  serviceAccountChange: key,
-  stsCredential,
-}: IdentityItem): string {
+/** Also for an item that is invalid. */
+function refusableItem(item: IdentityItem): RefusableItem {
+  const { type, iamUser, groupInfo, policyMapping, serviceAccountChange: key, stsCredential } = item;
   const account = iamUser ?? key?.crSvcAccCreate ?? key?.crSvcAccUpdate ?? key?.crSvcAccDelete ?? stsCredential;
-  const subject = account?.accessKey ?? groupInfo?.updateReq.group ?? policyMapping?.userOrGroup ?? name;
-  return `the ${type} ${JSON.stringify(subject.slice(0, 255))}`;
+  const name = account?.accessKey ?? groupInfo?.updateReq.group ?? policyMapping?.userOrGroup ?? item.name;
+  const kinds = {
+    policy: 'policy',
+    'iam-user': 'user',
+    'group-info': 'group',
+    'policy-mapping': policyMapping ? mappingKind(policyMapping) : 'attachedToUser',
+    'service-account': 'accessKey',
+    'sts-account': 'temporary',
+  } as const;
+  return { kind: kinds[type], name, label: `the ${type} ${JSON.stringify(name.slice(0, 255))}` };
 }
 
 interface Sender extends Lineage {
@@ -246,9 +248,14 @@ export function groupChange(
   return { kind: 'group', name, apply };
 }
 
-export function mappingChange(mapping: NonNullable<IdentityItem['policyMapping']>): IdentityChange {
-  const { userOrGroup: name, userType, isGroup } = mapping;
-  const kind = isGroup ? 'attachedToGroup' : userType === 1 ? 'attachedToOutsider' : 'attachedToUser';
+type Mapping = NonNullable<IdentityItem['policyMapping']>;
+
+const mappingKind = ({ isGroup, userType }: Mapping): IdentityKind =>
+  isGroup ? 'attachedToGroup' : userType === 1 ? 'attachedToOutsider' : 'attachedToUser';
+
+export function mappingChange(mapping: Mapping): IdentityChange {
+  const { userOrGroup: name, isGroup } = mapping;
+  const kind = mappingKind(mapping);
   const policies = namesIn(mapping.policy);
   if (policies.length === 0) return removal({ kind, name });
   const apply = (draft: Draft): Promise<void> => {

@@ -1,5 +1,5 @@
 /** A site that a test can stop and start: mts in this process with a clock of its own, or a MinIO process. */
-import { cpSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 
@@ -148,10 +148,27 @@ export class Member extends Site implements AsyncDisposable {
     return this.#sealed('add-service-account', {}, { ...key, targetUser });
   }
 
+  editKey(accessKey: string, change: object): Promise<void> {
+    return this.#sealed('update-service-account', { accessKey }, change, 'POST');
+  }
+
+  /** The credentials with which the peers call this site. */
+  get siteKey(): Key {
+    const accessKey = 'site-replicator-0';
+    const path = `drive/.minio.sys/config/iam/service-accounts/${accessKey}/identity.json/xl.meta`;
+    const [, secretKey] = /"secretKey":"(.+?)"/.exec(readFileSync(join(this.#folder.toString(), path), 'latin1'))!;
+    return { accessKey, secretKey: secretKey! };
+  }
+
   /** With PBKDF2, because the client's Argon2 would take most of a history's CPU time. */
-  async #sealed(path: string, query: Record<string, string>, message: object): Promise<void> {
+  async #sealed(
+    path: string,
+    query: Record<string, string>,
+    message: object,
+    method: 'PUT' | 'POST' = 'PUT',
+  ): Promise<void> {
     const body = await sealPayload(ROOT.secretKey, Buffer.from(JSON.stringify(message)), { kind: 'pbkdf2-aes' });
-    await this.admin('PUT', path, query, body);
+    await this.admin(method, path, query, body);
   }
 
   backUp(): Promise<void> {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export class Gateway {
-  /** Requests that begin like this lose their connection. */
+  /** Requests whose first bytes, or those of their body, match this lose their connection. */
   refuses: RegExp | undefined;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
@@ -17,7 +17,7 @@ export class Gateway {
     });
     for (const socket of [incoming, outgoing]) socket.on('error', () => incoming.destroy());
     incoming.on('data', (chunk: Buffer) =>
-      this.refuses?.test(chunk.toString('latin1', 0, 200)) === true ? incoming.destroy() : outgoing.write(chunk),
+      this.refuses?.test(chunk.toString('latin1', 0, 2000)) === true ? incoming.destroy() : outgoing.write(chunk),
     );
     outgoing.pipe(incoming);
   });
