@@ -32,7 +32,7 @@ it('copies missing identities and new secret keys, unless they were revoked mean
 
   // Of MinIO's changes, only updates of access keys arrive.
   next.gateway.refuses = /"crSvcAcc(Create|Delete)":\{|"type":"(policy|iam-user|group-info|policy-mapping)"/;
-  const waits = async () => (await next.sites.sitesStatus({})).mts?.waits.join();
+  const waits = async () => (await next.sites.sitesStatus({})).mts?.waits?.join();
   const refuseUpdate = (accessKey: string) =>
     expect
       .poll(() => old.editKey(accessKey, { newPolicy: oddPolicy('docs') }).then(waits), WAIT)
@@ -107,7 +107,7 @@ it('names the quota that keeps a deletion from MinIO, until it is raised', async
   // MinIO enforces a quota once its scanner has measured the bucket.
   await expect.poll(() => old.put('full', 'probe', '').catch(String), { ...WAIT, interval: 1000 }).toMatch(/quota/i);
   await next.s3.delete('full', 'hidden', { versionId: 'null' });
-  const waits = async () => (await next.sites.sitesStatus({})).mts?.waits.join();
+  const waits = async () => (await next.sites.sitesStatus({})).mts?.waits?.join();
   await expect.poll(waits, WAIT).toMatch(/site old has not accepted 1 change.*full\/hidden.*mts quota set/);
   await new Admin(old.s3).setQuota('full', 1e9);
   await expect.poll(waits, WAIT).toBe('');

@@ -47,7 +47,7 @@ it('lists a refused change until the item is changed here or is gone', async () 
   const send = (path: string, message: object) =>
     peer.admin('PUT', `site-replication/peer/${path}`, {}, Buffer.from(JSON.stringify(message)));
   const refused = async () =>
-    (await b.sites.sitesStatus({})).mts!.waits.flatMap((wait) => /^(.*) from another site/.exec(wait)?.[1] ?? []);
+    (await b.sites.sitesStatus({})).mts!.waits!.flatMap((wait) => /^(.*) from another site/.exec(wait)?.[1] ?? []);
   for (const bucket of ['changed', 'deleted']) {
     await b.s3.createBucket(bucket);
     await send('bucket-meta', { type: 'quota-config', bucket, quota: { quota: -1 } });
