@@ -1,14 +1,16 @@
 /** A site that a test can stop and start: mts in this process with a clock of its own, or a MinIO process. */
+import { createHmac } from 'node:crypto';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 
-import { silentLog, SystemClock, type Log, type Schedule } from '../../../src/base/index.js';
+import { silentLog, SystemClock, ThreadPool, type Log, type Schedule } from '../../../src/base/index.js';
 import { Identities } from '../../../src/client/identities/index.js';
 import { isS3Error, type VersionEntry } from '../../../src/client/index.js';
 import { ReplicationAdmin } from '../../../src/client/replication/index.js';
 import { PeriodicTask } from '../../../src/jobs/index.js';
 import { openServer } from '../../../src/server/server.js';
+import type { Argon2Request } from '../../../src/wire/argon2.js';
 import { sealPayload } from '../../../src/wire/index.js';
 import { ServerProcess, temporaryFolder } from '../../e2e/server-process.js';
 import { reservePort } from '../../ports.js';
@@ -65,6 +67,18 @@ export function shortenTimers(): void {
     PeriodicTask.prototype.start = start;
     Object.defineProperty(SystemClock.prototype, 'monotonicMs', monotonic);
   });
+}
+
+/** Until the test ends, this process derives the keys of admin payloads cheaply, so it can talk only to itself. */
+export function skipArgon2(): void {
+  const pick = Object.getOwnPropertyDescriptor(ThreadPool.prototype, 'pick')!.value as () => object;
+  const request = ({ password, salt }: Argon2Request): Promise<Uint8Array> =>
+    Promise.resolve(createHmac('sha256', password).update(salt).digest());
+  ThreadPool.prototype.pick = function () {
+    const { options } = this as unknown as { options: { name: string } };
+    return options.name === 'key derivation' ? { request } : pick.call(this);
+  };
+  onTestFinished(() => void (ThreadPool.prototype.pick = pick));
 }
 
 interface MemberOptions {

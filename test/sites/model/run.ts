@@ -8,7 +8,7 @@ import { compareSites } from '../../../src/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
-import { KMS, Member, ROOT, shortenTimers, skewClocks, UNPROXIED } from './member.js';
+import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
 import { ModelUser, USER_CHANGES } from './users.js';
 
 const BUCKETS = ['docs', 'share', 'vault'] as const;
@@ -62,6 +62,7 @@ interface HistoryOptions {
 export async function runHistory({ seed, events = EVENTS, minio }: HistoryOptions): Promise<void> {
   skewClocks();
   shortenTimers();
+  if (minio === undefined) skipArgon2();
   const env = { ...KMS, MTS_LIFECYCLE_DAY: '1s' };
   await using a = await Member.start('a', minio === undefined ? { env } : { program: minio, env: KMS });
   await using b = await Member.start('b', { env: { ...env, MINIO_SCANNER_CYCLE: '3s' } });
