@@ -258,8 +258,14 @@ export async function nextModTime(context: StoreContext, { bucket, key, path }: 
   const lookup = locate(context, { bucket, key, path }, { inline: false });
   // Unless objects move, an offline pool is too unlikely to have the key to stop the writes to the others.
   const latestNs = (await (isMoving ? lookup : orUndefined(lookup, 'read-quorum')))?.version.modTimeNs;
-  return latestNs === undefined || latestNs < nowNs ? nowNs : latestNs + 1n;
+  return latestNs === undefined || latestNs < nowNs ? nowNs : modTimeAfter(key, latestNs);
 }
+
+/**
+ * The time of a write while the clock is behind the key's newest version. A folder object is replaced also in a replicated
+ * bucket, and other sites order its writes by a listing, which has only milliseconds.
+ */
+export const modTimeAfter = (key: string, newestNs: bigint): bigint => newestNs + (key.endsWith('/') ? 1_000_000n : 1n);
 
 /** As locate; throws object-not-found or version-not-found. */
 export async function requireLocated(

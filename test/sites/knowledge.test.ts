@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 
 import { runMts } from '../../test/commands/mts.js';
-import { Member, ROOT } from './model/member.js';
+import { Member, ROOT, skewClocks, UNPROXIED } from './model/member.js';
 import { publicPolicy } from './model/run.js';
 import { keyOf, WAIT } from './site.js';
 
@@ -79,5 +79,23 @@ it('gives neither a new bucket nor a new user anything of the deleted one', LONG
     await expect.poll(() => ids(site, 'share'), WAIT).toEqual([added, survivor]);
     expect(await site.setting('share', 'policy')).toBe('');
     await expect.poll(() => site.accepts(keyOf('anna')), WAIT).toBe(true);
+  }
+});
+
+it('replaces a folder object that a site with a fast clock has written', LONG, async () => {
+  skewClocks();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  await a.join([b]);
+  await a.makeBucket('docs');
+  a.skewMs = 600_000;
+  for (const [writer, reader] of [
+    [a, b],
+    [b, a],
+  ] as const) {
+    await writer.put('docs', 'dir/', '', { 'x-amz-meta-writer': writer.name });
+    const read = async () =>
+      (await reader.s3.head('docs', 'dir/', { headers: UNPROXIED })).headers['x-amz-meta-writer'];
+    await expect.poll(read, WAIT).toBe(writer.name);
   }
 });

@@ -3,7 +3,7 @@ import { PART_SIZE_MIN, StorageError } from '../../base/index.js';
 import { isReplica } from '../../bucket/index.js';
 import { writeQuorum, type LockHandle } from '../../cluster/index.js';
 import { encodeVersion, NULL_VERSION_ID, withShardIndex, type ObjectVersion } from '../../format/index.js';
-import { checkPrecondition, lockName, nextModTime, withLock, type StoreContext } from '../context.js';
+import { checkPrecondition, lockName, modTimeAfter, nextModTime, withLock, type StoreContext } from '../context.js';
 import { rejectIfReplacingLocked } from '../locks.js';
 import { LONG_GRACE, gather, outcomeOf } from '../outcomes.js';
 import { writeOnlyCopy } from '../write/only-copy.js';
@@ -223,7 +223,7 @@ async function commit(
   const contributions = await contributionsOf(context, upload, chosen, hasAllParts);
   const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
     if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
-      version = { ...version, modTimeNs: newestModTimeNs + 1n };
+      version = { ...version, modTimeNs: modTimeAfter(ref.key, newestModTimeNs) };
     const entry = encodeVersion(version, { shardIndex: 1 });
     return set.drives.map((drive, slot): DriveChange => {
       if (contributions[slot] === 'nothing')

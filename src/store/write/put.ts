@@ -13,6 +13,7 @@ import { BodyReader } from './body-reader.js';
 import {
   checkPrecondition,
   lockName,
+  modTimeAfter,
   nextModTime,
   objectRef,
   setForWrite,
@@ -161,7 +162,7 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
       // A version from another source keeps its time, which determines its position among the versions.
       if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
-        version = { ...version, modTimeNs: newestModTimeNs + 1n };
+        version = { ...version, modTimeNs: modTimeAfter(key, newestModTimeNs) };
       const entry = encodeVersion(version, { shardIndex: 1 });
       return set.drives.map((_, slot) => {
         const shardIndex = distribution[slot] ?? 0;
