@@ -2,7 +2,7 @@
 import { expect, vi } from 'vitest';
 
 import { Admin } from '../../src/client/admin/index.js';
-import { allowing, BUCKET, keyOf, WAIT, type Key, type TestSite } from './site.js';
+import { allowing, BUCKET, keyOf, setPolicy, WAIT, type Key, type TestSite } from './site.js';
 
 export const tagging = (value: string): string =>
   `<Tagging><TagSet><Tag><Key>owner</Key><Value>${value}</Value></Tag></TagSet></Tagging>`;
@@ -138,7 +138,7 @@ export async function revocationsSurviveOutage(here: TestSite, there: TestSite, 
   // The removal of a user also changes their group on the peer, which must not pass for a later change of that group.
   const [team, member] = [named('team'), await here.addUser(named('member'))];
   await here.iam.groups.add(team, [removed.accessKey, member.accessKey]);
-  await here.iam.policies.attach(['listers'], { group: team });
+  await setPolicy(here.s3, team, 'listers', true);
   revoked.push(member);
   for (const one of revoked) await expectPermissions(there, one, ['list']);
   await there.server.end();

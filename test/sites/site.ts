@@ -3,9 +3,11 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 
+import { IdentityCalls } from '../../src/client/identities/calls.js';
 import { Identities } from '../../src/client/identities/index.js';
 import { isS3Error, md5Header, readText, S3 } from '../../src/client/index.js';
 import { ReplicationAdmin } from '../../src/client/replication/index.js';
+import { sealPayload } from '../../src/wire/index.js';
 import { ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { ONE_PROCESS_IN_CI } from '../soak.js';
 
@@ -32,6 +34,24 @@ export function allowing(...actions: readonly string[]): { Version: string; Stat
     Version: '2012-10-17',
     Statement: [{ Effect: 'Allow', Action: actions.map((name) => `s3:${name}`), Resource }],
   };
+}
+
+/** An admin call whose body is encrypted with PBKDF2, because the client's Argon2 would take most of a test's CPU time. */
+export async function sealedCall(
+  s3: S3,
+  method: 'PUT' | 'POST',
+  path: string,
+  query: Record<string, string>,
+  message: object,
+): Promise<void> {
+  const body = await sealPayload(s3.alias.secretKey, Buffer.from(JSON.stringify(message)), { kind: 'pbkdf2-aes' });
+  await new IdentityCalls(s3).bytes(method, path, { query, body });
+}
+
+/** Replaces the attachments of a user or group, by the call that needs no encryption. */
+export async function setPolicy(s3: S3, userOrGroup: string, policyName: string, isGroup = false): Promise<void> {
+  const query = { userOrGroup, policyName, isGroup: String(isGroup) };
+  await new IdentityCalls(s3).bytes('PUT', 'set-user-or-group-policy', { query });
 }
 
 export class TestSite implements AsyncDisposable {
@@ -99,13 +119,13 @@ export class TestSite implements AsyncDisposable {
 
   async addUser(name: string, policy?: string): Promise<Key> {
     const key = keyOf(name);
-    await this.iam.users.add(name, key.secretKey);
-    if (policy !== undefined) await this.iam.policies.attach([policy], { user: name });
+    await sealedCall(this.s3, 'PUT', 'add-user', { accessKey: name }, { secretKey: key.secretKey, status: 'enabled' });
+    if (policy !== undefined) await setPolicy(this.s3, name, policy);
     return key;
   }
 
   async addAccessKey(targetUser: string, name: string, policy?: object): Promise<Key> {
-    await this.iam.accessKeys.create({ ...keyOf(name), targetUser, policy });
+    await sealedCall(this.s3, 'PUT', 'add-service-account', {}, { ...keyOf(name), targetUser, policy });
     return keyOf(name);
   }
 

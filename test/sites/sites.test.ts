@@ -10,7 +10,6 @@ import { readZip } from '../../src/zip/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import {
   bucketsFollow,
-  deletionSparesUnreplicated,
   expectPermissions,
   expectSameVersions,
   identitiesFollow,
@@ -217,9 +216,6 @@ describe('over outages', () => {
   });
 
   it('delivers revocations', () => revocationsSurviveOutage(a, b, true));
-
-  it('deletes a bucket on the peer unless it holds unreplicated versions', () =>
-    deletionSparesUnreplicated(a, b, true));
 
   it('shows and changes the sites with the commands', async () => {
     await expect

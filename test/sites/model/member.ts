@@ -11,11 +11,10 @@ import { ReplicationAdmin } from '../../../src/client/replication/index.js';
 import { PeriodicTask } from '../../../src/jobs/index.js';
 import { openServer } from '../../../src/server/server.js';
 import type { Argon2Request } from '../../../src/wire/argon2.js';
-import { sealPayload } from '../../../src/wire/index.js';
 import { ServerProcess, temporaryFolder } from '../../e2e/server-process.js';
 import { reservePort } from '../../ports.js';
 import { Site } from '../../replication/site.js';
-import type { Key } from '../site.js';
+import { sealedCall, type Key } from '../site.js';
 import { Gateway } from './network.js';
 
 export const ROOT: Key = { accessKey: 'operator', secretKey: 'operator-secret' };
@@ -155,15 +154,15 @@ export class Member extends Site implements AsyncDisposable {
   }
 
   putUser({ accessKey, secretKey }: Key): Promise<void> {
-    return this.#sealed('add-user', { accessKey }, { secretKey, status: 'enabled' });
+    return sealedCall(this.s3, 'PUT', 'add-user', { accessKey }, { secretKey, status: 'enabled' });
   }
 
   addKey(targetUser: string, key: Key): Promise<void> {
-    return this.#sealed('add-service-account', {}, { ...key, targetUser });
+    return sealedCall(this.s3, 'PUT', 'add-service-account', {}, { ...key, targetUser });
   }
 
   editKey(accessKey: string, change: object): Promise<void> {
-    return this.#sealed('update-service-account', { accessKey }, change, 'POST');
+    return sealedCall(this.s3, 'POST', 'update-service-account', { accessKey }, change);
   }
 
   /** The credentials with which the peers call this site. */
@@ -172,17 +171,6 @@ export class Member extends Site implements AsyncDisposable {
     const path = `drive/.minio.sys/config/iam/service-accounts/${accessKey}/identity.json/xl.meta`;
     const [, secretKey] = /"secretKey":"(.+?)"/.exec(readFileSync(join(this.#folder.toString(), path), 'latin1'))!;
     return { accessKey, secretKey: secretKey! };
-  }
-
-  /** With PBKDF2, because the client's Argon2 would take most of a history's CPU time. */
-  async #sealed(
-    path: string,
-    query: Record<string, string>,
-    message: object,
-    method: 'PUT' | 'POST' = 'PUT',
-  ): Promise<void> {
-    const body = await sealPayload(ROOT.secretKey, Buffer.from(JSON.stringify(message)), { kind: 'pbkdf2-aes' });
-    await this.admin(method, path, query, body);
   }
 
   backUp(): Promise<void> {
