@@ -58,6 +58,11 @@ describe('the first statement', () => {
       undefined,
     ],
     [[allow('admin:EnableUser'), deny('admin:EnableUser', undefined, REFERRED)], 'admin:DisableUser', undefined],
+    [
+      [allow('admin:EnableUser admin:EnableGroup'), deny('admin:EnableUser', undefined, REFERRED)],
+      'admin:DisableGroup',
+      undefined,
+    ],
     [deny('admin:DisableUser admin:Heal'), 'the Deny takes effect for admin:DisableUser', [deny('admin:Heal')]],
     [deny('s3:PutObjectTagging admin:DisableUser', 'a/*'), 'uploads with tags', undefined],
     [deny('s3:*VersionTagging', 'a/*', REFERRED), 'the Deny takes effect for s3:GetObjectVersionTagging', undefined],
@@ -126,4 +131,9 @@ describe('the log', () => {
     listener('app', byAddress);
     expect(warnings).toEqual([]);
   });
+});
+
+it('reports a statement with an admin action whose single S3 action reached all buckets', () => {
+  const [found] = narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/*')] });
+  expect(found?.text).toContain('it applies only to the buckets that it names');
 });

@@ -10,3 +10,9 @@ it('substitutes a variable that follows any number of unclosed ones', () => {
     substituted(`${unclosed}\${aws:username}/${unclosed}`, { rules: 'aws', conditionValues, budget: { steps: 1e6 } }),
   ).toBe(`${unclosed}ada/${unclosed}`);
 });
+
+it('charges the budget for the whole text, and substitutes nothing once it is spent', () => {
+  const text = `${'a'.repeat(1000)}\${aws:username}`;
+  const within = (steps: number): unknown => substituted(text, { rules: 'aws', conditionValues, budget: { steps } });
+  expect([within(text.length), within(text.length - 1)]).toEqual([`${'a'.repeat(1000)}ada`, undefined]);
+});
