@@ -1,0 +1,542 @@
+/** Single copies and moves of objects, with servers that misbehave as a test says. */
+import { randomBytes } from 'node:crypto';
+import { chmodSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { describe, expect, it, vi } from 'vitest';
+
+import { ConnectionError, type ObjectBody } from '../../../src/client/index.js';
+import type { TransferContext } from '../../../src/operations/transfer/context.js';
+import { copyToStream, parseRateLimit, type ReadChoice } from '../../../src/operations/transfer/index.js';
+import { ServerCopy } from '../../../src/operations/transfer/sink/server-copy.js';
+import { findParts } from '../../../src/operations/transfer/source/object-parts.js';
+import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
+import { currentState } from '../../../src/operations/transfer/source/object-state.js';
+import { s3Error, type MemoryS3 } from '../../doubles/memory-s3.js';
+import { copy } from './copy.js';
+import { matching, Scene } from './scene.js';
+
+const PART = 100_000;
+/** Three parts, too large to be moved in memory. */
+const LARGE = randomBytes(1.25 * PART).toString('hex');
+const RANGES = { partSizeBytes: PART, partParallel: 1 };
+const RESET = new ConnectionError('reset', 'ECONNRESET', undefined);
+const MOVE = { isMove: true };
+
+type Choices = Parameters<typeof copy>[3];
+/** Resolves to `copied`, `skipped` or the error's message. */
+const run = (
+  scene: Scene,
+  from: string,
+  to: string,
+  choices: Choices = {},
+  context: Partial<TransferContext> = {},
+): Promise<string> =>
+  copy(scene.at(from), scene.at(to), scene.context(context), choices).then(
+    (evidence) => (evidence ? 'copied' : 'skipped'),
+    (error: Error) => scene.short(error.message),
+  );
+const stateOf = (scene: Scene): string => scene.state.replaceAll(LARGE, 'LARGE');
+const sessionsOf = ({ config }: Scene): string[] =>
+  readdirSync(config, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.jsonl'));
+
+/** Changes the responses to GET; `count` starts at 1. */
+function alterGets(s3: MemoryS3, change: (answer: ObjectBody, count: number) => Partial<ObjectBody> | false | void) {
+  const { get } = s3;
+  let count = 0;
+  return vi.spyOn(s3, 'get').mockImplementation(async (...call) => {
+    const answer = await get(...call);
+    return { ...answer, ...(change(answer, ++count) || {}) };
+  });
+}
+
+const bodyOf = (...chunks: (string | Error)[]): Pick<ObjectBody, 'body'> => ({
+  body: Readable.from(
+    (async function* () {
+      for (const chunk of chunks) {
+        await new Promise(setImmediate);
+        if (chunk instanceof Error) throw chunk;
+        yield Buffer.from(chunk);
+      }
+    })(),
+  ),
+});
+
+describe.each(['12', 'LARGE'])('the content %s', (name) => {
+  const content = name === 'LARGE' ? LARGE : name;
+  const routes = ['f g', 'f x/b/k', 'x/b/k g', 'x/b/k x/b/l', 'x/b/k y/b/k'].map(
+    (route) => route.split(' ') as [string, string],
+  );
+
+  it.each(routes)('is moved from %s to %s, and its bytes are counted once', async (from, to) => {
+    for (const context of [{}, RANGES, { ...RANGES, isMultipartDisabled: true }]) {
+      const scene = new Scene(`${from}=${content} ${to}=old`);
+      let bytes = 0;
+      expect(await run(scene, from, to, { ...MOVE, onBytes: (count) => (bytes += count) }, context)).toBe('copied');
+      expect([stateOf(scene), bytes, sessionsOf(scene)]).toEqual([`${to}=${name}`, content.length, []]);
+      const parts = [scene.x, scene.y].flatMap(({ objects }) =>
+        [...objects.values()].flat().flatMap((each) => each.parts ?? []),
+      );
+      expect(parts).toEqual(name === 'LARGE' && context === RANGES && to.endsWith('k') ? [PART, PART, PART / 2] : []);
+    }
+  });
+
+  it.each(routes)('of %s does not replace %s if existing targets are kept', async (from, to) => {
+    const scene = new Scene(`${from}=${content} ${to}=old`);
+    const before = stateOf(scene);
+    for (const isMove of [false, true])
+      expect(await run(scene, from, to, { isMove, keepsExisting: true }, RANGES)).toBe('skipped');
+    expect([stateOf(scene), scene.x.uploads.size + scene.y.uploads.size]).toEqual([before, 0]);
+  });
+});
+
+describe('a move', () => {
+  it('takes an equal target for its own copy, whose response was lost', async () => {
+    const scene = new Scene('f=12 g=13 x/b/k=12');
+    const move = (from: string): Promise<string> => run(scene, from, 'x/b/k', { ...MOVE, keepsExisting: true });
+    expect([await move('g'), await move('f'), scene.state]).toEqual(['skipped', 'copied', 'g=13 x/b/k=12']);
+  });
+
+  it.each<[string, (x: MemoryS3) => unknown, string | RegExp, boolean]>([
+    ['is replaced', (x) => x.set('b/k', '2', { modifiedAt: new Date(10_000) }), /changed while it was copied/, true],
+    ['is rewritten a second later', (x) => x.set('b/k', '1', { modifiedAt: new Date(11_000) }), /changed while/, true],
+    ['has a time that is rounded up', (x) => x.set('b/k', '1', { modifiedAt: new Date(10_999) }), 'copied', false],
+    ['loses its ETag', (x) => x.set('b/k', '1', { etag: '' }), /without an ETag/, true],
+    ['is deleted', (x) => x.objects.clear(), 'copied', false],
+    ['takes no condition', (x) => vi.spyOn(x, 'delete').mockRejectedValueOnce(s3Error(501, '')), 'copied', false],
+    [
+      'fails the condition',
+      (x) => vi.spyOn(x, 'delete').mockRejectedValueOnce(s3Error(412, '')),
+      /changed while/,
+      true,
+    ],
+    ['may not be deleted', (x) => vi.spyOn(x, 'delete').mockRejectedValueOnce(s3Error(403, 'Denied')), 'Denied', true],
+  ])('of an object that %s after the copy: %s', async (_, change, expected, isKept) => {
+    const scene = new Scene('x/b/k');
+    expect(await run(scene, 'x/b/k', 'g', { ...MOVE, onBytes: () => change(scene.x) })).toMatch(matching(expected));
+    expect(scene.x.contents).toHaveLength(Number(isKept));
+  });
+
+  it('keeps a file that has changed after the copy, and a source whose copy went to a device', async () => {
+    const scene = new Scene('f null>/dev/null');
+    expect(await run(scene, 'f', 'g', { ...MOVE, onBytes: () => scene.add('f=22') })).toContain(
+      'changed while it was copied',
+    );
+    expect(await run(scene, 'f', 'g', { ...MOVE, onBytes: () => utimesSync(scene.path('f'), 1, 1) })).toContain(
+      'changed while it was copied',
+    );
+    expect([await run(scene, 'f', 'null'), await run(scene, 'f', 'null', MOVE)]).toEqual([
+      'copied',
+      expect.stringContaining('not a regular file'),
+    ]);
+    expect(scene.state).toBe('f=22 g=22');
+  });
+
+  it('is refused if two URLs lead to the same object', async () => {
+    const scene = new Scene('x/b/k');
+    Object.assign(scene.y, { objects: scene.x.objects });
+    expect([await run(scene, 'x/b/k', 'y/b/k', MOVE), scene.x.contents]).toEqual([
+      expect.stringContaining('same object'),
+      ['b/k=1'],
+    ]);
+  });
+
+  it.each([
+    ['https', true, 1],
+    ['http', false, 1],
+    ['http', true, 2],
+  ])('over %s (move: %s) reads an object without a digest %i times', async (scheme, isMove, count) => {
+    const scene = new Scene();
+    Object.assign(scene.x.alias, { url: `${scheme}://x.invalid` });
+    scene.x.set('b/k', '1', { etag: 'opaque' });
+    const get = vi.spyOn(scene.x, 'get');
+    expect([await run(scene, 'x/b/k', 'g', { isMove }), get.mock.calls.length]).toEqual(['copied', count]);
+  });
+});
+
+describe('a download', () => {
+  it.each<[string, Parameters<typeof alterGets>[1], string | RegExp, string]>([
+    ['is cut', (_, count) => count === 1 && bodyOf(LARGE.slice(0, 9), RESET), 'copied', '- 9'],
+    ['is cut without an ETag', (_, count) => ({ etag: '', ...(count === 1 && bodyOf('a', RESET)) }), 'copied', '- -'],
+    [
+      'is cut while compressed',
+      (_, count) =>
+        count === 1 && { ...bodyOf('a', RESET), bodyBytes: undefined, headers: { 'content-encoding': 'gzip' } },
+      'copied',
+      '- -',
+    ],
+    [
+      'is cut, and ranges are ignored',
+      (_, count) =>
+        count === 1
+          ? bodyOf(LARGE.slice(0, 9), RESET)
+          : { ...bodyOf(LARGE.slice(0, 5), LARGE.slice(5)), firstByte: 0, bodyBytes: LARGE.length },
+      'copied',
+      '- 9',
+    ],
+    ['fails for good', () => bodyOf('a', new Error('broken')), 'broken', '-'],
+    ['is short', () => bodyOf(LARGE.slice(1)), /stated length of 250000/, '- - -'],
+    ['is long', () => bodyOf(LARGE, 'a'), /stated length/, '- - -'],
+    [
+      'resumes in another object',
+      (_, count) => (count % 2 ? bodyOf('a', RESET) : { etag: 'other' }),
+      /changed while/,
+      '- 1 - 1 - 1',
+    ],
+    [
+      'resumes with another size',
+      (_, count) => (count % 2 ? bodyOf('a', RESET) : { sizeBytes: 1 }),
+      /stated length/,
+      '- 1 - 1 - 1',
+    ],
+  ])('that %s', async (name, change, expected, offsets) => {
+    const scene = new Scene();
+    scene.x.set('b/k', LARGE, name.includes('without an ETag') ? { etag: '' } : {});
+    const get = alterGets(scene.x, change);
+    let bytes = 0;
+    expect(await run(scene, 'x/b/k', 'g', { onBytes: (count) => (bytes += count) })).toMatch(matching(expected));
+    expect(get.mock.calls.map(([, , options]) => options?.range?.first ?? '-').join(' ')).toBe(offsets);
+    expect([stateOf(scene), bytes]).toEqual(
+      expected === 'copied' ? ['g=LARGE x/b/k=LARGE', LARGE.length] : ['x/b/k=LARGE', 0],
+    );
+  });
+
+  it.each([
+    [bodyOf('1', RESET), 'copied'],
+    [bodyOf('1'), 'copied'],
+    [bodyOf(new Error('broken')), 'broken'],
+  ])('of a small object is repeated if it is cut or short (%#)', async (body, expected) => {
+    const scene = new Scene('x/b/k=12');
+    const get = alterGets(scene.x, (_, count) => count === 1 && body);
+    expect([await run(scene, 'x/b/k', 'g'), get.mock.calls.length]).toEqual([expected, expected === 'copied' ? 2 : 1]);
+  });
+
+  it.each([true, false])(
+    'whose object is replaced continues with its version, if there is one: %s',
+    async (isVersioned) => {
+      const scene = new Scene();
+      scene.x.isVersioned = isVersioned;
+      scene.x.set('b/k', LARGE);
+      alterGets(scene.x, (_, count) => void (count === 2 && scene.x.set('b/k', 'new')));
+      await run(scene, 'x/b/k', 'g', {}, RANGES);
+      expect(stateOf(scene)).toBe(`g=${isVersioned ? 'LARGE' : 'new'} x/b/k=new`);
+    },
+  );
+
+  it('from a server that ignores ranges starts again in one request', async () => {
+    const scene = new Scene(`x/b/k=${LARGE}`);
+    const get = alterGets(scene.x, () => ({ ...bodyOf(LARGE), firstByte: 0, bodyBytes: LARGE.length }));
+    await run(scene, 'x/b/k', 'g', {}, RANGES);
+    expect([stateOf(scene), get.mock.calls.map(([, , options]) => options?.range?.first)]).toEqual([
+      'g=LARGE x/b/k=LARGE',
+      [undefined, 0, undefined],
+    ]);
+  });
+
+  it.each([
+    [RESET, false, [2 * PART]],
+    [RESET, true, [0, PART, 2 * PART]],
+    [s3Error(403, 'Denied'), false, [0, PART, 2 * PART]],
+  ])('after %s (object replaced: %s) requests the ranges at %j', async (error, isReplaced, offsets) => {
+    const scene = new Scene(`x/b/k=${LARGE}`);
+    const choices = { planned: await currentState(scene.x.at('b/k'), scene.context().signal) };
+    const failing = alterGets(scene.x, ({ firstByte }) => firstByte === 2 * PART && bodyOf(error));
+    expect(await run(scene, 'x/b/k', 'g', choices, RANGES)).toContain(error.message);
+    failing.mockRestore();
+    if (isReplaced) choices.planned = { ...choices.planned, etag: scene.x.set('b/k', LARGE, { etag: 'other' }).etag };
+    const get = vi.spyOn(scene.x, 'get');
+    await run(scene, 'x/b/k', 'g', choices, RANGES);
+    expect(get.mock.calls.map(([, , options]) => options?.range?.first)).toEqual(offsets);
+    expect([stateOf(scene), sessionsOf(scene)]).toEqual(['g=LARGE x/b/k=LARGE', []]);
+  });
+
+  it.each([
+    [10_999, 'copied'],
+    [11_000, 'skipped'],
+  ])('of an object that was selected by age and now has the time %i is %s', async (nowMs, expected) => {
+    const scene = new Scene();
+    scene.x.set('b/k', '1', { modifiedAt: new Date(nowMs) });
+    expect(await run(scene, 'x/b/k', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(
+      expected,
+    );
+  });
+});
+
+describe('an upload', () => {
+  const failPart = ({ x }: Scene, failing: number, error: Error = RESET) => {
+    const { uploadPart } = x;
+    return vi
+      .spyOn(x, 'uploadPart')
+      .mockImplementation((...call) => (call[3] === failing ? Promise.reject(error) : uploadPart(...call)));
+  };
+
+  it.each<[string, (scene: Scene) => unknown, number[]]>([
+    ['nothing has changed', () => {}, [3]],
+    ['a part was replaced', ({ y }) => [...y.uploads.values()][0]!.parts.set(2, Buffer.alloc(PART)), [2, 3]],
+    ['a part is missing', ({ y }) => [...y.uploads.values()][0]!.parts.delete(1), [1, 3]],
+    ['it was aborted', ({ y }) => y.uploads.clear(), [1, 2, 3]],
+    [
+      'its parts cannot be listed',
+      ({ y }) => vi.spyOn(y, 'listParts').mockRejectedValue(s3Error(403, 'AccessDenied')),
+      [1, 2, 3],
+    ],
+    ['the source was replaced', ({ x }) => x.set('b/k', LARGE, { etag: 'other' }), [1, 2, 3]],
+    ['the source is small now', ({ x }) => x.set('b/k', '2'), []],
+  ])('that was interrupted continues if %s', async (_, change, numbers) => {
+    const scene = new Scene();
+    scene.x.set('b/k', LARGE, { etag: 'opaque' });
+    const failing = failPart({ x: scene.y } as Scene, 3);
+    expect(await run(scene, 'x/b/k', 'y/b/k', {}, RANGES)).toContain('reset');
+    failing.mockRestore();
+    change(scene);
+    const sent = vi.spyOn(scene.y, 'uploadPart');
+    await run(scene, 'x/b/k', 'y/b/k', {}, RANGES);
+    expect(sent.mock.calls.map((call) => call[3])).toEqual(numbers);
+    expect([scene.y.contents, scene.y.uploads.size, sessionsOf(scene)]).toEqual([scene.x.contents, 0, []]);
+  });
+
+  it.each([
+    [1, RESET],
+    [3, s3Error(403, 'Denied')],
+    [3, s3Error(404, 'NoSuchUpload')],
+  ])('is aborted if part %i fails with %s', async (number, error) => {
+    const scene = new Scene(`f=${LARGE}`);
+    const created = vi.spyOn(scene.x, 'createUpload');
+    failPart(scene, number, error);
+    expect(await run(scene, 'f', 'x/b/k', {}, RANGES)).toContain(error.message);
+    expect([scene.x.uploads.size, sessionsOf(scene), created.mock.calls.length]).toEqual([
+      0,
+      [],
+      error.message === 'NoSuchUpload' ? 3 : 1,
+    ]);
+  });
+
+  it.each<[object | Error, string | RegExp]>([
+    [{ sizeBytes: LARGE.length }, 'copied'],
+    [{ sizeBytes: 1 }, /has 1 bytes instead/],
+    [s3Error(403, 'Denied'), 'copied'],
+    [s3Error(404, 'Gone'), 'Gone'],
+  ])('without usable ETags takes them from a listing, and checks the size: %j', async (head, expected) => {
+    const scene = new Scene(`f=${LARGE}`);
+    const { uploadPart, completeUpload } = scene.x;
+    vi.spyOn(scene.x, 'uploadPart').mockImplementation(async (...call) => ({
+      ...(await uploadPart(...call)),
+      ...(call[3] === 2 && { etag: '' }),
+    }));
+    vi.spyOn(scene.x, 'completeUpload').mockImplementation(async (...call) => ({
+      ...(await completeUpload(...call)),
+      etag: 'opaque',
+    }));
+    vi.spyOn(scene.x, 'head').mockImplementation(() =>
+      head instanceof Error ? Promise.reject(head) : Promise.resolve(head as never),
+    );
+    expect(await run(scene, 'f', 'x/b/k', {}, RANGES)).toMatch(matching(expected));
+  });
+
+  it('repairs an object with another ETag, and then sends Content-MD5 first', async () => {
+    const scene = new Scene(`f=${LARGE}`);
+    const { put } = scene.x;
+    const sent = vi
+      .spyOn(scene.x, 'put')
+      .mockImplementation(async (...call) => ({ ...(await put(...call)), etag: '0'.repeat(32) }));
+    for (const key of ['k', 'l']) expect(await run(scene, 'f', `x/b/${key}`, { keepsExisting: true })).toBe('copied');
+    expect(sent.mock.calls.map(([, , , options]) => 'content-md5' in options!.headers!)).toEqual([false, true, true]);
+  });
+
+  it('of a source that must be read in order is sent in buffered parts', async () => {
+    const scene = new Scene(`x/b/k=${LARGE}`);
+    const [get, head] = [vi.spyOn(scene.x, 'get'), vi.spyOn(scene.y, 'head')];
+    await run(scene, 'x/b/k', 'y/b/k', {}, RANGES);
+    expect([get.mock.calls.length, head.mock.calls.length, scene.y.contents]).toEqual([1, 0, scene.x.contents]);
+    failPart({ x: scene.y } as Scene, 2, s3Error(403, 'Denied'));
+    expect([await run(scene, 'x/b/k', 'y/b/l', {}, RANGES), scene.y.uploads.size]).toEqual(['Denied', 0]);
+  });
+});
+
+describe('metadata', () => {
+  const headers = {
+    'content-type': 'a/b',
+    'x-amz-meta-a': '1',
+    'x-amz-website-redirect-location': '/',
+    'x-amz-tagging-count': '1',
+  };
+  const { 'x-amz-tagging-count': _, ...kept } = headers;
+  const CHANGES = { metadata: { 'x-amz-meta-a': '2' }, tags: 'c=d', storageClass: 'COLD' };
+  const changed = { ...kept, ...CHANGES.metadata, 'x-amz-tagging': 'c=d', 'x-amz-storage-class': 'COLD' };
+  const REPLACE = { 'x-amz-metadata-directive': 'REPLACE' };
+
+  it.each([
+    ['y/b/k', {}, { ...kept, 'x-amz-tagging': 'team=a%20b' }],
+    ['y/b/k', CHANGES, changed],
+    ['x/b/l', {}, {}],
+    ['x/b/k', {}, { ...kept, ...REPLACE }],
+    ['x/b/l', CHANGES, { ...changed, ...REPLACE, 'x-amz-tagging-directive': 'REPLACE' }],
+  ])('reaches %s with the changes %j', async (target, changes, expected) => {
+    const scene = new Scene();
+    scene.x.set('b/k', '1', { headers });
+    await run(scene, 'x/b/k', target, changes);
+    const [stored] = scene[target[0] as 'x' | 'y'].objects.get(target.slice(2))!;
+    const others = Object.entries(stored!.headers).filter(([name]) => !/md5|if-match/.test(name));
+    expect(Object.fromEntries(others)).toStrictEqual(expected);
+  });
+
+  it('of a file is preserved only on request', async () => {
+    const scene = new Scene('f x/b/plain');
+    chmodSync(scene.path('f'), 0o604);
+    utimesSync(scene.path('f'), 5, 5);
+    const isPreserving = true;
+    for (const route of ['f x/b/k', 'x/b/k g', 'f h', 'x/b/plain i'])
+      await run(scene, ...(route.split(' ') as [string, string]), { isPreserving });
+    await run(scene, 'f', 'x/b/l');
+    await run(scene, 'x/b/k', 'j');
+    const stats = ['g', 'h', 'i', 'j'].map((name) => statSync(scene.path(name)));
+    expect(stats.map(({ mtimeMs, mode }) => [Math.min(mtimeMs, 1e6), (mode & 0o777) === 0o604])).toEqual([
+      [5000, true],
+      [5000, true],
+      [10_000, false],
+      [1e6, false],
+    ]);
+    expect(Object.keys(scene.x.objects.get('b/l')![0]!.headers)).toEqual(['content-type', 'content-md5']);
+  });
+});
+
+describe('a copy on the server', () => {
+  it.each([
+    [undefined, 'copied', 2],
+    [1, 'copied', 2],
+    [2, 'copied', 3],
+  ])(
+    'that is refused its condition copies one state of a source that changes at request %s',
+    async (changeAt, expected, count) => {
+      const scene = new Scene('x/b/k');
+      const { copy: real } = scene.x;
+      const spy = vi.spyOn(scene.x, 'copy').mockImplementation(async (...call) => {
+        const { length } = spy.mock.calls;
+        const written = length > 1 && (await real(...call));
+        if (length === changeAt) scene.x.set('b/k', '2');
+        return written || Promise.reject(s3Error(412, 'PreconditionFailed'));
+      });
+      expect([await run(scene, 'x/b/k', 'x/b/l'), spy.mock.calls.length]).toEqual([expected, count]);
+      expect(scene.state).toBe(changeAt ? 'x/b/k=2 x/b/l=2' : 'x/b/k x/b/l');
+    },
+  );
+
+  it('is made in parts above 5 GiB, and aborted if one fails', async () => {
+    const scene = new Scene('x/b/k');
+    const [sizeBytes, context] = [5 * 2 ** 30 + 1, scene.context()];
+    const state = { ...(await currentState(scene.x.at('b/k'), context.signal)), sizeBytes };
+    vi.spyOn(scene.x, 'head').mockResolvedValue({ ...state, headers: {}, modifiedAt: new Date(0) } as never);
+    const uploadPartCopy = vi.fn((_: unknown, part: { uploadId: string; partNumber: number }) =>
+      scene.x.uploadPart('b', 'l', part.uploadId, part.partNumber, Buffer.from('p')),
+    );
+    Object.assign(scene.x, { uploadPartCopy });
+    const sink = new ServerCopy(
+      new ObjectSource(scene.x.at('b/k'), state, context),
+      scene.x.at('b/l'),
+      { metadata: {} },
+      context,
+    );
+    let bytes = 0;
+    expect([await sink.copy((count) => (bytes += count)), bytes]).toEqual([expect.stringMatching(/-11$/), sizeBytes]);
+    uploadPartCopy.mockRejectedValue(s3Error(403, 'Denied'));
+    await expect(sink.copy(() => {})).rejects.toThrow('Denied');
+    expect(scene.x.uploads.size).toBe(0);
+  });
+});
+
+it.each<[object, object | Error, number]>([
+  [{}, { sizeBytes: 7 }, 1],
+  [{ modifiedAt: undefined }, { sizeBytes: 7 }, 7],
+  [{ sizeBytes: undefined }, { sizeBytes: 7 }, 7],
+  [{ etag: '' }, { sizeBytes: 7 }, 7],
+  [{ headers: { 'content-encoding': 'gzip' } }, { sizeBytes: 7 }, 7],
+  [{ etag: '' }, { sizeBytes: 7, key: 'kk' }, 1],
+  [{ etag: '' }, { sizeBytes: 7, etag: '' }, 1],
+  [{ etag: '' }, s3Error(403, 'Denied'), 1],
+])('completes the headers %j with the listing %j', async (head, listed, sizeBytes) => {
+  const scene = new Scene('x/b/k');
+  const [own, { entries }] = [await scene.x.head('b', 'k'), await scene.x.listObjects('b')];
+  vi.spyOn(scene.x, 'head').mockResolvedValue({ ...own, ...head });
+  const page = { entries: [{ ...entries[0], ...listed }] } as never;
+  vi.spyOn(scene.x, 'listObjects').mockImplementation(() =>
+    listed instanceof Error ? Promise.reject(listed) : Promise.resolve(page),
+  );
+  expect((await currentState(scene.x.at('b/k'), scene.context().signal)).sizeBytes).toBe(sizeBytes);
+});
+
+it.each<[number, (number | undefined)[], string | undefined, number]>([
+  [9, [9], '8', 0],
+  [9, [5, 4], '4 8', 1],
+  [9, [3, 3, 3], '2 5 8', 2],
+  [9, [4, 3, 2], '3 6 8', 4],
+  [9, [4, 5], '3 8', 2],
+  [8, [4, 2, 2], '3 5 7', 3],
+  [9, [9, 9], undefined, 1],
+  [9, [0, 9], undefined, 1],
+  [9, [undefined, 9], undefined, 1],
+  [9, [2, 0, 7], undefined, 3],
+  [9, [2, 2, 2], undefined, 3],
+  [0, [0], undefined, 0],
+  [9, [], undefined, 0],
+])('finds in %i bytes the parts %j as ending at %s, with %i requests', async (size, sizes, ends, count) => {
+  const sizeOf = vi.fn((number: number) => Promise.resolve(sizes[number - 1]));
+  const parts = await findParts(size, sizes.length, sizeOf);
+  expect([parts?.map(({ last }) => last).join(' '), sizeOf.mock.calls.length]).toEqual([ends, count]);
+});
+
+it.each<[string, ReadChoice, string | RegExp]>([
+  ...['f', 'x/b/k'].flatMap((name): [string, ReadChoice, string | RegExp][] => [
+    [name, {}, '12345'],
+    [name, { offset: 2 }, '345'],
+    [name, { offset: 5 }, ''],
+    [name, { offset: 6 }, /bigger than file/],
+    [name, { tail: 2 }, '45'],
+    [name, { tail: 9 }, '12345'],
+  ]),
+  ['x/b/k', { partNumber: 2 }, '345'],
+  ['x/b/k', { partNumber: 2, tail: 1 }, /applies only/],
+  ['f', { partNumber: 1 }, /applies only/],
+  ['x/b', {}, /cannot be empty/],
+  ['d', {}, /is a folder/],
+  ['null', { offset: 0 }, ''],
+  ['null', { offset: 1 }, /--offset requires the size/],
+  ['null', { tail: 1 }, /--tail requires the size/],
+])('streams %s with %j', async (name, choice, expected) => {
+  const scene = new Scene('f=12345 d/ null>/dev/null');
+  scene.x.set('b/k', '12345', { parts: [2, 3] });
+  let text = '';
+  const write = (chunk: Uint8Array): Promise<void> => Promise.resolve(void (text += Buffer.from(chunk).toString()));
+  await copyToStream(scene.at(name), choice, write, scene.context()).catch((error: Error) => (text = error.message));
+  expect(text).toMatch(matching(expected));
+});
+
+it('does not start a stream again once it has output', async () => {
+  const scene = new Scene(`x/b/k=${LARGE}`);
+  const get = alterGets(scene.x, () => bodyOf('a'));
+  await expect(copyToStream(scene.at('x/b/k'), {}, () => Promise.resolve(), scene.context())).rejects.toThrow(
+    'stated length',
+  );
+  expect(get).toHaveBeenCalledOnce();
+});
+
+it.each([
+  ['f', 'x/b/k', 'uploadLimit'],
+  ['x/b/k', 'g', 'downloadLimit'],
+  ['f', 'g', 'downloadLimit'],
+])('takes each byte from %s to %s from the %s once', async (from, to, name) => {
+  const scene = new Scene(`${from}=${LARGE.slice(0, 70_000)}`);
+  const limit = parseRateLimit('1GiB/s', '')!;
+  const take = vi.spyOn(limit, 'take');
+  await run(scene, from, to, {}, { [name]: limit });
+  expect(take.mock.calls.map(([count]) => count)).toEqual([65_536, 4464]);
+  expect([parseRateLimit('', ''), parseRateLimit('0', '')]).toEqual([undefined, undefined]);
+});
+
+it('stores an empty directory as an empty object, and writes through a dangling link', async () => {
+  const scene = new Scene('d/ f link>end');
+  for (const route of ['d/ x/b/d/', 'x/b/d/ e/', 'f link']) await run(scene, ...(route.split(' ') as [string, string]));
+  expect([scene.state, readdirSync(scene.path('e')), readFileSync(scene.path('link'), 'utf8')]).toEqual([
+    'end f x/b/d/',
+    [],
+    '1',
+  ]);
+});

@@ -1,0 +1,82 @@
+/** A directory and two servers in memory, for one test. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { onTestFinished } from 'vitest';
+
+import type { TransferContext } from '../../../src/operations/transfer/context.js';
+import type { Location } from '../../../src/operations/transfer/location.js';
+import { MemoryS3 } from '../../doubles/memory-s3.js';
+import { contextIn, local } from './copy.js';
+
+export class Scene {
+  readonly x = new MemoryS3('x');
+  readonly y = new MemoryS3('y');
+  readonly config = mkdtempSync(join(tmpdir(), 'mts-test-scene-'));
+  readonly root = join(this.config, 'files');
+
+  /** @param entries see `add` */
+  constructor(entries = '') {
+    mkdirSync(this.root);
+    onTestFinished(() => rmSync(this.config, { recursive: true }));
+    this.add(entries);
+  }
+
+  /** Words such as `file=content`, `directory/`, `link>target` or `x/bucket/key=content`. The default content is `1`. */
+  add(entries: string): void {
+    for (const entry of entries.split(' ').filter(Boolean)) {
+      const [name = '', value = name.endsWith('/') ? '' : '1'] = entry.split(/[=>]/);
+      const location = this.at(name);
+      if (location.kind === 'remote') {
+        this[location.alias as 'x' | 'y'].set(name.slice(2), value);
+        continue;
+      }
+      mkdirSync(dirname(`${location.text}.`), { recursive: true });
+      if (entry.includes('>')) symlinkSync(value, location.text);
+      else if (!name.endsWith('/')) writeFileSync(location.text, value);
+    }
+  }
+
+  at(name: string): Location {
+    const [alias, path = ''] = name.split(/\/(.*)/s);
+    return alias === 'x' || alias === 'y' ? this[alias].at(path) : local(this.path(name));
+  }
+
+  path(name: string): string {
+    return join(this.root, name);
+  }
+
+  /** The text without the directory's path. */
+  short(text: unknown): string {
+    return String(text).replaceAll(`${this.root}/`, '');
+  }
+
+  context(own: Partial<TransferContext> = {}): TransferContext {
+    return contextIn(this.config, own);
+  }
+
+  /** The files and objects, as `add` takes them. */
+  get state(): string {
+    const files = readdirSync(this.root, { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map(({ parentPath, name }) => join(parentPath, name))
+      .map((path) => `${relative(this.root, path)}=${readFileSync(path, 'utf8')}`);
+    const objects = [this.x, this.y].flatMap(({ name, contents }) => contents.map((text) => `${name}/${text}`));
+    return [...new Set([...files.sort(), ...objects])].map((text) => text.replace(/=1?$/, '')).join(' ');
+  }
+
+  /** The described items, followed by `!` and the message if the iteration fails. */
+  async list<T>(items: AsyncIterable<T>, describe: (item: T) => string): Promise<string> {
+    const texts: string[] = [];
+    try {
+      for await (const item of items) texts.push(describe(item));
+    } catch (error) {
+      texts.push(`!${(error as Error).message}`);
+    }
+    return this.short(texts.join(' '));
+  }
+}
+
+/** A regular expression must match, and a string must be equal. */
+export const matching = (expected: string | RegExp): RegExp =>
+  typeof expected === 'string' ? new RegExp(`^${expected.replace(/[^\w]/g, '\\$&')}$`) : expected;
