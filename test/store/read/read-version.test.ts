@@ -152,6 +152,10 @@ describe('a lookup queries', () => {
   });
 });
 
+it('finds a damaged object for a caller that takes no report of damage', async () => {
+  expect(await new Lookup(ABSENT, one).find({ onDamage: undefined as never })).toBe('1 on 3');
+});
+
 it('knows whether a named version is the latest, apart from free versions', async () => {
   for (const [queryAll, count] of [
     [false, 2],

@@ -9,6 +9,8 @@ import { createStore, type ObjectInfo, type PutOptions, type Store } from '../..
 import { keysOfSet, type SetKey } from '../../../src/store/list/set-keys.js';
 import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
 import { noScanTotals, type ScanTotals } from '../../../src/store/scan/totals.js';
+import { putObject } from '../../../src/store/write/put.js';
+import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { BUCKET, TestSet, body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 
 const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;
@@ -123,6 +125,13 @@ describe.each([
       expect(await bucket.history()).toBe(before);
       await bucket.configure(documents);
     }
+    await bucket.scan();
+    expect(await bucket.history()).toBe(after);
+  });
+
+  it('deletes in a replicating bucket once replication is complete', async () => {
+    const bucket = await Bucket.open({ ...documents, ReplicationConfigXML: REPLICATION });
+    await bucket.write(before);
     await bucket.scan();
     expect(await bucket.history()).toBe(after);
   });
@@ -284,4 +293,50 @@ it('nothing expires by the time at which the scan began if the clock has been se
     Promise.resolve(vi.spyOn(bucket.testSet.context.clock, 'now').mockReturnValue(Date.UTC(2020, 0, 1))),
   );
   expect(await bucket.history()).toBe('o');
+});
+
+it('decides on the tags that a read of the version returns, not on those of its listed record', async () => {
+  const filter = '<Tag><Key>old</Key><Value>yes</Value></Tag>';
+  const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT, filter) });
+  await bucket.put({ metaUser: new Map([['X-Amz-Tagging', 'old=yes']]) });
+  await bucket.report((name, key, { precondition, ...options }) =>
+    bucket.store.delete(name, key, {
+      ...options,
+      precondition: (current) => precondition!({ ...current!, metaUser: new Map() } as typeof current),
+    }),
+  );
+  expect(await bucket.history()).toBe('o');
+  await bucket.scan();
+  expect(await bucket.history()).toBe('');
+});
+
+it.each([
+  [noncurrent(), 1],
+  ['<Expiration><Days>36500</Days></Expiration>', 2],
+])('with %s, leaves %i of two versions that are the newest in their pools', async (action, count) => {
+  await using fresh = new FreshDeployment(2);
+  const { id } = fresh.deployment;
+  const pools = fresh.drives.map((drive, index) => poolOf([[drive]], id, index));
+  const store = storeOver({ deployment: { id, pools } });
+  await store.makeBucket(BUCKET, { versioning: 'enabled' });
+  await store.updateBucket(BUCKET, new Map([['LifecycleConfigXML', Buffer.from(lifecycle(action))]]));
+  for (const [index, drive] of fresh.drives.entries()) {
+    const options = { versioning: 'enabled', metaUser: new Map(), finalize: finalizeWithMd5 } as const;
+    const alone = contextOver({ id, pools: [poolOf([[drive]], id)] });
+    await putObject(alone, BUCKET, 'key', body(content(10)), {
+      ...options,
+      origin: { modTimeNs: LONG_AGO_NS + BigInt(index) },
+    });
+  }
+  const settings = { read: (name: string) => store.bucketSettings(name) };
+  const expiry = await expiryIn(contextOver({ id, pools }), settings, (...call) => store.delete(...call))(
+    BUCKET,
+    Date.now(),
+  );
+  for await (const key of keysOfSet(pools[0]!.sets[0]!, BUCKET, { prefix: '', from: '' })) await expiry!.visit(key);
+  await expiry!.end();
+  await store.idle();
+  expect((await store.listVersions(BUCKET, { prefix: '', delimiter: '', after: '', limit: 9 })).versions).toHaveLength(
+    count,
+  );
 });
