@@ -31,24 +31,31 @@ export const AREAS: Readonly<Record<string, Area>> = {
   },
   authorization: {
     sources: /^src\/(?:s3\/access\/|admin\/authorization)/,
+    quick: 's3/access/',
     slow: 's3/authorization-context s3/access.test s3/handlers/replica admin/delegation server/authorization-guard server/revocation server/authorization-paths server/access-model',
     processes: 'admin/permissions',
   },
   commit: {
     sources: /^src\/store\/write\/(?:transaction|recovery|interrupted|revisions|only-copy|delete|remove-from)/,
-    quick: 'store/write/transaction store/write/interrupted',
+    quick: 'store/write/transaction store/write/interrupted store/write/delete',
     slow: 'store/write/ store/record-order store/contract store/failures store/concurrency store/successive-outages',
     processes: 'simulation/',
   },
   heal: {
     sources: /^src\/store\/heal\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
+    quick: 'store/heal/object-state store/heal/journal-rounds store/heal/drive-rebuild store/heal/heal-outcomes',
     slow: 'store/heal/heal-object store/heal/journal store/heal/drive-heal store/heal/',
     processes: 'simulation/',
   },
   transfer: {
     sources: /^src\/operations\/(?:transfer|mirror)\//,
+    quick: 'operations/transfer/objects operations/transfer/selection operations/mirror/decisions',
     slow: 'operations/transfer/ operations/mirror/',
     processes: 'commands/cp commands/rm commands/mirror commands/verified-removal commands/safe-backups e2e/transfers/',
   },
-  sites: { sources: /^src\/sites\/(?:buckets|identities)\//, quick: 'sites/precedence', slow: 'sites/' },
+  sites: {
+    sources: /^src\/sites\/(?:buckets|identities)\//,
+    quick: 'sites/decisions/ sites/precedence',
+    slow: 'sites/',
+  },
 };

@@ -74,14 +74,17 @@ async function tryEach(
   file: TestSpecification,
   mutants: readonly Sampled[],
   only?: readonly string[],
+  isQuick = false,
 ): Promise<boolean> {
   const control = await runner.run(file, [], STEP_LIMIT_MS, only);
   if (control.outcome !== 'passed') return false;
   const limitMs = 5000 + 3 * control.longestStepMs;
   const passing = new Set<string>();
   for (const mutant of mutants.filter(isAlive)) {
-    const tests = control.reaching(mutant.id);
-    if (tests.length === 0) continue;
+    const reaching = control.reaching(mutant.id);
+    if (reaching.length === 0) continue;
+    // Quick tests cost less than the second control run that a selection of them needs.
+    const tests = isQuick ? control.tests.slice(0, control.tests.indexOf(reaching.at(-1)!) + 1) : reaching;
     mutant.state = 'SURVIVED';
     let run = await runner.run(file, [mutant.id], limitMs, tests);
     if (run.outcome === 'passed') continue;
@@ -99,8 +102,9 @@ async function tryEach(
   return true;
 }
 
-async function tryWholeFile(file: TestSpecification, mutants: readonly Sampled[]): Promise<void> {
-  if (!(await tryEach(file, mutants))) console.log(`IGNORED   ${file.moduleId} fails without a mutant`);
+async function tryWholeFile(file: TestSpecification, mutants: readonly Sampled[], isQuick = false): Promise<void> {
+  if (!(await tryEach(file, mutants, undefined, isQuick)))
+    console.log(`IGNORED   ${file.moduleId} fails without a mutant`);
 }
 
 /** Few mutants that survive the quick tests fail a given slow one, so they run together until a test fails. */
@@ -132,7 +136,7 @@ for (const stage of values.tests === undefined ? stages : (['slow'] as const)) {
       if (mutants.length === 0) continue;
       for (const { id } of mutants) done.add(`${id} ${file.moduleId}`);
       const startMs = performance.now();
-      await (stage === 'quick' ? tryWholeFile : tryTogether)(file, mutants);
+      await (stage === 'quick' ? tryWholeFile(file, mutants, true) : tryTogether(file, mutants));
       const seconds = Math.round((performance.now() - startMs) / 1000);
       console.log(
         `# ${relative(copy.root, file.moduleId)}: ${seconds} s, ${sample.filter(isAlive).length} mutants left`,
