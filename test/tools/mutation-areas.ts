@@ -49,7 +49,8 @@ export const AREAS: Readonly<Record<string, Area>> = {
   },
   transfer: {
     sources: /^src\/operations\/(?:transfer|mirror)\//,
-    quick: 'operations/transfer/objects operations/transfer/selection operations/mirror/decisions',
+    quick:
+      'operations/transfer/building-blocks operations/transfer/objects operations/transfer/selection operations/mirror/decisions',
     slow: 'operations/transfer/ operations/mirror/',
     processes: 'commands/cp commands/rm commands/mirror commands/verified-removal commands/safe-backups e2e/transfers/',
   },

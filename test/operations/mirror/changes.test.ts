@@ -20,3 +20,15 @@ it('records a gap instead of an unbounded number of names', () => {
   for (let index = 0; index < 20_000; index += 1) changes.add(String(index), 0);
   expect([changes.take(1_000).length, changes.takeGap(), changes.takeGap()]).toEqual([10_000, true, false]);
 });
+
+it('wakes its reader for the first name and for a gap, and says how long it may wait', () => {
+  let wakes = 0;
+  const changes = new Changes(() => wakes++);
+  const steps = [() => {}, () => changes.add('a', 0), () => changes.add('b', 0), () => changes.addGap()];
+  expect(steps.map((step) => (step(), `${wakes} ${changes.waitMs} ${changes.isBusy('a')}`))).toEqual([
+    '0 Infinity false',
+    '1 300 true',
+    '1 300 true',
+    '2 0 true',
+  ]);
+});

@@ -461,6 +461,22 @@ describe('a watch of a server', () => {
   });
 });
 
+it('overwrites its own copy of a file that was written during the watch, and not that of an older file', async () => {
+  const [scene, stop] = [new Scene('s/old'), new AbortController()];
+  const listener = listenerOf(scene);
+  const options = optionsOf(scene, { signal: stop.signal });
+  const ended = watchMirror(scene.at('s'), scene.at('x/b'), options, scene.context(), listener).catch(() => {});
+  onTestFinished(() => (stop.abort(), ended));
+  let events = '';
+  const until = (event: string): Promise<void> => expect.poll(() => (events += ` ${listener.take()}`)).toContain(event);
+  await expect.poll(() => scene.x.contents).toEqual(['b/old=1']);
+  scene.add('s/new');
+  await expect.poll(() => scene.x.contents).toContain('b/new=1');
+  scene.add('s/new=2 s/old=2');
+  await until('~x/b/old');
+  await expect.poll(() => scene.x.contents).toEqual(['b/new=2', 'b/old=1']);
+});
+
 it('ends the watch of a directory that was replaced', async () => {
   const [scene, stop] = [new Scene('s/a'), new AbortController()];
   const listener = listenerOf(scene);

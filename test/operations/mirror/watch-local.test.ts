@@ -1,8 +1,10 @@
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
+import { temporaryPath } from '../../../src/operations/transfer/sink/temporary-files.js';
+import { Scene } from '../transfer/scene.js';
 
 describe('watching a directory', () => {
   it('reports new, changed, moved and removed names, also in new directories', async () => {
@@ -28,4 +30,18 @@ describe('watching a directory', () => {
       await rm(root, { recursive: true });
     }
   });
+});
+
+it('reports nothing in excluded directories or in one that was moved away, and no temporary file', async () => {
+  const scene = new Scene('s/skip/ s/gone/deep/ s/gone2/');
+  const names: string[] = [];
+  const listener = { onChange: (name: string) => names.push(name), onShortage: () => names.push('shortage') };
+  const watching = await FolderWatch.open(scene.path('s'), { skipsDirectory: (name) => name === 'skip/' }, listener);
+  onTestFinished(() => watching.close());
+  await rename(scene.path('s/gone'), scene.path('away'));
+  await expect.poll(() => names).toContain('gone');
+  await writeFile(temporaryPath(scene.path('s/f')), '');
+  scene.add('s/skip/a away/b away/deep/c s/gone2/last');
+  await expect.poll(() => names).toContain('gone2/last');
+  expect(names.filter((name) => !/^gone(\/gone|2\/last)?$/.test(name))).toEqual([]);
 });

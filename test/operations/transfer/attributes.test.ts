@@ -46,6 +46,7 @@ describe('--tags', () => {
 
   it.each([
     ['bad', 'has no value'],
+    ['=value', 'has no value'],
     ['a=b, c=d', 'does not allow in tags'],
     ['share=50%', 'does not allow in tags'],
     [`a=${'x'.repeat(257)}`, 'too long'],

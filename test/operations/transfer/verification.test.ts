@@ -83,6 +83,10 @@ describe.each([
     );
   });
 
+  it('ignores a checksum of the wrong length', async () => {
+    expect(await download({ isRanged, checksums: { 'x-amz-checksum-crc32': 'AAAA' } })).toBe(gets);
+  });
+
   it('is verified by its ETag if the server rejects requests for checksums', async () => {
     expect(await download({ isRanged, rejectsChecksumMode: true })).toBe(gets);
     expect(await download({ isRanged, rejectsChecksumMode: true, corruptCount: 1 })).toBeGreaterThan(2 * gets);

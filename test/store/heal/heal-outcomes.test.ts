@@ -143,3 +143,13 @@ it('passes corrupted metadata to its hook as soon as the last dangling version i
   await heal('inline', { onRemnant });
   expect(onRemnant.mock.calls.map(([{ holders }]) => holders)).toEqual([[2], [2]]);
 });
+
+it('passes a version to the hook for dangling ones only if its data is lost', async () => {
+  const files = damaged('parts');
+  const onDangling = vi.fn<NonNullable<ObjectHealOptions['onDangling']>>(({ result }) => Promise.resolve(result));
+  await heal('parts', { isLikely: true, onDangling });
+  expect(onDangling).not.toHaveBeenCalled();
+  for (const slot of [0, 1, 2]) files.damage(slot, 'no part');
+  await heal('parts', { onDangling });
+  expect(onDangling.mock.calls).toMatchObject([[{ holders: [0, 1, 2, 3], isCertain: true }]]);
+});

@@ -103,7 +103,8 @@ it('retries a failed entry ever less often, and at once when a drive returns or 
   heal.mockImplementation((_, confirm) => confirm([], new Set()));
   expect(await attempts(1)).toBe('1');
   miss(1, ['a']);
-  expect(await attempts(1)).toBe('1');
+  heal.mockRejectedValue(new StorageError('timed-out', ''));
+  expect(await attempts(3)).toBe('110');
 });
 
 it('heals more than one batch in a round, and reaches the entries behind a batch of failures', async () => {
