@@ -195,11 +195,9 @@ export class Member extends Site implements AsyncDisposable {
   }
 
   /** Gives the failures of the first synchronization. */
-  async join(others: readonly Member[], force = false): Promise<string | undefined> {
+  async join(others: readonly Member[], force = false, replicateILMExpiry = false): Promise<string | undefined> {
     const sites = [this, ...others].map(({ name, gateway }) => ({ name, endpoints: gateway.url, ...ROOT }));
-    return (
-      (await this.sites.addSites(sites, { replicateILMExpiry: false, force })).initialSyncErrorMessage || undefined
-    );
+    return (await this.sites.addSites(sites, { replicateILMExpiry, force })).initialSyncErrorMessage || undefined;
   }
 
   /** Empty for a bucket that is missing. */

@@ -7,6 +7,7 @@ import { isS3Error } from '../../../src/client/index.js';
 import { compareSites } from '../../../src/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
+import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, policyOf, type Collection } from './collections.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
 import { ModelUser, USER_CHANGES } from './users.js';
@@ -90,9 +91,12 @@ class History {
   /** The only site that changes a subject in this round, so that its last change must win. */
   readonly #owners = new Map<string, Member>();
   readonly #backups = new Set<Member>();
-  /** The versions of `logs/app.log` that each site must keep. Only site b expires them. */
+  /** The versions of `logs/app.log` that each site must keep. Only site b expires them, unless the rules are shared. */
   readonly #archived = new Map<Member, string[]>();
+  /** What is left to draw of each list. */
+  readonly #decks = new Map<readonly unknown[], unknown[]>();
   #counter = 100;
+  #rounds = 0;
 
   constructor(
     private readonly seed: number,
@@ -110,13 +114,16 @@ class History {
       await this.begin(a, b, third);
       await this.#steps();
       await this.settle();
+      if (a.isMts) await this.#split(this.#random() < 0.5 ? [a, b] : [b, a]);
       await this.#changeNullVersions(b);
       await this.settle();
+      if (a.isMts) await new Admin(a.s3).setQuota('vault', 0);
       for (const { event } of order) {
         if (event === 'add') await this.add(third).then(() => this.#steps());
         else await (event === 'restore' ? this.#restore() : this.#rejoin(event === 'rejoinEmpty'));
         await this.settle();
       }
+      if (a.isMts) await this.#lose().then(() => this.settle());
     } catch (cause) {
       throw new Error([`seed ${this.seed}`, String(cause), '', ...this.#log].join('\n'), { cause });
     }
@@ -124,6 +131,56 @@ class History {
 
   get #hasSkew(): boolean {
     return this.seed % 2 === 0;
+  }
+
+  get #sharesExpiry(): boolean {
+    return this.seed % 4 >= 2 && this.members.every(({ isMts }) => isMts);
+  }
+
+  get #collections(): readonly Collection[] {
+    return this.#sharesExpiry ? [...COLLECTIONS, EXPIRY] : COLLECTIONS;
+  }
+
+  async #setCollections(entries: readonly string[], sites: readonly Member[]): Promise<void> {
+    for (const { name, write } of this.#collections) {
+      const site = this.#pick(sites);
+      this.#log.push(`${site.name}: ${await this.#write(site, name, entries.join(), () => write(site, entries))}`);
+    }
+  }
+
+  /** Both sides of a partition change the same things. One also deletes and limits buckets that the other has written to. */
+  async #split([one, other]: readonly [Member, Member]): Promise<void> {
+    for (const { gateway } of this.members) gateway.isCut = true;
+    this.#log.push('the sites cannot reach each other');
+    for (const bucket of BUCKETS) this.#log.push(`${one.name}: put ${await this.#put(one, bucket, this.#pick(KEYS))}`);
+    await this.#setCollections([this.#pick(ENTRIES)], this.members);
+    for (const action of ['tag', 'tag', 'hold', 'retention', 'policy', 'hide'] as const)
+      for (const site of [one, other]) await this.#attempt(site, action);
+    await this.#recreate(other, true);
+    await new Admin(other.s3).setQuota('vault', 1);
+  }
+
+  /** A site joins again, reaches only one of the others while they are catching up with it, and is lost for good. */
+  async #lose(): Promise<void> {
+    const lost = this.#pick(this.members);
+    const [near, far] = this.members.filter((one) => one !== lost) as [Member, Member];
+    await near.sites.removeSites([lost.name], false);
+    lost.gateway.refuses = /^GET [^ ]*[?&]versions/;
+    await near.join([far, lost], true, this.#sharesExpiry);
+    await vi.waitFor(async () => expect(await lost.targets('docs')).toHaveLength(2), SETTLED);
+    far.gateway.isCut = true;
+    this.#log.push(`${lost.name} joins again, reaches only ${near.name}, and is lost`);
+    await this.#attempt(lost, 'putDocs');
+    const { versionId } = this.#written.at(-1)!;
+    await vi.waitFor(
+      async () => expect((await near.versions('docs')).map((one) => one.versionId)).toContain(versionId),
+      SETTLED,
+    );
+    await lost.stop();
+    this.members.splice(this.members.indexOf(lost), 1);
+    far.gateway.isCut = false;
+    await this.#pick(this.members).sites.removeSites([lost.name], false);
+    await this.#setCollections([], this.members);
   }
 
   async #steps(count = STEPS_PER_ROUND): Promise<void> {
@@ -155,7 +212,7 @@ class History {
       await this.settle();
     }
     await this.#changeUser(this.#pick(candidates), user, 'recreate');
-    await this.#deleteSettled(this.#pick(candidates));
+    for (const deleter of [site, this.#pick(candidates)]) await this.#deleteSettled(deleter);
     await this.#steps();
     await this.settle();
     this.#log.push(`${site.name} is restored`);
@@ -178,7 +235,7 @@ class History {
     const wasThere = inside.exists;
     await this.#changeUser(adder, inside, this.#pick(['remove', 'recreate']));
     if (wasThere) await inside.changeRemoved(site);
-    await this.#changeUser(site, outside, this.#pick(USER_CHANGES));
+    await this.#changeUser(site, outside, this.#draw(USER_CHANGES));
     await this.#deleteSettled(adder);
     if (isEmptied) {
       this.#archived.delete(site);
@@ -193,6 +250,7 @@ class History {
     await adder.join(
       this.members.filter((one) => one !== adder),
       true,
+      this.#sharesExpiry,
     );
   }
 
@@ -236,9 +294,20 @@ class History {
     await a.put('docs', 'dir/', '', { 'x-amz-meta-state': 'first' });
     this.#watch('folder', 'first', (site) => header(site, 'docs', 'dir/', 'x-amz-meta-state'));
     await a.makeBucket('logs');
-    this.#archived.set(a, [await a.put('logs', 'app.log'), await a.put('logs', 'app.log')]);
+    const archived = [await a.put('logs', 'app.log'), await a.put('logs', 'app.log')];
+    if (!this.#sharesExpiry) this.#archived.set(a, archived);
     for (const user of this.#users) await user.create(a);
     for (const subject of ['folder', 'null tag', ...this.#users.map(({ name }) => name)]) this.#owners.set(subject, a);
+  }
+
+  async #fillCollections(site: Member): Promise<void> {
+    for (const name of ENTRIES) {
+      await site.putUser(keyOf(name));
+      await site.iam.policies.create(name, policyOf([name]));
+    }
+    for (const { name, read } of this.#collections)
+      this.#watch(name, '', async (one) => entriesIn(await read(one)).join());
+    await this.#setCollections(ENTRIES, [site]);
   }
 
   /** The first site has data when it adds the second. Between mts sites, the second has objects with the same keys. */
@@ -266,10 +335,11 @@ class History {
       await a.admin('PUT', 'add-canned-policy', { name: 'odd' }, Buffer.from(JSON.stringify(oddPolicy('docs'))));
     await a.putUser(keyOf('anna'));
     await a.iam.policies.attach(['readwrite'], { user: 'anna' });
+    if (a.isMts) await this.#fillCollections(a);
     if (this.#random() < 0.5) await a.addKey(ROOT.accessKey, keyOf('backup'));
     for (const one of [a, b, c]) one.skewMs = one.isMts && this.#hasSkew ? this.#pick(SKEWS_MS) : 0;
     this.#log.push(`skews: ${[a, b, c].map(({ skewMs }) => skewMs).join()}`);
-    expect(await a.join([b], a.isMts), `seed ${this.seed}: the join`).toBeUndefined();
+    expect(await a.join([b], a.isMts, this.#sharesExpiry), `seed ${this.seed}: the join`).toBeUndefined();
     await b.putDocument('logs', '', { lifecycle: '' }, EXPIRE_NONCURRENT);
     await this.#afterJoin(b);
   }
@@ -291,7 +361,7 @@ class History {
   async step(): Promise<void> {
     const online = this.members.filter(({ isOnline }) => isOnline);
     const site = this.#pick(online);
-    if (this.#random() >= 0.25) return this.#attempt(site, this.#pick(ACTIONS));
+    if (this.#random() >= 0.25) return this.#attempt(site, this.#draw(ACTIONS));
     const next = this.#pick(this.members);
     if (this.#random() < 0.5) {
       next.gateway.isCut = !next.gateway.isCut;
@@ -316,7 +386,7 @@ class History {
   readonly #actions: Readonly<Record<Action, (site: Member) => Promise<string | undefined>>> = {
     put: (site) => this.#put(site, this.#pick(BUCKETS), this.#pick(KEYS)),
     putDocs: (site) => this.#put(site, 'docs', 'late'),
-    user: (site) => this.#changeUser(site, this.#pick(this.#users), this.#pick(USER_CHANGES)),
+    user: (site) => this.#changeUser(site, this.#pick(this.#users), this.#draw(USER_CHANGES)),
     backUp: async (site) => {
       if (!site.isMts || this.members.length === 1) return undefined;
       await site.backUp();
@@ -361,18 +431,7 @@ class History {
         if (one.bucket === bucket && one.key === key && one.versionId === versionId) one.disposition = 'deleted';
       return `${bucket}/${key} ${versionId}`;
     },
-    recreate: async (site) => {
-      const force = site.isMts && this.#random() < 0.6;
-      const seen = await this.#registers.get('policy')!.read(site.name);
-      await site.s3.deleteBucket('share', { force });
-      for (const one of this.#written)
-        if (force && one.bucket === 'share' && one.disposition !== 'deleted')
-          one.disposition = one.isSettled ? 'deleted' : 'either';
-      this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
-      await (this.members.length === 1 ? site.makeBucket('share') : site.s3.createBucket('share'));
-      this.#registers.get('policy')!.write(site.name, NONE, seen);
-      return this.#put(site, 'share', this.#pick(KEYS));
-    },
+    recreate: (site) => this.#recreate(site, site.isMts && this.#random() < 0.6),
     policy: (site) =>
       this.#write(site, 'policy', this.#random() < 0.4 ? NONE : `p${this.#counter++}`, (value) =>
         value === NONE
@@ -422,6 +481,22 @@ class History {
       return `${name} ${isRemoved ? 'removed' : 'disabled'}`;
     },
   };
+
+  async #recreate(site: Member, force: boolean): Promise<string> {
+    const seen = await this.#registers.get('policy')!.read(site.name);
+    const held = (await site.versions('share')).map(({ versionId }) => versionId);
+    await site.s3.deleteBucket('share', { force });
+    for (const one of force ? this.#written : []) {
+      // What could not reach the site is spared.
+      const isSpared = !one.isSettled && site.gateway.isCut && !held.includes(one.versionId);
+      if (one.bucket === 'share' && one.disposition !== 'deleted' && !isSpared)
+        one.disposition = one.isSettled ? 'deleted' : 'either';
+    }
+    this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
+    await (this.members.length === 1 ? site.makeBucket('share') : site.s3.createBucket('share'));
+    this.#registers.get('policy')!.write(site.name, NONE, seen);
+    return this.#put(site, 'share', this.#pick(KEYS));
+  }
 
   async #put(site: Member, bucket: string, key: string): Promise<string> {
     const content = `content ${this.#counter++}`;
@@ -490,6 +565,7 @@ class History {
         const found = await Promise.all(checks.map((check) => check().catch(String)));
         throw new Error(['the sites did not settle', ...found.flat()].join('\n'));
       });
+    this.#rounds++;
     this.#owners.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
@@ -513,9 +589,12 @@ class History {
   async #losses(): Promise<string[]> {
     const found: string[] = [];
     const options = { withBytes: false, signal: new AbortController().signal };
-    // In a ring, so that each site is a source and a target.
-    for (const [index, source] of this.members.entries()) {
-      const target = this.members[(index + 1) % this.members.length]!;
+    // A chain that starts elsewhere in each round, so that each site is a source and a target.
+    for (let index = this.#rounds; index < this.#rounds + this.members.length - 1; index++) {
+      const [source, target] = [index, index + 1].map((one) => this.members[one % this.members.length]) as [
+        Member,
+        Member,
+      ];
       for await (const line of compareSites(source.s3, target.s3, options)) {
         if (!('isLoss' in line) || !line.isLoss || line.bucket === 'logs' || 'isNotReplicated' in line) continue;
         found.push(`verify ${source.name} ${target.name}: ${JSON.stringify(line)}`);
@@ -561,6 +640,13 @@ class History {
             `${site.name}: ${key.accessKey} (${key.secretKey}) ${works ? 'is refused' : 'was revoked, but works'}`,
           );
     return found;
+  }
+
+  /** Repeats no item before all others were drawn, so that a short history has every kind of change. */
+  #draw<Item>(items: readonly Item[]): Item {
+    if (!this.#decks.get(items)?.length) this.#decks.set(items, [...items]);
+    const deck = this.#decks.get(items) as Item[];
+    return deck.splice(Math.floor(this.#random() * deck.length), 1)[0]!;
   }
 
   #pick<const Item>(items: readonly Item[]): Item {
