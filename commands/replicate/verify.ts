@@ -19,6 +19,9 @@ const WORDS = {
   unreadable: 'unreadable',
 } as const;
 
+/** For each bucket and reason. A rollback can have one for each old object, which would bury the losses. */
+const HARMLESS_SHOWN_MAX = 3;
+
 export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify> {
   static override summary = 'Compare a bucket with its replication targets, or two sites with each other.';
   static override description =
@@ -54,6 +57,9 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     },
   ];
 
+  /** The harmless differences of the current bucket, by their reason. */
+  readonly #harmless = new Map<string | undefined, number>();
+
   async run(): Promise<void> {
     const [source = '', target] = await this.given();
     if (target !== undefined && this.flags['remote-bucket'] !== undefined)
@@ -67,8 +73,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
       for await (const line of lines) {
         isSame &&= 'totals' in line || ('isLoss' in line && !line.isLoss);
         if ('error' in line) this.itemFailed(`Unable to compare with ${line.target}.`, new Error(line.error));
-        else if ('totals' in line) this.say({ status: 'success', ...line }, summary(line.target, line.totals));
-        else this.say({ status: 'success', ...line }, describe(line));
+        else this.#report(line, 'totals' in line ? summary(line.target, line.totals) : describe(line));
         await this.outputReady();
       }
     } catch (error) {
@@ -91,10 +96,27 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     let isSafe = false;
     for await (const line of compareSites(old.s3, next.s3, options)) {
       isSafe = 'result' in line && line.result.losses === 0;
-      this.say({ status: 'success', ...line }, describeSiteLine(line, ...names));
+      this.#report(line, describeSiteLine(line, ...names));
       await this.outputReady();
     }
     if (!isSafe) this.exit(EXIT.failed);
+  }
+
+  #report(line: SiteLine | TargetLine, text: string): void {
+    let shown: string | undefined = text;
+    if ('totals' in line) {
+      const omitted = [...this.#harmless.values()].reduce(
+        (sum, count) => sum + Math.max(count - HARMLESS_SHOWN_MAX, 0),
+        0,
+      );
+      this.#harmless.clear();
+      if (omitted > 0) shown = `${text}; ${omitted} more that are not a loss, which --json lists`;
+    } else if ('key' in line && line.isLoss === false) {
+      const count = (this.#harmless.get(line.reason) ?? 0) + 1;
+      this.#harmless.set(line.reason, count);
+      if (count > HARMLESS_SHOWN_MAX) shown = undefined;
+    }
+    this.say({ status: 'success', ...line }, shown);
   }
 
   get #repair(): boolean | 'dry-run' {

@@ -42,6 +42,7 @@ const PURGE_STATUS = 'x-minio-internal-purgestatus';
 const REMOTE_VERSIONS = 'x-minio-internal-replication-remote-versions';
 const EXEMPT = 'x-minio-internal-replication-exempt';
 const CHANGES = 'x-minio-internal-replication-changes';
+const QUEUED_TIME = 'x-minio-internal-replication-queued';
 const KEPT_UNTIL = 'x-minio-internal-replication-kept-until';
 const CHANGE_TIMES: Readonly<Record<ReplicatedProperty, string>> = {
   tags: 'x-minio-internal-tagging-timestamp',
@@ -182,9 +183,18 @@ export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedN
   // MinIO spells this one status differently for deletions.
   const text = formatEntries(statuses).replaceAll('=COMPLETED;', '=COMPLETE;');
   let metaSys = withText(withText(new Map(), PURGE_STATUS, text), SENT_TIME, nsToRfc3339(deletedNs));
-  const remote = textOf(version.metaSys, REMOTE_VERSIONS);
-  if (remote !== undefined) metaSys = withText(metaSys, REMOTE_VERSIONS, remote);
+  for (const name of [REMOTE_VERSIONS, QUEUED_TIME]) {
+    const kept = textOf(version.metaSys, name);
+    if (kept !== undefined) metaSys = withText(metaSys, name, kept);
+  }
   return { kind: 'delete-marker', versionId: version.versionId, modTimeNs: NS_PER_SECOND, metaSys, isFree: false };
+}
+
+/** When a tombstone was written, if it does not have that time as the time of the deletion. */
+export const queuedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, QUEUED_TIME);
+
+export function withQueuedTime(tombstone: DeleteMarker, nowNs: bigint): DeleteMarker {
+  return { ...tombstone, metaSys: withText(tombstone.metaSys, QUEUED_TIME, nsToRfc3339(nowNs)) };
 }
 
 /** A deleted version as a tombstone with a target's status. */

@@ -7,6 +7,7 @@ import {
   isExempt,
   isReplica,
   purgeStatusOf,
+  queuedTimeNs,
   receivedTimeNs,
   REPLICATED_PROPERTIES,
   replicationStatus,
@@ -16,6 +17,7 @@ import {
   unsentChanges,
   withChangeTime,
   withExemption,
+  withQueuedTime,
   withStatus,
   withUnsentChanges,
   type ReplicatedProperty,
@@ -128,9 +130,11 @@ export function afterDeletion(
  */
 export function afterSiteDeletion(settings: BucketSettings, version: Version, nowNs: bigint): DeleteMarker | undefined {
   const arns = siteArns(settings);
+  if (arns.length < 2) return undefined;
+  const statuses = new Map(arns.map((arn) => [arn, 'PENDING'] as const));
+  if (version.versionId !== NULL_VERSION_ID) return tombstoneOf(version, statuses, nowNs);
   // The deletion of a null version spares a later one, and the time of the original deletion is not known.
-  const deletedNs = version.versionId === NULL_VERSION_ID ? version.modTimeNs : nowNs;
-  return arns.length < 2 ? undefined : tombstoneOf(version, new Map(arns.map((arn) => [arn, 'PENDING'])), deletedNs);
+  return withQueuedTime(tombstoneOf(version, statuses, version.modTimeNs), nowNs);
 }
 
 function pendingFor<V extends Version>(rules: readonly ReplicationRule[], version: V, nowNs: bigint): V {
@@ -158,7 +162,7 @@ export function pendingSinceMs(
 ): number | undefined {
   if (isPendingFor(version, arn)) {
     const times = isPurged(version.metaSys)
-      ? [sentTimeNs(version) ?? version.modTimeNs]
+      ? [queuedTimeNs(version) ?? sentTimeNs(version) ?? version.modTimeNs]
       : REPLICATED_PROPERTIES.map((property) => changeTimeNs(version, property));
     return Math.max(...times.map(nsToMs));
   }

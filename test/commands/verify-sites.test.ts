@@ -146,6 +146,22 @@ it('exits with 0 only if nothing would be lost', async () => {
   });
 });
 
+it('shows a few harmless differences of a bucket, and counts the rest', async () => {
+  const env = { MC_HOST_old: hostOf(endpoints[0]!), MC_HOST_new: hostOf(endpoints[1]!) };
+  for (const s3 of [old, next]) {
+    await s3.createBucket('folders');
+    for (let index = 0; index < 7; index++) await s3.put('folders', `${index}/`, new Uint8Array());
+  }
+  for (const pair of [
+    ['old', 'new'],
+    ['old/folders', 'new/folders'],
+  ]) {
+    const { stdout } = await runMts(['replicate', 'verify', ...pair], env);
+    expect(stdout.match(/\(time\); not a loss/g)).toHaveLength(3);
+    expect(stdout).toContain('7 versions compared, 0 differences; 4 more that are not a loss, which --json lists');
+  }
+});
+
 it('ignores how a server formats a document', () => {
   const rule = (xml: string): string => canonicalXml(parseResponse(`<Rule>${xml}</Rule>`)!.children);
   expect(rule('<Prefix>a</Prefix><Date>2030-01-01T00:00:00Z</Date>')).toBe(

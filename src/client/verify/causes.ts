@@ -10,7 +10,10 @@ const loss = (reason: string, remedy: string): Cause => ({ reason, remedy, isLos
 const harmless = (reason: string): Cause => ({ reason, remedy: NO_REMEDY, isLoss: false });
 
 export const CAUSES = {
-  missing: loss('it has not been replicated yet, or a lifecycle rule has run on one side only', REPAIR),
+  missing: loss(
+    'it is still to be sent or was refused (see "mts replicate status"), or a lifecycle rule has run on one side only',
+    REPAIR,
+  ),
   unlisted: loss('the source does not list it, because a part of its path is an object too', REPAIR),
   sealed: loss('an SSE-C object that has not been replicated yet', 'if it stays, start a resync on the source'),
   deleting: loss(

@@ -85,7 +85,7 @@ export interface KeySyncOptions {
   readonly destination: Destination;
   /** Versions from before this time may have been sent by another process. */
   readonly startedMs: number;
-  readonly counts: Pick<TransferCounts, 'uploaded'>;
+  readonly counts: Pick<TransferCounts, 'uploaded' | 'replicated'>;
   /** Called for each version that was sent, and for its first failure. Never rejects. */
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
   /** Called when another target needs a key again. */
@@ -209,8 +209,10 @@ export class KeySync {
     if (await this.#recordSuccess(settings, version, outcome)) {
       this.#done.count++;
       this.#done.bytes += sizeOf(version);
-      if (outcome.wasSent || isPendingFor(version, arn))
+      if (outcome.wasSent || isPendingFor(version, arn)) {
+        counts.replicated({ count: 1, bytes: sizeOf(version) });
         await onOutcome({ bucket, key, version, etag: object?.etag, isFailed: false });
+      }
     } else this.#keep(work);
     return undefined;
   }

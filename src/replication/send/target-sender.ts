@@ -236,7 +236,6 @@ export class TargetSender {
     const result = await new KeySync(options, entry).run();
     this.#load.countTransfer(-1);
     this.#backlog.finish(entry, result, clock.monotonicMs());
-    this.#counts.replicated(result.done);
     if (result.failure === undefined) {
       this.#progressMs = clock.monotonicMs();
       this.#failuresLeft = CONCURRENCY;

@@ -67,7 +67,7 @@ export async function receiveIdentity(
     apply().catch((error: unknown) => {
       if (!(error instanceof ForeignIdentity)) throw error;
       context.log.warn(
-        'an identity change from MinIO was skipped; `mts replicate verify` shows if healing made up for it',
+        'an identity change from MinIO was skipped; `mts replicate verify` shows whether it is still missing',
         {
           type: item.type,
           reason: error.message,

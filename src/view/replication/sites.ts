@@ -53,13 +53,16 @@ const MISMATCHES: Readonly<Record<string, string>> = {
   ILMExpiryRuleMismatch: 'rule',
 };
 
-function differences(stats: SiteDifferences | undefined, has: string, sites: SitesStatus['Sites']): string[] {
+function differences(status: SitesStatus, stats: SiteDifferences | undefined, has: string): string[] {
+  const { Sites: sites, mts } = status;
+  // MinIO compares everything with the empty state of an offline site.
+  const hasMismatches = mts !== undefined || uncomparedSites(status).length === 0;
   return Object.entries(stats ?? {}).flatMap(([name, bySite]) => {
     const flags = Object.entries(bySite);
     const missing = flags.flatMap(([id, one]) => (one[has] === true ? [] : [sites?.[id]?.name ?? 'an offline site']));
     if (missing.length > 0 && missing.length < flags.length) return [`  ${name}: missing on ${missing.join(', ')}`];
     const differing = Object.keys(MISMATCHES).filter((key) => flags.some(([, one]) => one[key] === true));
-    return differing.length === 0
+    return differing.length === 0 || !hasMismatches
       ? []
       : [`  ${name}: differs in ${differing.map((key) => MISMATCHES[key]).join(', ')}`];
   });
@@ -93,7 +96,7 @@ export function sitesStatusText(status: SitesStatus, query: Readonly<Record<stri
   const sections = SITE_SECTIONS.filter(
     ({ flag, entity }) => query[flag] === 'true' || query['entity'] === entity,
   ).flatMap(({ title, max, stats, has }) => {
-    const lines = differences(status[stats], has, status.Sites);
+    const lines = differences(status, status[stats], has);
     const total = status[max] ?? 0;
     if (uncompared.length > 0) return [`${title}: ${total}, not compared with ${uncompared.join(', ')}`, ...lines];
     return [`${title}: ${total === 0 ? 'none' : `${total - lines.length}/${total} in sync`}`, ...lines];
