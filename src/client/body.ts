@@ -1,11 +1,19 @@
-/** Reads small S3 responses into memory. */
-import type { IncomingHttpHeaders } from 'node:http';
+/** Reads the bodies of S3 responses. */
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
+import { MessageReader } from '../inbound/index.js';
 
 /** Larger than any S3 document: a page of 1,000 keys of 1,024 bytes, all escaped, stays below 8 MiB. */
 const DOCUMENT_BYTES_MAX = 32 * 1024 * 1024;
 /** Admin responses include archives and profiles. */
 const ADMIN_BYTES_MAX = 2 * 1024 * 1024 * 1024;
+
+const interruptionOf = (body: Readable): Error =>
+  body.errored ?? Object.assign(new Error('aborted'), { code: 'ECONNRESET' });
+
+/** The chunks of a large response. Each is valid until the next is requested. */
+export const chunksOf = (body: IncomingMessage): AsyncIterable<Uint8Array> =>
+  new MessageReader(body, () => interruptionOf(body));
 
 /** Reads a stream to its end. If it is longer than `limitBytes`, destroys it and resolves to undefined. */
 export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | undefined> {
@@ -15,7 +23,7 @@ export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | 
     let size = 0;
     const onClose = (): void => {
       if (body.readableEnded) resolve(Buffer.alloc(0));
-      else reject(body.errored ?? Object.assign(new Error('aborted'), { code: 'ECONNRESET' }));
+      else reject(interruptionOf(body));
     };
     if (body.destroyed) return onClose();
     body.on('data', (chunk: Buffer) => {

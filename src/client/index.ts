@@ -4,7 +4,7 @@
  */
 export * from './alias.js';
 export { silenceSdk } from './amazon.js';
-export { readBytes, readText } from './body.js';
+export { chunksOf, readBytes, readText } from './body.js';
 export { Encryption, parseCustomerKey } from './encryption.js';
 export { ConnectionError, isS3Error, isUnsupported, S3Error } from './errors.js';
 export { compositeEtag, isEtagMd5, md5OfEtag } from './etag.js';

@@ -3,6 +3,7 @@
  * The operations themselves are in s3.ts.
  */
 import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isInterruptedCode, isUnreachableCode, UsageError } from '../base/index.js';
@@ -168,7 +169,7 @@ export class S3Connection {
   }
 
   /** For objects and event streams. The response holds its connection until the caller has read or destroyed the body. */
-  stream(request: S3Request): Promise<S3ClientResponse> {
+  stream(request: S3Request): Promise<S3ClientResponse<IncomingMessage>> {
     return this.#repeat(request, (sent) => this.#sendOnce(sent));
   }
 
@@ -311,7 +312,7 @@ export class S3Connection {
     return { credentials: this.#credentials, region: this.regionFor(bucket), date };
   }
 
-  async #sendOnce(request: S3Request): Promise<S3ClientResponse> {
+  async #sendOnce(request: S3Request): Promise<S3ClientResponse<IncomingMessage>> {
     if (this.alias.credentialProvider !== undefined) await this.refreshCredentials();
     const encryption = this.#encryption?.headers(this.alias.name, this.#endpoint.protocol === 'https:', request);
     const { target, signable, bucketInHost } = this.#address(request, encryption);

@@ -1,6 +1,7 @@
 /** The requests and responses of the S3 connection. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
+
 import type { Query } from './sign.js';
 
 /**
@@ -36,8 +37,8 @@ export interface S3Request {
   readonly isSlow?: boolean | undefined;
 }
 
-export interface S3ClientResponse {
+export interface S3ClientResponse<Body extends Readable = Readable> {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  readonly body: Readable;
+  readonly body: Body;
 }

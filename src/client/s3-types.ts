@@ -1,6 +1,5 @@
 /** Parameters and results of S3 operations. Wire field names are confined to s3.ts. */
-import type { IncomingHttpHeaders } from 'node:http';
-import type { Readable } from 'node:stream';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
 export interface BucketEntry {
   readonly name: string;
@@ -87,7 +86,7 @@ export interface ObjectHead extends Stated<ObjectEntry> {
 
 export interface ObjectBody extends ObjectHead {
   /** To be read to its end or destroyed. */
-  readonly body: Readable;
+  readonly body: IncomingMessage;
   /** The offset in the object at which `body` starts. */
   readonly firstByte: number;
   /** The length of `body`, if the response states it. */

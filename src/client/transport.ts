@@ -48,7 +48,7 @@ const DEFAULT_HEADERS = {
   'accept-encoding': 'identity',
 } as const;
 
-const READ_BYTES = 512 * 1024;
+const READ_BYTES = 128 * 1024;
 let readBuffer: Buffer | undefined;
 
 /** How requests reach one origin. */
@@ -398,8 +398,8 @@ function encodeHeaders(texts: HttpRequest['headers']): Record<string, string> | 
  */
 function largeReads(): { readonly onread: OnReadOpts } {
   const buffer = (readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES));
-  function callback(this: Socket, length: number): boolean {
-    this.emit('data', buffer.subarray(0, length));
+  function callback(this: Socket, length: number, bytes: Uint8Array): boolean {
+    this.emit('data', bytes.subarray(0, length));
     return true;
   }
   return { onread: { buffer, callback } };

@@ -32,11 +32,6 @@ export function countSocket(socket: Socket): void {
   });
 }
 
-/** The byte counts belong to the handle, so they follow it to a new socket. */
-export function countMovedSocket(original: Socket, moved: Socket): void {
-  if (open.delete(original)) countSocket(moved);
-}
-
 export async function countDial<T extends { readonly socket: Socket }>(dialing: Promise<T>): Promise<T> {
   const startedMs = performance.now();
   try {

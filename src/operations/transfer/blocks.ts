@@ -3,6 +3,7 @@
  * message to a digest thread has a fixed cost.
  */
 import { copyBytes, freeMemory } from '../../base/index.js';
+import { ReadBuffer } from '../../inbound/index.js';
 
 const BLOCK_BYTES = 1024 * 1024;
 /** Threads retain shared memory of this size and are sent only offsets into it. */
@@ -33,11 +34,23 @@ export class Blocks {
   /** Oldest first. */
   readonly #handling: Promise<unknown>[] = [];
 
-  /** @param handle receives the blocks in order, a few at a time, while the next one is filled */
-  constructor(private readonly handle: (block: Uint8Array) => Promise<unknown>) {}
+  /**
+   * @param handle receives the blocks in order, a few at a time, while the next one is filled
+   * @param takesAnyMemory blocks need not be aligned or shared, so a large read of a socket is passed on without a copy
+   */
+  constructor(
+    private readonly handle: (block: Uint8Array) => Promise<unknown>,
+    private readonly takesAnyMemory = false,
+  ) {}
 
-  /** Copies the chunk. Throws if handling an earlier one failed. */
+  /** The chunk's memory can be reused once this resolves. Throws if handling an earlier one failed. */
   async add(chunk: Uint8Array): Promise<void> {
+    if (this.takesAnyMemory && ReadBuffer.holds(chunk)) {
+      // One at a time: the socket fills another buffer meanwhile, and more would only leave the CPU's caches.
+      await this.finish();
+      const buffer = ReadBuffer.retain(chunk);
+      return this.#start(chunk, () => buffer.release());
+    }
     for (let taken = 0; taken < chunk.length;) {
       this.#filling ??= takeBlock();
       const part = chunk.subarray(taken, taken + BLOCK_BYTES - this.#filledBytes);
@@ -51,7 +64,7 @@ export class Blocks {
   /** Resolves when all that was added has been handled. */
   async finish(): Promise<void> {
     await this.#handOn();
-    await Promise.all(this.#handling);
+    while (this.#handling.length > 0) await this.#handling.shift();
   }
 
   /** Discards buffered data. Resolves when all pending `handle` calls have settled. */
@@ -68,7 +81,11 @@ export class Blocks {
     const filled = block.subarray(0, this.#filledBytes);
     this.#filling = undefined;
     this.#filledBytes = 0;
-    const handled = this.handle(filled).finally(() => spare.push(block));
+    this.#start(filled, () => spare.push(block));
+  }
+
+  #start(block: Uint8Array, release: () => void): void {
+    const handled = this.handle(block).finally(release);
     // Its failure is thrown by the call that waits for it.
     handled.catch(() => undefined);
     this.#handling.push(handled);

@@ -27,7 +27,7 @@ async function finishHex(digest: Digest): Promise<string> {
 
 /** Computes one digest for each of several adjacent ranges, whose bytes arrive in order. */
 export class BodyDigest {
-  readonly #isThreaded: boolean;
+  readonly isThreaded: boolean;
   readonly #isInStep: boolean;
   readonly #blocks = new Blocks((block) => this.addBlock(block));
   readonly #finished: Promise<Segment>[] = [];
@@ -47,14 +47,14 @@ export class BodyDigest {
     const sizeBytes = partSize(this.#range);
     this.#isInStep = takesBlocks && name === 'md5' && sizeBytes >= IN_STEP_BYTES.min && sizeBytes <= IN_STEP_BYTES.max;
     // CRC-32 is faster than any network.
-    this.#isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
+    this.isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
     this.#position = this.#range.first;
     this.#digest = this.#open();
   }
 
   /** Adds the next bytes. Their memory can be reused once the promise resolves. */
   add(chunk: Uint8Array): Promise<unknown> {
-    return this.#isThreaded ? this.#blocks.add(chunk) : this.addBlock(chunk);
+    return this.isThreaded ? this.#blocks.add(chunk) : this.addBlock(chunk);
   }
 
   /** Like `add` for a block of `Blocks`, which is read in place. Calls need not wait for each other. */
@@ -95,7 +95,7 @@ export class BodyDigest {
   }
 
   #open(): Digest {
-    return createDigest([this.name], { threaded: this.#isThreaded, mayWait: this.#isThreaded || this.#isInStep });
+    return createDigest([this.name], { threaded: this.isThreaded, mayWait: this.isThreaded || this.#isInStep });
   }
 
   #finishRange(): void {

@@ -1,5 +1,5 @@
 /** Hands one range of a source to a sink, and counts and hashes what passes. A sink reads again to repeat a request. */
-import { assert, freeMemory, toError } from '../../base/index.js';
+import { assert, toError } from '../../base/index.js';
 import type { DigestName } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
 import { BodyDigest, type Segment } from './body-digest.js';
@@ -63,8 +63,8 @@ export class RangeReader {
     }
   }
 
-  /** Passes large aligned blocks to `store`, a few at a time. The digest reads the same memory. */
-  async blocks(store: (block: Uint8Array, position: number) => Promise<void>): Promise<void> {
+  /** Passes large blocks to `store`, a few at a time. The digest reads the same memory. */
+  async blocks(store: (block: Uint8Array, position: number) => Promise<void>, areAligned: boolean): Promise<void> {
     const pass = this.#begin({ takesBlocks: true });
     let position = this.range.first;
     const blocks = new Blocks(async (block) => {
@@ -73,12 +73,11 @@ export class RangeReader {
       // Neither may still be reading the block when it is filled again.
       const ends = await Promise.allSettled([store(block, at), pass.digest.addBlock(block)]);
       for (const end of ends) if (end.status === 'rejected') throw end.reason;
-    });
+    }, !areAligned && !pass.digest.isThreaded);
     try {
       for await (const chunk of this.#open()) {
         this.#count(pass, chunk);
         await blocks.add(chunk);
-        freeMemory(chunk);
       }
       await blocks.finish();
     } catch (error) {

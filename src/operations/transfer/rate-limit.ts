@@ -27,9 +27,7 @@ async function* paced(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
-    // The consumer may free a chunk that it gets whole.
-    const { length } = chunk;
-    for (let at = 0; at < length; at += LIMITED_CHUNK_BYTES) {
+    for (let at = 0; at < chunk.length; at += LIMITED_CHUNK_BYTES) {
       const piece = chunk.subarray(at, at + LIMITED_CHUNK_BYTES);
       await limit.take(piece.length, signal);
       yield piece;

@@ -2,10 +2,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createHash } from 'node:crypto';
 import { BLOCK_SIZE_BYTES, PUT_SIZE_MAX } from '../../base/index.js';
+import { MessageReader } from '../../inbound/index.js';
 import { S3Error } from '../errors.js';
 import { fileTransferOf, type FileTransfer } from './file-transfer.js';
 import { collectDocument } from './large-documents.js';
-import { MessageReader } from './message-reader.js';
 import { ChunkParser } from '../signature/sigv4/chunk-parser.js';
 import type { SeedSignature, Verified } from '../signature/sigv4/verify.js';
 
@@ -124,7 +124,7 @@ export class RequestBody implements UploadBody {
     // Even for an empty body: Node.js closes the connection if `100 Continue` was never sent.
     if (this.message.headers.expect !== undefined) this.response.writeContinue();
     if (this.size === 0 && !this.#isChunked) return NOTHING;
-    const reader = new MessageReader(this.message);
+    const reader = new MessageReader(this.message, disconnected);
     const source = this.watch?.guard(reader) ?? reader;
     if (this.payload.kind !== 'chunked') return this.fileTransfer?.counted(source) ?? source;
     if (this.size === undefined) throw new S3Error('MissingContentLength');
@@ -153,10 +153,27 @@ export class RequestBody implements UploadBody {
 }
 
 async function* decodeChunks(reader: AsyncIterable<Buffer>, parser: ChunkParser): AsyncGenerator<Uint8Array> {
-  // `yield*` would wrap the array in an asynchronous iterator, which costs several promises per piece.
-  for await (const bytes of reader) for (const piece of parser.feed(bytes)) yield piece;
+  for await (const bytes of reader) {
+    const payload = joinInPlace(bytes, parser.feed(bytes));
+    if (payload.length > 0) yield payload;
+  }
   parser.finish();
 }
+
+/** Moves the slices of a buffer over the chunk headers between them, which costs less than passing on each one. */
+function joinInPlace(bytes: Buffer, slices: readonly Buffer[]): Uint8Array {
+  const start = (slices[0] ?? bytes).byteOffset - bytes.byteOffset;
+  let end = start;
+  for (const { byteOffset, length } of slices) {
+    const at = byteOffset - bytes.byteOffset;
+    if (at > end) bytes.copyWithin(end, at, at + length);
+    end += length;
+  }
+  return bytes.subarray(start, end);
+}
+
+const disconnected = (): S3Error =>
+  new S3Error('IncompleteBody', 'The client disconnected before sending the complete body.');
 
 async function* upTo(sizeMax: number, stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let size = 0;

@@ -65,7 +65,8 @@ export class Channel {
     this.#heardMs = clock.monotonicMs();
     options.socket.setNoDelay(true);
     options.socket.setTimeout(0);
-    const socket = readInPlace(options.socket, {
+    const { socket } = options;
+    readInPlace(socket, {
       space: () => this.#reader.space(),
       filled: (count) => this.#receive(count),
       push: (chunk) => this.#receive(chunk),

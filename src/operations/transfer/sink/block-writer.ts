@@ -12,11 +12,13 @@ const DIRECT_BYTES = { min: 2 * 1024 * 1024, max: 64 * 1024 * 1024 };
 /** A multiple of every device's block size. */
 const DIRECT_ALIGNMENT = 64 * 1024;
 
+const write = promisify(fs.write);
+
 /** Writes all of `chunk` at `position`, or at the current file offset. */
 export async function writeFully(fd: number, chunk: Uint8Array, position?: number): Promise<void> {
   for (let done = 0; done < chunk.length;) {
     const at = position === undefined ? null : position + done;
-    done += (await promisify(fs.write)(fd, chunk, done, chunk.length - done, at)).bytesWritten;
+    done += (await write(fd, chunk, done, chunk.length - done, at)).bytesWritten;
   }
 }
 
@@ -28,6 +30,10 @@ export class BlockWriter {
   #writingBack: Promise<void> | undefined;
 
   constructor(private readonly fd: number) {}
+
+  get isDirect(): boolean {
+    return this.#isDirect;
+  }
 
   /** A download is synced anyway, and filling the page cache first takes as much CPU time as receiving it. */
   async openDirect(path: string, sizeBytes: number): Promise<void> {

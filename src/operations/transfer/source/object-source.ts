@@ -4,6 +4,7 @@
  */
 import { assert } from '../../../base/index.js';
 import {
+  chunksOf,
   isS3Error,
   isTransient,
   readBytes,
@@ -243,20 +244,22 @@ export class ObjectSource implements Source {
   /** Withholds the last chunk until the response has ended, so that a longer one never looks complete. */
   async *#chunksOf(answer: ObjectBody, { first, last }: ByteRange): AsyncGenerator<Uint8Array, void> {
     const endsLater = isWholeObject(answer) && last < this.#whole.last;
+    // HTTP ends the body there, whatever else the server sends.
+    const framedEnd = answer.firstByte + Number(answer.body.headers['content-length']);
     let position = answer.firstByte;
     let final: Uint8Array | undefined;
-    for await (const chunk of answer.body as AsyncIterable<Buffer>) {
+    for await (const chunk of chunksOf(answer.body)) {
       const start = position;
       position += chunk.length;
       if (position > last + 1 && !endsLater) throw this.#wrongLength();
       if (position <= first) continue;
       const wanted = chunk.subarray(Math.max(first - start, 0), Math.min(last + 1 - start, chunk.length));
-      if (position <= last) yield wanted;
-      else final = wanted;
+      if (position <= last || position === framedEnd) yield wanted;
+      else final = Buffer.from(wanted);
       if (final !== undefined && endsLater) break;
     }
     if (final !== undefined) yield final;
-    else if (last !== Infinity || position < first) throw this.#wrongLength();
+    else if (last === Infinity ? position < first : position <= last) throw this.#wrongLength();
   }
 
   #wrongLength(): Mismatch {

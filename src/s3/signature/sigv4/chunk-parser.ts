@@ -9,7 +9,7 @@
  * Sources: "Signature calculations: transferring payload in multiple chunks" and "Including trailing headers" of the S3
  * API reference.
  */
-import { createHash, type Hash } from 'node:crypto';
+import { createHash, hash, type Hash } from 'node:crypto';
 import { S3Error } from '../../errors.js';
 import { EMPTY_SHA256 } from './canonical.js';
 import { sign, signaturesEqual } from './signing-key.js';
@@ -39,6 +39,7 @@ export class ChunkParser {
   #line = '';
   #remaining = 0;
   #total = 0;
+  /** Only for a chunk that arrives in several pieces, because creating one is slow. */
   #hash: Hash | undefined;
   #chunkSignature = '';
   /** As they were sent, without the signature. */
@@ -84,11 +85,12 @@ export class ChunkParser {
   }
 
   #takeData(piece: Buffer): void {
-    this.#hash?.update(piece);
     this.#remaining -= piece.length;
-    if (this.#remaining > 0) return;
-    if (this.#hash) this.#checkChunk(this.#hash.digest('hex'));
-    this.#state = 'data-end';
+    if (this.#remaining === 0) this.#state = 'data-end';
+    if (!this.encoding.seed) return;
+    if (this.#remaining > 0) return void (this.#hash ??= createHash('sha256')).update(piece);
+    this.#checkChunk(this.#hash?.update(piece).digest('hex') ?? hash('sha256', piece));
+    this.#hash = undefined;
   }
 
   /** Consumes bytes up to and including the next line feed. @returns the offset after them */
@@ -128,7 +130,6 @@ export class ChunkParser {
     }
     if (size > 0) {
       this.#remaining = size;
-      if (this.encoding.seed) this.#hash = createHash('sha256');
       this.#state = 'data';
     } else {
       if (this.encoding.seed) this.#checkChunk(EMPTY_SHA256);
@@ -181,7 +182,7 @@ export class ChunkParser {
 }
 
 function sha256(text: string): string {
-  return createHash('sha256').update(text, 'latin1').digest('hex');
+  return hash('sha256', Buffer.from(text, 'latin1'));
 }
 
 function malformedChunk(what: string): S3Error {

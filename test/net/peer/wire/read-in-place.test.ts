@@ -33,14 +33,6 @@ it('records of any size arrive intact through one reused buffer', async () => {
   expect(push).not.toHaveBeenCalled();
 });
 
-it('destroying the original socket closes the connection', async () => {
-  const [client, accepted] = await socketPair();
-  const moved = readInPlace(accepted, { space: () => Buffer.alloc(1), filled: () => {}, push: () => {} });
-  accepted.destroy();
-  await once(client.resume(), 'close');
-  expect(moved.destroyed).toBe(true);
-});
-
 it('both sides of an internode connection read in place', async () => {
   const push = vi.spyOn(RecordReader.prototype, 'push');
   const node = await listeningNode('node');

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { MessageReader } from '../../../src/s3/request/message-reader.js';
+import { MessageReader } from '../../src/inbound/index.js';
 
 it('reclaims a buffer when the next one is requested', async () => {
   const server = createServer().listen(0, '127.0.0.1');
@@ -11,7 +11,7 @@ it('reclaims a buffer when the next one is requested', async () => {
   const sent = Buffer.alloc(300_000, 'mts');
   client.on('error', () => undefined).end(sent);
   const [message] = (await once(server, 'request')) as [IncomingMessage];
-  const reader = new MessageReader(message);
+  const reader = new MessageReader(message, () => new Error('interrupted'));
   const received: Buffer[] = [];
   let before: Buffer | undefined;
   for await (const buffer of reader) {

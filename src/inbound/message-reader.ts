@@ -1,12 +1,12 @@
 /**
- * A request body as an async iterator that yields the socket's buffers one by one. (The Node.js iterator concatenates
+ * The body of a request or response as an async iterator that yields the socket's buffers one by one. (The Node.js iterator concatenates
  * buffered chunks, and destroys the connection if its reader stops early, before a response can be sent.)
  *
- * Each buffer is valid until the next one is requested; then its memory is freed.
+ * Each buffer is valid until the next one is requested; then its memory is freed or reused.
  */
 import type { IncomingMessage } from 'node:http';
-import { freeMemory } from '../../base/index.js';
-import { S3Error } from '../errors.js';
+import { freeMemory } from '../base/index.js';
+import { LargeBody } from './large-body.js';
 
 /** The socket is paused while this many bytes are queued. */
 const QUEUED_BYTES_MAX = 256 * 1024;
@@ -19,16 +19,21 @@ interface Waiter {
 
 export class MessageReader implements AsyncIterableIterator<Buffer> {
   readonly #message: IncomingMessage;
+  readonly #interruption: () => Error;
+  readonly #large: LargeBody | undefined;
   readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
   #hasEnded = false;
-  #failure: S3Error | undefined;
+  #failure: Error | undefined;
   #waiter: Waiter | undefined;
   /** The buffer that the reader currently holds. */
   #given: Buffer | undefined;
 
-  constructor(message: IncomingMessage) {
+  /** @param interruption the error for a body that ends early */
+  constructor(message: IncomingMessage, interruption: () => Error) {
     this.#message = message;
+    this.#interruption = interruption;
+    this.#large = LargeBody.start(message);
     message.on('data', this.#onData);
     message.on('end', this.#onEnd);
     message.on('error', this.#onGone);
@@ -60,6 +65,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   /** Stops reading, without touching the connection or the rest of the body. */
   return(): Promise<Result> {
     this.#freeGiven();
+    this.#large?.stop();
     this.#message.off('data', this.#onData);
     this.#message.off('end', this.#onEnd);
     this.#message.off('close', this.#onGone);
@@ -74,11 +80,14 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   }
 
   #freeGiven(): void {
-    if (this.#given !== undefined) freeMemory(this.#given);
+    if (this.#given === undefined) return;
+    this.#large?.release(this.#given);
+    freeMemory(this.#given);
     this.#given = undefined;
   }
 
   readonly #onData = (chunk: Buffer): void => {
+    this.#large?.emitted(chunk);
     const waiter = this.#waiter;
     if (waiter) {
       this.#waiter = undefined;
@@ -98,8 +107,9 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   };
 
   readonly #onGone = (): void => {
+    this.#large?.stop();
     if (this.#hasEnded || this.#failure) return;
-    this.#failure = new S3Error('IncompleteBody', 'The client disconnected before sending the complete body.');
+    this.#failure = this.#interruption();
     this.#waiter?.reject(this.#failure);
     this.#waiter = undefined;
   };

@@ -1,0 +1,151 @@
+/**
+ * Delivers a large HTTP body of known length in few chunks, without the parser's copy. The socket reads into a buffer of
+ * the pool, which becomes a chunk of the message. The parser sees the same bytes with its body callback switched off, so
+ * it still ends the message and the connection can be reused.
+ */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { ReadBuffer } from './read-buffers.js';
+import { readInto, type SocketReads } from './read-into.js';
+
+const BODY_BYTES_MIN = 512 * 1024;
+/** The size of an ordinary read. A sender that does not fill it is too slow to gain from a larger buffer. */
+const SMALL_READ_BYTES = 64 * 1024;
+
+type Parser = Record<number, unknown> & {
+  readonly constructor: { readonly kOnBody?: number };
+  readonly incoming: unknown;
+};
+const parserOf = (socket: Socket): Parser | null | undefined => (socket as Socket & { parser?: Parser | null }).parser;
+
+const connections = new WeakMap<Socket, ConnectionReads>();
+let smallBuffer: Buffer | undefined;
+
+/** What a socket without `onread` does. */
+const ordinaryReads = (socket: Socket): SocketReads => ({
+  buffer: () => (smallBuffer ??= Buffer.allocUnsafeSlow(SMALL_READ_BYTES)),
+  callback: (count, buffer) => socket.push(Buffer.from(buffer.subarray(0, count))),
+});
+
+export class LargeBody {
+  /** The buffers behind the chunks that have not been released. */
+  readonly #buffers = new Map<Uint8Array, ReadBuffer>();
+  #unemittedBytes: number;
+  #isStopped = false;
+
+  private constructor(
+    private readonly message: IncomingMessage,
+    sizeBytes: number,
+    private readonly onBody: number,
+  ) {
+    this.#unemittedBytes = sizeBytes;
+  }
+
+  /** Undefined if the message does not qualify. Its reader must call `emitted` for each `data` event. */
+  static start(message: IncomingMessage): LargeBody | undefined {
+    const { socket, headers } = message;
+    const sizeBytes = Number(headers['content-length']);
+    const isLarge = sizeBytes >= BODY_BYTES_MIN && headers['transfer-encoding'] === undefined;
+    if (!isLarge || message.complete || message.destroyed || message.readableDidRead) return undefined;
+    const onBody = parserOf(socket)?.constructor.kOnBody;
+    if (onBody === undefined) return undefined;
+    const reads = connections.get(socket) ?? ConnectionReads.install(socket);
+    return reads && (reads.body = new LargeBody(message, sizeBytes, onBody));
+  }
+
+  /** The bytes of the body that the socket has yet to read; 0 unless they may go straight to the message. */
+  get expectedBytes(): number {
+    const { message } = this;
+    const isNext = !this.#isStopped && message.socket.readableLength === 0 && !message.complete;
+    return isNext && parserOf(message.socket)?.incoming === message ? this.#unemittedBytes - message.readableLength : 0;
+  }
+
+  emitted({ length }: Uint8Array): void {
+    this.#unemittedBytes -= length;
+  }
+
+  /** Makes the first `count` bytes of the buffer the next chunk of the message. */
+  deliver(buffer: ReadBuffer, count: number): void {
+    const { message, onBody } = this;
+    const { socket } = message;
+    const parser = parserOf(socket) as Parser;
+    const chunk = buffer.bytes.subarray(0, count);
+    this.#buffers.set(chunk, buffer);
+    if (!message.push(chunk)) socket.pause();
+    const callback = parser[onBody];
+    parser[onBody] = null;
+    try {
+      socket.emit('data', chunk);
+    } finally {
+      parser[onBody] = callback;
+    }
+  }
+
+  release(chunk: Uint8Array): void {
+    this.#buffers.get(chunk)?.release();
+    this.#buffers.delete(chunk);
+  }
+
+  /** The rest of the body, if any, is read in the ordinary way. Chunks stay valid until they are released. */
+  stop(): void {
+    this.#isStopped = true;
+    for (const buffer of this.#buffers.values()) buffer.writeOff();
+  }
+}
+
+/** Stays on a connection from its first large body, because Node.js cannot take `onread` off a socket. */
+class ConnectionReads implements SocketReads {
+  body: LargeBody | undefined;
+  /** The buffer of the next read, if it is one of the pool. */
+  #next: ReadBuffer | undefined;
+  #isFast = false;
+
+  private constructor(
+    private readonly socket: Socket,
+    private readonly ordinary: SocketReads,
+  ) {
+    socket.once('close', () => {
+      this.#next?.release();
+      this.#next = undefined;
+    });
+  }
+
+  static install(socket: Socket): ConnectionReads | undefined {
+    const isInstalled = readInto(socket, (previous) => {
+      // A server's parser reads the handle itself, until the socket gets a `data` listener.
+      if (previous === undefined) socket.on('data', ignore).off('data', ignore);
+      const reads = new ConnectionReads(socket, previous ?? ordinaryReads(socket));
+      connections.set(socket, reads);
+      return reads;
+    });
+    return isInstalled ? connections.get(socket) : undefined;
+  }
+
+  buffer(): Uint8Array {
+    const expectedBytes = this.#isFast && !this.socket.destroyed ? (this.body?.expectedBytes ?? 0) : 0;
+    this.#next = expectedBytes >= SMALL_READ_BYTES ? ReadBuffer.tryTake() : undefined;
+    // What follows the body belongs to the next message.
+    return this.#next?.bytes.subarray(0, expectedBytes) ?? this.ordinary.buffer();
+  }
+
+  callback(count: number, buffer: Uint8Array): boolean {
+    const [next, { body }] = [this.#next, this];
+    this.#next = undefined;
+    this.#isFast = count >= SMALL_READ_BYTES;
+    if (
+      next !== undefined &&
+      body !== undefined &&
+      this.#isFast &&
+      body.expectedBytes >= count &&
+      !this.socket.isPaused()
+    ) {
+      body.deliver(next, count);
+      return true;
+    }
+    const wantsMore = this.ordinary.callback(count, buffer);
+    next?.release();
+    return wantsMore;
+  }
+}
+
+function ignore(): void {}
