@@ -17,8 +17,9 @@ import type { Digest, DigestName, DigestValues } from './digest-types.js';
 /** A digest thread receives arrays of these. A stream is one body; its requests come in order. */
 export type DigestRequest =
   | RetainedMemory
-  | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[]; readonly mayWait: boolean }
+  | { readonly kind: 'open'; readonly stream: number; readonly names: readonly DigestName[]; readonly waitMs: number }
   | { readonly kind: 'update'; readonly stream: number; readonly chunk: Uint8Array | SharedRange }
+  | { readonly kind: 'hurry'; readonly stream: number; readonly chunkCount: number }
   | { readonly kind: 'finish'; readonly stream: number }
   | { readonly kind: 'close'; readonly stream: number };
 
@@ -43,8 +44,8 @@ const pool = new ThreadPool(
   (thread) => new DigestThread(thread),
 );
 
-export function openThreadedDigest(names: readonly DigestName[], mayWait: boolean): Digest {
-  return new ThreadedDigest(pool.pick(), names, mayWait);
+export function openThreadedDigest(names: readonly DigestName[], waitMs: number): Digest {
+  return new ThreadedDigest(pool.pick(), names, waitMs);
 }
 
 /** Terminates all digest threads; digests in progress fail. The next threaded digest starts new ones. */
@@ -82,11 +83,11 @@ class DigestThread {
     thread.onFailure((error) => this.#fail(error));
   }
 
-  open(names: readonly DigestName[], mayWait: boolean): number {
+  open(names: readonly DigestName[], waitMs: number): number {
     this.thread.startJob();
     const stream = this.#nextStream++;
     this.#streams.set(stream, { waiters: [], isEnded: false });
-    this.#post({ kind: 'open', stream, names, mayWait });
+    this.#post({ kind: 'open', stream, names, waitMs });
     return stream;
   }
 
@@ -99,6 +100,11 @@ class DigestThread {
       copy.set(chunk);
       await this.#request({ kind: 'update', stream, chunk: copy }, [copy.buffer]);
     }
+  }
+
+  hurry(id: number, chunkCount: number): void {
+    const stream = this.#streams.get(id);
+    if (stream?.isEnded === false && stream.waiters.length > 0) this.#post({ kind: 'hurry', stream: id, chunkCount });
   }
 
   async finish(stream: number): Promise<DigestValues> {
@@ -169,13 +175,17 @@ class ThreadedDigest implements Digest {
   readonly #thread: DigestThread;
   readonly #stream: number;
 
-  constructor(thread: DigestThread, names: readonly DigestName[], mayWait: boolean) {
+  constructor(thread: DigestThread, names: readonly DigestName[], waitMs: number) {
     this.#thread = thread;
-    this.#stream = thread.open(names, mayWait);
+    this.#stream = thread.open(names, waitMs);
   }
 
   update(chunk: Uint8Array): Promise<void> {
     return this.#thread.update(this.#stream, chunk);
+  }
+
+  hurry(chunkCount: number): void {
+    this.#thread.hurry(this.#stream, chunkCount);
   }
 
   finish(): Promise<DigestValues> {

@@ -1,7 +1,7 @@
 /**
  * Entry point of a digest thread. MD5, the slowest digest, is computed for several bodies in parallel. The state of a
- * native MD5 cannot be exported, so a body keeps the method it started with: native, one chunk after another, if it was
- * the only body and may not wait for others, and otherwise the kernel's SIMD lanes.
+ * native MD5 cannot be exported, so a body keeps the method it started with: native, one chunk after another, if it is
+ * likely to stay the only body, and otherwise the kernel's SIMD lanes.
  */
 import { parentPort } from 'node:worker_threads';
 import { assert, freeMemory, RangeReceiver } from '../base/index.js';
@@ -23,6 +23,8 @@ const bodies = new Map<number, Body>();
 const scheduler = Md5Scheduler.create(sendAnswers);
 const ranges = new RangeReceiver();
 const answers: DigestResponse[] = [];
+/** False after a body that began alone, until one begins beside another. */
+let didOverlap = true;
 
 function answer(message: DigestResponse): void {
   answers.push(message);
@@ -32,10 +34,12 @@ function sendAnswers(): void {
   if (answers.length > 0) port.postMessage(answers.splice(0));
 }
 
-function openBody(names: readonly DigestName[], mayWait: boolean): Body {
-  if (!scheduler || (bodies.size === 0 && !mayWait) || !names.includes('md5'))
+function openBody(names: readonly DigestName[], waitMs: number): Body {
+  const expectsOthers = bodies.size > 0 || (waitMs > 0 && didOverlap);
+  didOverlap = bodies.size > 0;
+  if (!scheduler || !expectsOthers || !names.includes('md5'))
     return { digest: new InlineDigest(names), md5: undefined };
-  return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: scheduler.open(mayWait) };
+  return { digest: new InlineDigest(names.filter((name) => name !== 'md5')), md5: scheduler.open(waitMs) };
 }
 
 function bodyOf(stream: number): Body {
@@ -75,10 +79,13 @@ function handle(request: DigestRequest): void {
       ranges.keep(request);
       break;
     case 'open':
-      bodies.set(request.stream, openBody(request.names, request.mayWait));
+      bodies.set(request.stream, openBody(request.names, request.waitMs));
       break;
     case 'update':
       update(request.stream, ranges.bytesOf(request.chunk));
+      break;
+    case 'hurry':
+      bodyOf(request.stream).md5?.hurry(request.chunkCount);
       break;
     case 'finish':
       finish(request.stream);

@@ -12,21 +12,22 @@ export { closeDigestThreads } from './digest-pool.js';
 export interface DigestOptions {
   /** In a digest thread: for bodies above some hundred KiB. Chunks in shared memory are read in place, others are copied. */
   readonly threaded: boolean;
-  /** An MD5 may wait a few milliseconds for other bodies, because hashing eight costs little more than one. */
-  readonly mayWait?: boolean;
+  /** An MD5 may wait this long for other bodies, because hashing eight costs little more than one. */
+  readonly waitMs?: number;
 }
 
 let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
 
-export function createDigest(names: readonly DigestName[], { threaded, mayWait = false }: DigestOptions): Digest {
-  if (threaded && names.length > 0) return openThreadedDigest(names, mayWait);
+export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0 }: DigestOptions): Digest {
+  if (threaded && names.length > 0) return openThreadedDigest(names, waitMs);
   const scheduler =
-    mayWait && names.join() === 'md5' ? (own ??= { scheduler: Md5Scheduler.create() }).scheduler : undefined;
-  return scheduler ? scheduledDigest(scheduler.open(true)) : new InlineDigest(names);
+    waitMs > 0 && names.join() === 'md5' ? (own ??= { scheduler: Md5Scheduler.create() }).scheduler : undefined;
+  return scheduler ? scheduledDigest(scheduler.open(waitMs)) : new InlineDigest(names);
 }
 
 const scheduledDigest = (md5: ScheduledMd5): Digest => ({
   update: (chunk) => new Promise<void>((resolve) => md5.update(chunk, resolve)),
+  hurry: (chunkCount) => md5.hurry(chunkCount),
   finish: () => new Promise((resolve) => md5.finish((value) => resolve(new Map([['md5', value]])))),
   close: () => md5.close(),
 });

@@ -1,12 +1,11 @@
 /**
  * Decides when the MD5 lanes of a thread work. Hashing eight streams costs little more than hashing one, so a stream that
- * may wait does so for a few milliseconds, until the others have a chunk too.
+ * may wait does so until the others have a chunk too, its time is up, or its owner needs the memory back.
  */
 import { MD5_LANES_MAX, Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';
 
-const WAIT_MS = 10;
 /** A slice of work: 512 KiB of each stream, which takes about 2 ms. */
 const SLICE_WINDOWS = 8;
 
@@ -14,6 +13,8 @@ const SLICE_WINDOWS = 8;
 export interface ScheduledMd5 {
   /** The memory of the chunk is needed until `done` is called. */
   update(chunk: Uint8Array, done: () => void): void;
+  /** The first `chunkCount` chunks of the body wait no longer. */
+  hurry(chunkCount: number): void;
   finish(done: (value: Uint8Array) => void): void;
   /** Abandons an unfinished digest, and calls back for its pending chunks at once. */
   close(): void;
@@ -21,8 +22,9 @@ export interface ScheduledMd5 {
 
 export class Md5Scheduler {
   readonly #lanes: Md5Lanes;
-  /** The streams that may wait, and that are worth waiting for because they have kept up. */
-  readonly #expected = new Set<Md5Stream>();
+  /** The streams that are worth waiting for because they have kept up, and how long each may wait itself. */
+  readonly #expected = new Map<Md5Stream, number>();
+  readonly #hurried = new Set<Md5Stream>();
   #waiting: NodeJS.Timeout | undefined;
   #isWorking = false;
 
@@ -39,14 +41,23 @@ export class Md5Scheduler {
     return kernel && new Md5Scheduler(kernel, afterWork);
   }
 
-  open(mayWait: boolean): ScheduledMd5 {
+  open(waitMs: number): ScheduledMd5 {
     const stream = new Md5Stream(this.kernel);
     let isFinished = false;
-    if (mayWait) this.#expected.add(stream);
+    let [doneCount, neededCount] = [0, 0];
+    if (waitMs > 0) this.#expected.set(stream, waitMs);
     return {
       update: (chunk, done) => {
-        if (mayWait) this.#expected.add(stream);
-        this.#lanes.add(stream, chunk, done);
+        if (waitMs > 0) this.#expected.set(stream, waitMs);
+        this.#lanes.add(stream, chunk, () => {
+          if (++doneCount === neededCount) this.#hurried.delete(stream);
+          done();
+        });
+        this.#schedule();
+      },
+      hurry: (chunkCount) => {
+        neededCount = Math.max(neededCount, chunkCount);
+        if (doneCount < neededCount) this.#hurried.add(stream);
         this.#schedule();
       },
       finish: (done) => {
@@ -76,7 +87,8 @@ export class Md5Scheduler {
     this.#isWorking = false;
     if (this.#lanes.isIdle) return;
     if (this.#shouldWait()) {
-      this.#waiting ??= setTimeout(() => this.#stopWaiting(), WAIT_MS);
+      const waits = [...this.#lanes.pending].map((stream) => this.#expected.get(stream) ?? 0);
+      this.#waiting ??= setTimeout(() => this.#stopWaiting(), Math.min(...waits));
       return;
     }
     clearTimeout(this.#waiting);
@@ -88,7 +100,7 @@ export class Md5Scheduler {
 
   #shouldWait(): boolean {
     const expected = this.#expected;
-    if (expected.size === 0) return false;
+    if (expected.size === 0 || this.#hurried.size > 0) return false;
     const { pending } = this.#lanes;
     return pending.size < Math.min(expected.size, MD5_LANES_MAX) && [...pending].every((md5) => expected.has(md5));
   }
@@ -96,7 +108,7 @@ export class Md5Scheduler {
   #stopWaiting(): void {
     this.#waiting = undefined;
     const { pending } = this.#lanes;
-    for (const stream of this.#expected) if (!pending.has(stream)) this.#expected.delete(stream);
+    for (const stream of this.#expected.keys()) if (!pending.has(stream)) this.#expected.delete(stream);
     this.#schedule();
   }
 }

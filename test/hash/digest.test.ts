@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { closeDigestThreads, crc, createDigest, type DigestName, type DigestValues } from '../../src/hash/index.js';
 
 const names: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'crc32', 'crc32c', 'crc64nvme'];
@@ -106,7 +107,7 @@ describe('digest threads', () => {
 
   it.each([true, false])('do not let a body wait for one that has stalled (threaded: %s)', async (threaded) => {
     const chunk = Buffer.alloc(100_000, 'x');
-    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, mayWait: true });
+    const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, waitMs: 10 });
     const digests = Array.from({ length: 12 }, open);
     await Promise.all(digests.map(async (digest) => digest.update(chunk)));
     for (const digest of digests.reverse()) {
@@ -115,6 +116,27 @@ describe('digest threads', () => {
       expect(Buffer.from(md5)).toEqual(createHash('md5').update(chunk).update(chunk).digest());
     }
   });
+
+  it.each([true, false])(
+    'wait for other bodies only with chunks that are not hurried (threaded: %s)',
+    async (threaded) => {
+      const chunk = Buffer.alloc(100_000, 'x');
+      const open = (): ReturnType<typeof createDigest> => createDigest(['md5'], { threaded, waitMs: 3_600_000 });
+      const [first, stalled, fast] = [open(), open(), open()];
+      first.close();
+      const updates = [fast.update(chunk), fast.update(chunk)];
+      const second = vi.fn<() => void>();
+      void updates[1]?.then(second);
+      fast.hurry?.(1);
+      await updates[0];
+      await sleep(20);
+      expect(second).not.toHaveBeenCalled();
+      await Promise.all([stalled.update(chunk), updates[1]]);
+      stalled.close();
+      const md5 = (await fast.finish()).get('md5') ?? [];
+      expect(Buffer.from(md5)).toEqual(createHash('md5').update(chunk).update(chunk).digest());
+    },
+  );
 
   it('do not detach a chunk outside shared memory', async () => {
     const digest = createDigest(['md5'], { threaded: true });

@@ -82,10 +82,12 @@ export async function writeStripes(
   const codec = erasureCodec(layout.dataShards, layout.parityShards);
   const digest = createDigest(body.digests, {
     threaded: body.size === undefined || body.size > UNTHREADED_DIGEST_BYTES_MAX,
+    // Other bodies can join its MD5 in the SIMD lanes for as long as the drives need the blocks anyway.
+    waitMs: (body.size ?? 0) > RUN_BLOCKS_MAX * BLOCK_SIZE_BYTES ? RUN_MS_MAX : 0,
   });
   const blockSize = Math.min(Math.max(body.size ?? BLOCK_SIZE_BYTES, 1), BLOCK_SIZE_BYTES);
   const own = new Stripe(await acquireSlab(Stripe.slabSize(blockSize, layout)), blockSize, layout);
-  const runs = new Runs(own, layout, writers);
+  const runs = new Runs(own, layout, writers, (blockCount) => digest.hurry?.(blockCount));
   try {
     for (;;) {
       const stripe = await runs.nextStripe();
@@ -120,6 +122,7 @@ class Run {
 /** The run that is being filled and the one that is being written. Without spare slabs, they take turns with one stripe. */
 class Runs {
   #filling = new Run();
+  #sentBlocks = 0;
   #writing: Promise<unknown> = Promise.resolve();
   /** Resolves when the writer's own stripe is free; undefined if it is. */
   #ownInUse: Promise<void> | undefined;
@@ -128,6 +131,7 @@ class Runs {
     private readonly own: Stripe,
     private readonly layout: ErasureLayout,
     private readonly writers: ShardWriters,
+    private readonly onWritten: (blockCount: number) => void,
   ) {}
 
   /** Memory for the next block. Throws if an earlier run has failed. */
@@ -183,7 +187,11 @@ class Runs {
     const [run, previous] = [this.#filling, this.#writing];
     if (run.frames.length === 0) return previous;
     const { distribution } = this.layout;
-    run.use(this.writers.append((slot) => run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? [])));
+    const blockCount = (this.#sentBlocks += run.frames.length);
+    const written = this.writers.append((slot) =>
+      run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? []),
+    );
+    run.use(written.then(() => this.onWritten(blockCount)));
     this.#filling = new Run();
     this.#writing = Promise.all(run.uses);
     this.#writing.catch(() => undefined);
