@@ -63,7 +63,7 @@ export function fileCalls(files: FileSystems): Record<string, Call> {
     'ftruncateSync',
     'fdatasync',
     'fsync',
-    'write',
+    'writev',
     'fdatasyncSync',
     'fsyncSync',
   ] as const;
@@ -295,9 +295,9 @@ class SimulatedCalls {
     this.fdatasyncSync(descriptor);
   }
 
-  write(descriptor: number, bytes: Uint8Array, offset: number, length: number, position: number, done: Done): void {
+  writev(descriptor: number, buffers: readonly Uint8Array[], position: number, done: Done): void {
     const { disk } = this.#file(descriptor);
-    this.#later(disk, 'write', () => this.writeSync(descriptor, bytes, offset, length, position), done);
+    this.#later(disk, 'write', () => this.writevSync(descriptor, buffers, position), done);
   }
 
   #sync(descriptor: number, done: Done): void {

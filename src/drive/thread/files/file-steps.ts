@@ -11,7 +11,7 @@ import {
   writevSync,
 } from 'node:fs';
 
-import { totalLength } from '../../../base/index.js';
+import { skipBytes, totalLength } from '../../../base/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
 import type { Syncs } from './syncs.js';
 
@@ -60,17 +60,6 @@ export function readAll(fd: number, buffers: readonly Uint8Array[], position: nu
     read += count;
   }
   return position + read;
-}
-
-/** The buffers without their first `count` bytes. */
-function skipBytes(buffers: readonly Uint8Array[], count: number): Uint8Array[] {
-  let skip = count;
-  const rest: Uint8Array[] = [];
-  for (const buffer of buffers) {
-    if (skip < buffer.length) rest.push(buffer.subarray(skip));
-    skip = Math.max(0, skip - buffer.length);
-  }
-  return rest;
 }
 
 /** Removes a file; true if it existed. */

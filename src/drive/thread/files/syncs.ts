@@ -2,9 +2,9 @@
  * The only asynchronous file calls: those that wait for the device. They run concurrently so that the file system can
  * commit many at once, but with a limit so that a hung drive does not occupy all of libuv's pool.
  */
-import { close, closeSync, fdatasync, fsync, openSync, write } from 'node:fs';
+import { close, closeSync, fdatasync, fsync, openSync, writev } from 'node:fs';
 
-import { toError } from '../../../base/index.js';
+import { skipBytes, toError, totalLength } from '../../../base/index.js';
 import { IS_WINDOWS } from '../../../platform/index.js';
 import { isErrno } from '../../failures.js';
 import { keepsOrder } from './fs-journal.js';
@@ -43,11 +43,11 @@ export class Syncs {
     return this.#run((done) => close(fd, done));
   }
 
-  /** Writes all of `bytes` at a position of a file opened for direct I/O, which waits for the device. */
-  async direct(fd: number, bytes: Uint8Array, position: number): Promise<void> {
-    for (let written = 0; written < bytes.length;) {
+  /** Writes all buffers at a position of a file opened for direct I/O, which waits for the device. */
+  async direct(fd: number, buffers: readonly Uint8Array[], position: number): Promise<void> {
+    for (let written = 0; written < totalLength(buffers);) {
       await this.#run((done) =>
-        write(fd, bytes, written, bytes.length - written, position + written, (error, count) => {
+        writev(fd, skipBytes(buffers, written), position + written, (error, count) => {
           written += error === null ? count : 0;
           done(error);
         }),

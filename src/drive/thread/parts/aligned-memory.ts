@@ -3,6 +3,8 @@ import { IdleRelease, ResizableBuffer } from '../../../base/index.js';
 
 /** Memory of one drive for part files being written: as much as clients send at once to a busy drive. */
 const CHUNKS_MAX = 64;
+/** Beyond this, each file makes do with one chunk. */
+const SPARE_BELOW = 24;
 
 export class AlignedMemory {
   readonly #free: Uint8Array[] = [];
@@ -27,6 +29,11 @@ export class AlignedMemory {
     this.#memory ??= new ResizableBuffer(0, { maxByteLength: this.chunkSize * CHUNKS_MAX });
     this.#memory.resize(this.chunkSize * (this.#count + 1));
     return new Uint8Array(this.#memory, this.chunkSize * this.#count++, this.chunkSize);
+  }
+
+  /** A further chunk for a file that has one. */
+  takeSpare(): Uint8Array | undefined {
+    return this.#count - this.#free.length < SPARE_BELOW ? this.take() : undefined;
   }
 
   give(chunk: Uint8Array): void {

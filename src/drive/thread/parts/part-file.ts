@@ -4,7 +4,7 @@
  */
 import { closeSync, constants, openSync } from 'node:fs';
 
-import { copyBytes } from '../../../base/index.js';
+import { copyBytes, totalLength } from '../../../base/index.js';
 import { isErrno } from '../../failures.js';
 import { writeAll } from '../files/file-steps.js';
 import type { Syncs } from '../files/syncs.js';
@@ -64,26 +64,40 @@ export class PartFile {
   }
 
   async #append(buffers: readonly Uint8Array[]): Promise<void> {
-    const chunk = this.#chunk;
+    let chunk = this.#chunk;
     if (chunk === undefined) {
       this.#position = writeAll(this.#fd, buffers, this.#position);
       return;
     }
+    // Each write has a fixed cost, so full chunks wait for the next ones while there are chunks to spare.
+    const full: Uint8Array[] = [];
+    let leftBytes = totalLength(buffers);
     for (const buffer of buffers) {
       for (let offset = 0; offset < buffer.length;) {
         const piece = buffer.subarray(offset, offset + chunk.length - this.#used);
         copyBytes(piece, chunk.subarray(this.#used, this.#used + piece.length));
         this.#used += piece.length;
         offset += piece.length;
-        if (this.#used === chunk.length) await this.#writeChunk(chunk);
+        leftBytes -= piece.length;
+        if (this.#used < chunk.length) continue;
+        this.#used = 0;
+        const next: Uint8Array | undefined = leftBytes >= chunk.length ? this.memory.takeSpare() : undefined;
+        if (next === undefined) await this.#writeChunks(full.splice(0), chunk);
+        else full.push(chunk);
+        this.#chunk = chunk = next ?? chunk;
       }
     }
   }
 
-  async #writeChunk(chunk: Uint8Array): Promise<void> {
-    if (!(await this.#writeDirect(chunk))) writeAll(this.#fd, [chunk], this.#position);
-    this.#position += chunk.length;
-    this.#used = 0;
+  /** Returns the earlier chunks to the pool. */
+  async #writeChunks(earlier: readonly Uint8Array[], last: Uint8Array): Promise<void> {
+    const chunks = [...earlier, last];
+    try {
+      if (!(await this.#writeDirect(chunks))) writeAll(this.#fd, chunks, this.#position);
+      this.#position += totalLength(chunks);
+    } finally {
+      for (const chunk of earlier) this.memory.give(chunk);
+    }
   }
 
   /** Direct I/O takes whole blocks only: what is left goes through the page cache. */
@@ -93,12 +107,12 @@ export class PartFile {
     this.#used = 0;
   }
 
-  /** False if the chunk, and the rest of the file, must go through the page cache. */
-  async #writeDirect(chunk: Uint8Array): Promise<boolean> {
+  /** False if the chunks, and the rest of the file, must go through the page cache. */
+  async #writeDirect(chunks: readonly Uint8Array[]): Promise<boolean> {
     if (this.#direct === 'refused') return false;
     try {
       if (this.#direct === 'not-opened') this.#direct = openSync(this.path, constants.O_WRONLY | constants.O_DIRECT);
-      await this.syncs.direct(this.#direct, chunk, this.#position);
+      await this.syncs.direct(this.#direct, chunks, this.#position);
       return true;
     } catch (error) {
       if (!isRefusal(error)) throw error;

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { closeSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
 import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
@@ -38,4 +39,25 @@ it('reports an I/O error of a direct write', async () => {
 
 it('does not use direct I/O where it is turned off', async () => {
   expect(await write('EIO', false)).toBe(0);
+});
+
+it('concurrent files get their own bytes, with or without spare chunks, and return all chunks', async () => {
+  const appends = fc.array(fc.array(fc.nat(3 * CHUNK_BYTES), { maxLength: 4 }), { maxLength: 4 });
+  await fc.assert(
+    fc.asyncProperty(fc.array(appends, { maxLength: 30, size: 'max' }), async (files) => {
+      using folder = temporaryFolder('part-file');
+      const syncs = new Syncs(new DriveRoot(folder.toString()));
+      const memory = new AlignedMemory(CHUNK_BYTES);
+      const writeFile = async (sizes: number[][], index: number): Promise<void> => {
+        const file = new PartFile(join(folder.toString(), `part.${index}`), memory, syncs, true);
+        const calls = sizes.map((call) => call.map((size) => randomBytes(size)));
+        await Promise.all(calls.map((buffers) => file.append(buffers)));
+        closeSync(await file.finish());
+        expect(readFileSync(file.path).equals(Buffer.concat(calls.flat()))).toBe(true);
+      };
+      await Promise.all(files.map(writeFile));
+      expect(Array.from({ length: 100 }, () => memory.take()).filter(Boolean)).toHaveLength(64);
+    }),
+    { numRuns: 10 },
+  );
 });
