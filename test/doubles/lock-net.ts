@@ -60,6 +60,12 @@ export class LockNet {
   start(name: string): LockNode {
     const node = new LockNode(this, name, ++this.#incarnation);
     this.nodes.set(name, node);
+    // As when their connection is established.
+    for (const other of this.nodes.values()) {
+      if (!other.isAlive) continue;
+      other.group.renewAt(name);
+      node.group.renewAt(other.name);
+    }
     return node;
   }
 

@@ -47,6 +47,8 @@ export class LockGroup implements Locker {
   readonly #holds = new Set<Hold>();
   /** Since when too few of these voters have granted or refused anything. */
   readonly #silentSince = new WeakMap<readonly LockVoter[], number>();
+  /** The voters that have had a report since they last connected, and need none while no lock is held. */
+  readonly #informed = new Set<LockVoter>();
   readonly #timer: NodeJS.Timeout;
   #lastNumber = 0;
   #tickNumber = 0;
@@ -88,7 +90,11 @@ export class LockGroup implements Locker {
 
   /** Reports the held locks to a node immediately, because a node that has just started waits for them. */
   renewAt(node: string): void {
-    for (const voter of this.#options.voters) if (voter.node === node) void this.#renew(voter);
+    for (const voter of this.#options.voters) {
+      if (voter.node !== node) continue;
+      this.#informed.delete(voter);
+      void this.#renew(voter);
+    }
   }
 
   /** Releases all locks, so that other nodes need not wait for the leases to expire. */
@@ -217,6 +223,7 @@ export class LockGroup implements Locker {
       (hold) =>
         hold.until.has(voter) || (hold.onLost !== undefined && hold.voters.includes(voter) && this.#isValid(hold)),
     );
+    if (holds.length === 0 && this.#informed.has(voter)) return;
     try {
       const gone = new Set(
         await voter.renew(
@@ -224,6 +231,7 @@ export class LockGroup implements Locker {
           holds.map(({ claim }) => claim),
         ),
       );
+      this.#informed.add(voter);
       for (const hold of holds) {
         if (hold.isReleased) continue;
         if (gone.has(hold.claim.id)) hold.until.delete(voter);

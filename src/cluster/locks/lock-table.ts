@@ -38,7 +38,7 @@ export interface LockVoter {
   vote(owner: LockOwner, claim: LockClaim, waitMs: number): Promise<LockVote>;
   /** Releases a claim or cancels its wait. Not awaited: if the release is lost, the lease expires. */
   release(owner: LockOwner, claim: LockClaim): void;
-  /** Renews all locks of an owner and returns the IDs of claims lost to others. Also serves as a heartbeat. */
+  /** Renews all locks of an owner and returns the IDs of claims lost to others. A starting table waits for one. */
   renew(owner: LockOwner, claims: readonly LockClaim[]): Promise<readonly string[]>;
 }
 

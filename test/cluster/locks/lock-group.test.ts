@@ -107,6 +107,14 @@ describe('a distributed lock', () => {
     expect(second.lock).toBeUndefined();
   });
 
+  it('costs no messages while nobody holds it', async () => {
+    await started();
+    (await locked('a')).release();
+    const renew = vi.spyOn(net.node('b').table, 'renew');
+    await pass(60_000);
+    expect(renew).not.toHaveBeenCalled();
+  });
+
   it('times out after the requested wait', async () => {
     await started();
     await locked('a');
