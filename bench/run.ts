@@ -5,7 +5,6 @@
  */
 import { run as benchCli } from './cli.js';
 import { run as benchDecommission } from './decommission.js';
-import { run as benchEncrypted } from './encrypted.js';
 import { run as benchEvents } from './events.js';
 import { run as benchHeal, type HealRate } from './heal.js';
 import { run as benchKernel } from './kernel.js';
@@ -63,7 +62,6 @@ if (sections.includes('server')) {
   const { peakMb } = await benchServer(durationMs, printServerRow);
   console.log(`peak memory of the server: ${peakMb} MB`);
 }
-if (wants('encrypted')) await benchEncrypted(durationMs, printServerRow);
 if (wants('decommission')) await benchDecommission();
 if (wants('select')) await benchSelect();
 if (wants('replication')) await benchReplication(durationMs);

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { flatBucket } from './flat-bucket.js';
-import { fourNodes, oneNode, workers } from './loads.js';
+import { encrypted, fourNodes, oneNode, withTls, workers } from './loads.js';
 import { mirror } from './mirror.js';
 import { Table, type BenchContext } from './table.js';
 
@@ -27,6 +27,8 @@ export async function run(durationMs: number): Promise<void> {
   };
   await inFolder(oneNode);
   await inFolder(fourNodes);
+  await inFolder(withTls);
+  await inFolder(encrypted);
   const projection = await inFolder(workers);
   await inFolder(mirror);
   await inFolder(flatBucket);

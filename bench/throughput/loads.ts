@@ -1,9 +1,10 @@
-/** Rows that put two servers under the same load in alternating slices: one node, four nodes, and request workers. */
+/** Rows that put two servers under the same load in alternating slices: one node, four nodes, TLS, encryption and request workers. */
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { PerfEndpoint, PerfOp } from '../../src/operations/index.js';
-import { TestCluster } from '../../test/e2e/cluster/harness.js';
+import { TestCluster, type ClusterOptions } from '../../test/e2e/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../test/e2e/server-process.js';
 import { BenchServer, endpointOf, measure, MIB, type CpuUse, type Load, type ServerRow } from '../server.js';
 import type { BenchContext, Measurement, RowId } from './table.js';
@@ -89,29 +90,75 @@ export async function oneNode(context: BenchContext): Promise<void> {
   for (const [id, load] of wanted) table.add(id, measurementOf(await compareWarm(subjects, load, context)));
 }
 
-/** One drive per node, all on this machine. The load enters through the first node. */
-export async function fourNodes(context: BenchContext): Promise<void> {
-  const { table, minio } = context;
-  if (!table.wants('cluster-get-10m', 'cluster-put-10m')) return;
-  // In some containers, MinIO waits forever for peers on loopback addresses.
-  const network = process.getuid?.() === 0 ? 'namespaces' : 'loopback';
-  const layout = { nodes: 4, drivesPerNode: 1, network } as const;
-  const entryOf = async (name: string, cluster: TestCluster): Promise<Subject> => {
-    await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
-    return {
-      endpoint: endpointOf(name, new URL(cluster.node(1).url), { accessKey: ACCESS_KEY, secretKey: SECRET_KEY }),
-    };
-  };
-  await using cluster = await TestCluster.start(layout);
-  await using other = minio === undefined ? undefined : await TestCluster.start({ ...layout, minio });
-  const mts = await entryOf('mts', cluster);
-  const subjects = other ? [mts, await entryOf('MinIO', other)] : [mts];
+type LargeRows = 'cluster' | 'tls-node' | 'tls-cluster' | 'sse';
+
+const wantsLarge = ({ table }: BenchContext, name: LargeRows): boolean =>
+  table.wants(`${name}-get-10m`, `${name}-put-10m`);
+
+async function addLarge(context: BenchContext, name: LargeRows, subjects: readonly Subject[]): Promise<void> {
+  const { table } = context;
   await warmUp(subjects, context);
   for (const [id, load] of [
-    ['cluster-get-10m', GET_10M],
-    ['cluster-put-10m', PUT_10M],
+    [`${name}-get-10m`, GET_10M],
+    [`${name}-put-10m`, PUT_10M],
   ] as const)
     if (table.wants(id)) table.add(id, measurementOf(await compareWarm(subjects, load, context)));
+}
+
+/** MinIO's nodes verify each other, so the certificate must name all their addresses. */
+async function startCluster(options: ClusterOptions): Promise<TestCluster> {
+  const cluster = await TestCluster.prepare(options);
+  try {
+    if (options.isTls === true) {
+      const names = `subjectAltName=${cluster.nodes.map(({ host }) => `IP:${host}`).join()}`;
+      const request =
+        'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout private.key -out public.crt';
+      const args = [...request.split(' '), '-subj', '/CN=bench', '-addext', names];
+      execFileSync('openssl', args, { cwd: cluster.certificates, stdio: 'pipe' });
+    }
+    await cluster.startAll();
+    return cluster;
+  } catch (error) {
+    await cluster[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+/** Four drives in all, and all nodes on this machine. The load enters through the first node. */
+async function nodes(context: BenchContext, name: LargeRows, count: 1 | 4, isTls: boolean): Promise<void> {
+  const { minio } = context;
+  if (!wantsLarge(context, name)) return;
+  // In some containers, MinIO waits forever for peers on loopback addresses.
+  const network = process.getuid?.() === 0 ? 'namespaces' : 'loopback';
+  const layout = { nodes: count, drivesPerNode: 4 / count, network, isTls } as const;
+  const entryOf = async (title: string, cluster: TestCluster): Promise<Subject> => {
+    if (count > 1) await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
+    const endpoint = endpointOf(title, new URL(cluster.node(1).url), { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
+    return { endpoint: { ...endpoint, tls: () => ({ rejectUnauthorized: false }) } };
+  };
+  await using cluster = await startCluster(layout);
+  await using other = minio === undefined ? undefined : await startCluster({ ...layout, minio });
+  const mts = await entryOf('mts', cluster);
+  await addLarge(context, name, other ? [mts, await entryOf('MinIO', other)] : [mts]);
+}
+
+export const fourNodes = (context: BenchContext): Promise<void> => nodes(context, 'cluster', 4, false);
+
+export async function withTls(context: BenchContext): Promise<void> {
+  await nodes(context, 'tls-node', 1, true);
+  await nodes(context, 'tls-cluster', 4, true);
+}
+
+export async function encrypted(context: BenchContext): Promise<void> {
+  const { folder, minio } = context;
+  if (!wantsLarge(context, 'sse')) return;
+  const settings = {
+    MINIO_KMS_SECRET_KEY: `bench:${randomBytes(32).toString('base64')}`,
+    MINIO_KMS_AUTO_ENCRYPTION: 'on',
+  };
+  await using mts = await BenchServer.start(join(folder, 'mts'), undefined, settings);
+  await using other = minio === undefined ? undefined : await BenchServer.start(join(folder, 'minio'), minio, settings);
+  await addLarge(context, 'sse', other ? [mts, other] : [mts]);
 }
 
 /** Resolves to the lines of the projection. */

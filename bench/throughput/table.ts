@@ -18,6 +18,12 @@ const ROWS = {
   'node-delete': { workload: 'One node, DELETE x16' },
   'cluster-get-10m': { workload: 'Four nodes, GET 10 MiB x8' },
   'cluster-put-10m': { workload: 'Four nodes, PUT 10 MiB x8' },
+  'tls-node-get-10m': { workload: 'One node with TLS, GET 10 MiB x8' },
+  'tls-node-put-10m': { workload: 'One node with TLS, PUT 10 MiB x8' },
+  'tls-cluster-get-10m': { workload: 'Four nodes with TLS, GET 10 MiB x8' },
+  'tls-cluster-put-10m': { workload: 'Four nodes with TLS, PUT 10 MiB x8' },
+  'sse-get-10m': { workload: 'One node with SSE-S3, GET 10 MiB x8' },
+  'sse-put-10m': { workload: 'One node with SSE-S3, PUT 10 MiB x8' },
   'workers-get-10m': { workload: 'Two workers against one, GET 10 MiB x8' },
   'workers-get-4k': { workload: 'Two workers against one, GET 4 KiB x16' },
   'workers-put-4k': { workload: 'Two workers against one, PUT 4 KiB x16' },
@@ -49,11 +55,18 @@ export class Table {
   constructor(selection: string | undefined) {
     const ids = Object.keys(ROWS);
     const matching = (part: string): string[] => {
-      const found = ids.filter((id) => `-${id}-`.includes(`-${part.trim()}-`));
+      const found = ids.filter((id) => (ids.includes(part) ? id === part : `-${id}-`.includes(`-${part}-`)));
       if (found.length === 0) throw new Error(`MTS_BENCH_ONLY: no row matches "${part}". Rows: ${ids.join(', ')}`);
       return found;
     };
-    this.#selected = new Set(selection ? selection.split(',').flatMap(matching) : ids);
+    this.#selected = new Set(
+      selection
+        ? selection
+            .trim()
+            .split(/\s*,\s*/)
+            .flatMap(matching)
+        : ids,
+    );
     console.log('| Row | Workload | mts | Compared with | Result |\n|---|---|---|---|---|');
   }
 
