@@ -5,7 +5,7 @@
 import { errorMessage, isStorageError, mapInOrder } from '../../base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../bucket/index.js';
 import type { Marker, VersionEntry } from '../../client/index.js';
-import { isHidden, nsToMs, NULL_VERSION_ID } from '../../format/index.js';
+import { isHidden, nsToMs, NULL_VERSION_ID, type XlVersionEntry } from '../../format/index.js';
 import type { SiteContext } from '../context.js';
 import type { Peer } from '../peer.js';
 import { SKEW_MS, type Site, type SiteState } from '../state.js';
@@ -20,6 +20,9 @@ const FIRST_PAGE_KEYS = 50;
 const CONCURRENT_READS = 16;
 /** A listing makes MinIO send the listed versions. It first gets this long to send the bucket's settings and its users. */
 const JOIN_MS = 15_000;
+
+/** MinIO's resync skips a null version of which the target has an earlier write. */
+const REWRITTEN = ', which was written again';
 
 interface Progress {
   /** All versions up to this key have arrived. */
@@ -74,9 +77,12 @@ export class CatchUp {
               isJoining || !peer.isSettled
                 ? 'its existing versions have not been compared yet'
                 : await this.#advance(state, peer, name, settings);
+            const fromMinio = reason?.endsWith(REWRITTEN)
+              ? 'replicate verify --repair'
+              : 'admin replicate resync start';
             const command =
               peer.epoch === undefined
-                ? `mts admin replicate resync start ${site.name} ${self.name}`
+                ? `mts ${fromMinio} ${site.name} ${self.name}`
                 : `mts replicate status ${site.name}/${name}`;
             this.#note(site, name, reason, peer.isSettled ? command : `mts admin replicate status ${site.name}`);
             isIncomplete ||= reason !== undefined;
@@ -155,7 +161,9 @@ export class CatchUp {
       const pending = await firstPending(state, peer, bucket, missing);
       for (const one of entries) {
         if (one.key !== lastKey) [progress.afterKey, lastKey] = [lastKey, one.key];
-        if (one === pending) return `waiting for ${JSON.stringify(one.key)} (version ${one.versionId})`;
+        if (one !== pending) continue;
+        const isRewritten = (await this.#own(bucket, one)) !== undefined;
+        return `waiting for ${JSON.stringify(one.key)} (version ${one.versionId})${isRewritten ? REWRITTEN : ''}`;
       }
       if (next === undefined) return undefined;
       marker = next;
@@ -163,11 +171,14 @@ export class CatchUp {
     return `compared up to ${JSON.stringify(progress.afterKey)}`;
   }
 
+  async #own(bucket: string, { key, versionId }: VersionEntry): Promise<XlVersionEntry | undefined> {
+    return (await this.context.store.records.ofKey(bucket, key)).find(({ header }) => header.versionId === versionId);
+  }
+
   /** Also true for a version that was deleted or replaced here. */
-  async #has(bucket: string, { key, versionId, modifiedAt }: VersionEntry): Promise<boolean> {
-    const own = (await this.context.store.records.ofKey(bucket, key)).find(
-      ({ header }) => header.versionId === versionId,
-    );
+  async #has(bucket: string, listed: VersionEntry): Promise<boolean> {
+    const { versionId, modifiedAt } = listed;
+    const own = await this.#own(bucket, listed);
     if (own === undefined) return false;
     return versionId !== NULL_VERSION_ID || isHidden(own) || nsToMs(own.header.modTimeNs) >= modifiedAt.getTime();
   }

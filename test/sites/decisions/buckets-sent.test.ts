@@ -401,6 +401,17 @@ describe('a bucket that catches up', () => {
     expect(await check(site)).toEqual(isAwaited ? expect.stringContaining('waiting for "k"') : undefined);
   });
 
+  it.each<[XlVersionEntry[], string]>([
+    [[], 'admin replicate resync start'],
+    [[objectEntry(1, { versionId: 'null' })], 'replicate verify --repair'],
+  ])('names the command that gets a null version from MinIO (%#)', async (own, command) => {
+    const site = waiting('minio');
+    site.client.s3.listVersions.mockResolvedValue({ entries: [version('k', { versionId: 'null' })] });
+    site.store.records.ofKey.mockResolvedValue(own);
+    await check(site);
+    expect(site.context.problems.catchUps.get('p/b')?.command).toContain(command);
+  });
+
   it.each<[string, Kind, (site: Scripted) => unknown, string | undefined]>([
     ['is offline', 'mts', (site) => site.connect.mockRejectedValue(new Error('refused')), 'is offline'],
     ['has not settled', 'mts', (site) => Object.assign(site.peer, { isSettled: false }), 'not been compared'],

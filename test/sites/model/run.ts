@@ -4,6 +4,7 @@ import { expect, vi } from 'vitest';
 
 import { Admin } from '../../../src/client/admin/admin.js';
 import { isS3Error } from '../../../src/client/index.js';
+import { compareBuckets, s3Repairs, s3Side } from '../../../src/client/verify/index.js';
 import { compareSites } from '../../../src/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
@@ -559,6 +560,7 @@ class History {
     const checks = [() => this.#pending(), () => this.#violations(), () => this.#losses()];
     await vi
       .waitFor(async () => {
+        await this.#repairFolder();
         for (const check of checks) expect(await check()).toEqual([]);
       }, SETTLED)
       .catch(async () => {
@@ -569,6 +571,23 @@ class History {
     this.#owners.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
+  }
+
+  /** MinIO's resync skips a null version of which the target has an earlier write, and never sends it afterwards. */
+  async #repairFolder(): Promise<void> {
+    const writer = this.#owners.get('folder');
+    if (writer === undefined || writer.isMts) return;
+    const options = { prefix: 'dir/', withBytes: false, repair: true, signal: new AbortController().signal };
+    for (const { s3, name } of this.members.filter(({ isMts }) => isMts)) {
+      const [from, to] = [
+        { s3: writer.s3, bucket: 'docs' },
+        { s3, bucket: 'docs' },
+      ];
+      const sides = { source: s3Side(from.s3, 'docs', options), target: s3Side(s3, 'docs', options) };
+      const planRepair = s3Repairs({ from, to, isJoined: true, signal: options.signal });
+      for await (const line of compareBuckets({ ...sides, ...options, isMirrored: () => true, planRepair }))
+        if ('key' in line) this.#log.push(`${name}: repair of ${line.key} (${line.difference})`);
+    }
   }
 
   async #pending(): Promise<string[]> {
