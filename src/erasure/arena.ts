@@ -19,12 +19,10 @@ export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / SMALL_PER_SLOT / PAGE_SIZE
 /** Slabs of up to this many bytes come from the arena; larger ones get memory of their own. */
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
-/** The most spare slabs in use at once. With more transfers, each makes smaller calls and does not work ahead. */
+/** There are slabs to spare while fewer slots are in use. With more transfers, each makes smaller calls. */
 export const SPARE_SLABS_MAX = 32;
 /** The most leased and spare slabs together, since slow clients can hold all of them. */
-const LEASED_SLABS_MAX = 48;
-/** Spare slabs leave this many of them to new readers. */
-const LEASE_RESERVE = 8;
+const LEASED_SLABS_MAX = 40;
 
 const WASM_PAGE_SIZE = 65536;
 const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
@@ -106,8 +104,8 @@ export class Arena {
 
   /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
-    const isAllowed =
-      this.#spareCount < SPARE_SLABS_MAX && this.#spareCount + this.#leasedCount < LEASED_SLABS_MAX - LEASE_RESERVE;
+    const usedSlotCount = this.#openedSlotCount - this.#freeSlots.length;
+    const isAllowed = Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_SLABS_MAX;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#spareCount += change)) : undefined;
   }
 

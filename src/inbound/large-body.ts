@@ -132,17 +132,14 @@ class ConnectionReads implements SocketReads {
     const [next, { body }] = [this.#next, this];
     this.#next = undefined;
     this.#isFast = count >= SMALL_READ_BYTES;
-    if (
-      next !== undefined &&
-      body !== undefined &&
-      this.#isFast &&
-      body.expectedBytes >= count &&
-      !this.socket.isPaused()
-    ) {
+    const isBody = body !== undefined && body.expectedBytes >= count && !this.socket.isPaused();
+    if (isBody && next !== undefined && this.#isFast) {
       body.deliver(next, count);
       return true;
     }
-    const wantsMore = this.ordinary.callback(count, buffer);
+    // The parser copies bytes of a body, but passes on others, such as those after an upgrade request.
+    if (isBody) this.socket.emit('data', buffer.subarray(0, count));
+    const wantsMore = isBody || this.ordinary.callback(count, buffer);
     next?.release();
     return wantsMore;
   }

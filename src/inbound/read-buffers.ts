@@ -2,7 +2,7 @@
 import { assert, IdleRelease } from '../base/index.js';
 
 const BUFFER_BYTES = 1024 * 1024;
-const BUFFERS_MAX = 24;
+const BUFFERS_MAX = 20;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];

@@ -10,7 +10,7 @@ import { ReadMemory } from './read-memory.js';
 export const COPIED_BLOCK_SIZE_MAX = 1024 * 1024;
 /** Each data shard is rounded up by less than a byte. */
 const BUFFER_SIZE = COPIED_BLOCK_SIZE_MAX + 16;
-export const BUFFER_COUNT = 32;
+export const BUFFER_COUNT = 24;
 /** The memory that a stalled client keeps. */
 const COPY_SIZE = 96 * 1024;
 /** A client that takes longer for one copy loses its buffer if another reader needs it. */

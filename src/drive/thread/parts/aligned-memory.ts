@@ -2,9 +2,9 @@
 import { IdleRelease, ResizableBuffer } from '../../../base/index.js';
 
 /** Memory of one drive for part files being written: as much as clients send at once to a busy drive. */
-const CHUNKS_MAX = 64;
+const CHUNKS_MAX = 24;
 /** Beyond this, each file makes do with one chunk. */
-const SPARE_BELOW = 24;
+const SPARE_BELOW = 20;
 
 export class AlignedMemory {
   readonly #free: Uint8Array[] = [];

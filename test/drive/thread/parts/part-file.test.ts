@@ -56,7 +56,7 @@ it('concurrent files get their own bytes, with or without spare chunks, and retu
         expect(readFileSync(file.path).equals(Buffer.concat(calls.flat()))).toBe(true);
       };
       await Promise.all(files.map(writeFile));
-      expect(Array.from({ length: 100 }, () => memory.take()).filter(Boolean)).toHaveLength(64);
+      expect(Array.from({ length: 100 }, () => memory.take()).filter(Boolean)).toHaveLength(24);
     }),
     { numRuns: 10 },
   );
