@@ -5,7 +5,8 @@ COPY package.json package-lock.json .npmrc ./
 # Dependencies get their own layer. Scripts are skipped because the build needs the sources.
 RUN npm ci --ignore-scripts
 COPY . .
-RUN npm run release \
+RUN npm run build:package \
+ && npm run release:files \
  && install -D release/mts-linux-* /opt/mts/mts \
  && cp LICENSE release/THIRD-PARTY-LICENSES release/sbom-* /opt/mts
 

@@ -41,7 +41,7 @@ if (basename(process.cwd()).startsWith('git-clone')) {
     if (!existsSync('node_modules/esbuild')) npm('ci', '--ignore-scripts', '--include=dev', '--include=optional');
     undoGlobalLink();
     // An installation needs neither the compiler's output nor a type check, and oclif.manifest.json is committed.
-    for (const step of ['build:wasm', 'build:console', 'build:commands']) npm('run', step);
+    npm('run', 'build:package');
   }
 } else if (env.npm_config_ignore_scripts !== 'true' && !(env.npm_command === 'exec' && existsSync('dist/bundles'))) {
   // npm 10 runs this script even with --ignore-scripts, and `npx mts` runs it every time.
