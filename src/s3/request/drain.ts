@@ -7,6 +7,8 @@ import type { IncomingMessage } from 'node:http';
  */
 const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
 const DRAIN_MS_MAX = 5000;
+/** A client that waits for "100 Continue" sends nothing, but a proxy may pass the header on and send the body at once. */
+const UNREQUESTED_MS_MAX = 1000;
 
 export function hasUnreadBody(message: IncomingMessage): boolean {
   if (message.complete || message.readableEnded) return false;
@@ -16,19 +18,21 @@ export function hasUnreadBody(message: IncomingMessage): boolean {
 
 /** Discards the body until it ends, the client disconnects, or a limit is reached. */
 export function drain(message: IncomingMessage): Promise<void> {
-  // A client that still waits for "100 Continue" sends nothing.
-  if (message.headers.expect !== undefined && message.readableFlowing === null) return Promise.resolve();
+  const isUnrequested = message.headers.expect !== undefined && message.readableFlowing === null;
   return new Promise((resolve) => {
     let drained = 0;
     const timer = setTimeout(done, DRAIN_MS_MAX);
+    const silence = isUnrequested ? setTimeout(done, UNREQUESTED_MS_MAX) : undefined;
     function done(): void {
       clearTimeout(timer);
+      clearTimeout(silence);
       message.off('data', onData);
       message.off('end', done);
       message.off('close', done);
       resolve();
     }
     function onData(chunk: Buffer): void {
+      clearTimeout(silence);
       drained += chunk.length;
       if (drained > DRAIN_BYTES_MAX) done();
     }

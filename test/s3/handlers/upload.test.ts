@@ -322,6 +322,19 @@ describe('Expect: 100-continue', () => {
     expect(answer.headers['connection']).toBe('close');
   });
 
+  it('gets that error also if the body follows without waiting, as it does from a proxy', async () => {
+    const { headers } = sign({ method: 'PUT', target: '/photos/asked', secretKey: 'wrong' });
+    const body = Buffer.alloc(16 * 1024 * 1024);
+    const lines = Object.entries({ ...headers, 'content-length': body.length, expect: '100-continue' }).map(
+      ([name, value]) => `${name}: ${value}`,
+    );
+    const socket = connect({ port: api.port, host: '127.0.0.1', allowHalfOpen: true }).on('error', () => undefined);
+    socket.write(`PUT /photos/asked HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`);
+    expect(await new Promise((written) => socket.write(body, written))).toBeFalsy();
+    expect(String(await once(socket, 'data'))).toMatch(/^HTTP\/1\.1 403 /);
+    socket.destroy();
+  });
+
   it('gets an error instead if a condition fails', async () => {
     await request(api.port, { method: 'PUT', target: '/photos/there', body: 'x' });
     const { headers } = sign({
