@@ -51,6 +51,8 @@ export class MemoryS3 {
   /** By `BUCKET/KEY`, newest first. */
   readonly objects = new Map<string, Stored[]>();
   readonly uploads = new Map<string, { key: string; headers: Stored['headers']; parts: Map<number, Buffer> }>();
+  /** Of all responses. Each holds a connection until it is destroyed. */
+  readonly bodies = new Set<Readable>();
   hasVerifiedChunks = false;
   isVersioned = false;
   throttledCount = 0;
@@ -109,7 +111,9 @@ export class MemoryS3 {
   get = (bucket: string, key: string, options: GetOptions = {}): Promise<ObjectBody> =>
     later(() => {
       const { head, bytes, firstByte } = this.#read(bucket, key, options);
-      return { ...head, body: Readable.from([Buffer.from(bytes)]), firstByte, bodyBytes: bytes.length };
+      const body = Readable.from([Buffer.from(bytes)]);
+      this.bodies.add(body);
+      return { ...head, body, firstByte, bodyBytes: bytes.length };
     });
 
   put = async (bucket: string, key: string, body: S3Body, { headers = {} }: WriteOptions = {}): Promise<Written> =>

@@ -1,5 +1,5 @@
 /** What a mirror copies, removes, keeps and reports, and when `--watch` compares again. */
-import { existsSync, linkSync, renameSync } from 'node:fs';
+import { existsSync, linkSync, renameSync, utimesSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { ConnectionError } from '../../../src/client/index.js';
@@ -14,8 +14,9 @@ import {
   type MirrorRunOptions,
 } from '../../../src/operations/mirror/index.js';
 import { KnownPairs } from '../../../src/operations/mirror/known-pairs.js';
-import { listNames } from '../../../src/operations/mirror/listing.js';
+import { listFolder, listNames, type MirrorEntry } from '../../../src/operations/mirror/listing.js';
 import { estimateCopies } from '../../../src/operations/mirror/plan.js';
+import { ContentComparison } from '../../../src/operations/mirror/same-content.js';
 import { DryRun } from '../../../src/operations/transfer/dry-run.js';
 import type { Location } from '../../../src/operations/transfer/location.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
@@ -490,4 +491,51 @@ it('ends the watch of a directory that was replaced', async () => {
     watchMirror(scene.at('s'), scene.at('x/b'), options, scene.context(), { ...listener, onStart }),
   ).rejects.toThrow('unmounted or replaced');
   expect(scene.x.contents).toEqual(['b/a=1']);
+});
+
+it('removes abandoned temporary files of the target, except in a dry run and after a failure', async () => {
+  const scene = new Scene('s/a t/a>none');
+  const path = scene.path('t/.0000000000000000.part.mts');
+  scene.add('t/.0000000000000000.part.mts');
+  utimesSync(path, 1, 1);
+  const keptAfter = async (options: Options): Promise<boolean> => (
+    await mirror(scene, 's t', options),
+    existsSync(path)
+  );
+  const skipping = { exclude: ['a'] };
+  expect([await keptAfter({}), await keptAfter({ ...skipping, isDryRun: true }), await keptAfter(skipping)]).toEqual([
+    true,
+    true,
+    false,
+  ]);
+});
+
+it('reads nothing that an earlier run has copied, and a dry run caches nothing', async () => {
+  const scene = new Scene();
+  scene.x.set('b/k', '1', { etag: 'opaque' });
+  await mirror(scene, 'x/b y/b', { memoryDir: scene.config });
+  const get = vi.spyOn(scene.y, 'get');
+  const readsWith = async (options: Options): Promise<number> => (
+    await mirror(scene, 'x/b y/b', options),
+    get.mock.calls.splice(0).length
+  );
+  const other = { memoryDir: scene.path('other') };
+  const runs = [{ memoryDir: scene.config }, { ...other, isDryRun: true }, other, other];
+  const reads: number[] = [];
+  for (const options of runs) reads.push(await readsWith(options));
+  expect(reads).toEqual([0, 1, 1, 0]);
+});
+
+it.each([
+  ['12', true],
+  ['13', false],
+  ['123', false],
+])('takes the object %s for the beginning of the file 123: %s', async (content, isPrefix) => {
+  const scene = new Scene(`s/k=123 x/b/k=${content}`);
+  const [source, target] = [scene.at('s'), scene.at('x/b')];
+  const [from, to] = await Promise.all(
+    [source, target].map(async (side) => (await listFolder(side, signal).next()).value as MirrorEntry),
+  );
+  const comparison = new ContentComparison(source, target, KnownPairs.inMemory(), scene.context());
+  expect(await comparison.isPrefix(from!, to!)).toBe(isPrefix);
 });

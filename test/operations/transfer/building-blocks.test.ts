@@ -21,7 +21,7 @@ import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { Blocks } from '../../../src/operations/transfer/blocks.js';
-import { digestOfBytes } from '../../../src/operations/transfer/body-digest.js';
+import { BodyDigest, digestOfBytes } from '../../../src/operations/transfer/body-digest.js';
 import { parseChecksum } from '../../../src/operations/transfer/checksum.js';
 import { childLocation } from '../../../src/operations/transfer/location.js';
 import { applyFileAttributes, fileAttributes, parseFileAttributes } from '../../../src/operations/transfer/metadata.js';
@@ -456,4 +456,46 @@ it('shows no progress for reading a small file', async () => {
       Promise.resolve((onBytes(1), totals.movedBytes)),
     ),
   ).toBe(0);
+});
+
+it('ends a failed download only when no block is being written any more', async () => {
+  async function* failing(): AsyncGenerator<Uint8Array> {
+    yield await Promise.resolve(Buffer.alloc(MIB));
+    throw new Error('reset');
+  }
+  const range = { first: 0, last: 2 * MIB };
+  const options = {
+    digestName: 'crc32',
+    segments: [range],
+    limit: undefined,
+    signal: new AbortController().signal,
+    onBytes: () => {},
+  } as const;
+  const events: string[] = [];
+  const reader = new RangeReader({ open: failing } as unknown as Source, range, options);
+  await reader.blocks(() => setImmediate().then(() => void events.push('written'))).catch(() => events.push('failed'));
+  expect(events).toEqual(['written', 'failed']);
+});
+
+it('digests adjacent ranges that end inside a chunk', async () => {
+  const digest = new BodyDigest('md5', [
+    { first: 0, last: 0 },
+    { first: 1, last: 2 },
+  ]);
+  await digest.add(Buffer.from('abc'));
+  expect((await digest.finish()).map(({ hex }) => hex)).toEqual([hash('md5', 'a'), hash('md5', 'bc')]);
+});
+
+it.each([
+  [undefined, undefined, undefined],
+  ['md5', {}, {}],
+  ['crc32', { 'x-amz-checksum-algorithm': 'CRC32' }, { ChecksumCRC32: 'AAAAAA==' }],
+  [
+    'crc64nvme',
+    { 'x-amz-checksum-algorithm': 'CRC64NVME', 'x-amz-checksum-type': 'FULL_OBJECT' },
+    { ChecksumCRC64NVME: 'AAAAAAAAAAA=' },
+  ],
+])('names the checksum %s when it creates and completes an upload', async (name, headers, element) => {
+  const checksum = parseChecksum(name ?? '');
+  expect([checksum?.uploadHeaders, (await checksum?.compute([]))?.element]).toEqual([headers, element]);
 });

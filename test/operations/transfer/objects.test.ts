@@ -45,7 +45,10 @@ function alterGets(s3: MemoryS3, change: (answer: ObjectBody, count: number) => 
   let count = 0;
   return vi.spyOn(s3, 'get').mockImplementation(async (...call) => {
     const answer = await get(...call);
-    return { ...answer, ...(change(answer, ++count) || {}) };
+    const changed = { ...answer, ...(change(answer, ++count) || {}) };
+    s3.bodies.delete(answer.body);
+    s3.bodies.add(changed.body);
+    return changed;
   });
 }
 
@@ -539,4 +542,68 @@ it('stores an empty directory as an empty object, and writes through a dangling 
     [],
     '1',
   ]);
+});
+
+it('reads an object again as it is listed if a proxy has compressed the first response', async () => {
+  const scene = new Scene('x/b/k=12');
+  const get = alterGets(
+    scene.x,
+    (_, count) => count === 1 && { ...bodyOf('gzip'), sizeBytes: 4, headers: { 'content-encoding': 'gzip' } },
+  );
+  expect([await run(scene, 'x/b/k', 'g'), scene.state, get.mock.calls.length]).toEqual(['copied', 'g=12 x/b/k=12', 2]);
+  get.mockRestore();
+  alterGets(scene.x, () => ({ etag: '' }));
+  vi.spyOn(scene.x, 'listObjects').mockRejectedValue(s3Error(503, 'Busy'));
+  expect(await run(scene, 'x/b/k', 'h')).toBe('Busy');
+});
+
+it.each([
+  ['x/b/k g', {}, 'get'],
+  ['x/b/k g', { partSizeBytes: 5 }, 'get'],
+  ['x/b/k g', { partSizeBytes: 4 }, 'head get'],
+  ['x/b/k g', { partSizeBytes: 4, isMultipartDisabled: true }, 'get'],
+  ['x/b/k x/b/l', {}, 'copy'],
+  ['x/b/parts g', {}, 'get head'],
+  ['x/b/parts y/b/k', {}, 'head head get'],
+])('copies a listed object, %s with %j, with the requests: %s', async (route, context, expected) => {
+  const scene = new Scene('x/b/k=12345');
+  scene.x.set('b/parts', '12345', { parts: [3, 2], etag: 'opaque-2' });
+  const [from = '', to = ''] = route.split(' ');
+  const planned = await currentState(scene.x.at(from.slice(2)), scene.context().signal);
+  const spies = (['head', 'get', 'copy'] as const).map((name) => [name, vi.spyOn(scene.x, name)] as const);
+  await run(scene, from, to, { planned }, context);
+  const calls = spies.flatMap(([name, spy]) => spy.mock.invocationCallOrder.map((order) => ({ name, order })));
+  expect(
+    calls
+      .sort((a, b) => a.order - b.order)
+      .map(({ name }) => name)
+      .join(' '),
+  ).toBe(expected);
+});
+
+it('asks a server that rejects requests for checksums only once', async () => {
+  const scene = new Scene('x/b/k');
+  const get = vi.spyOn(scene.x, 'get').mockRejectedValueOnce(s3Error(400, 'InvalidArgument'));
+  for (const name of ['g', 'h']) await run(scene, 'x/b/k', name);
+  expect(get.mock.calls.map(([, , options]) => options?.headers?.['x-amz-checksum-mode'])).toEqual([
+    'ENABLED',
+    undefined,
+    undefined,
+  ]);
+});
+
+it('starts again after BadDigest, and keeps an upload for the next run if it cannot be listed or aborted', async () => {
+  const scene = new Scene(`f=${LARGE}`);
+  vi.spyOn(scene.x, 'put').mockRejectedValueOnce(s3Error(400, 'BadDigest'));
+  expect(await run(scene, 'f', 'x/b/k')).toBe('copied');
+  vi.spyOn(scene.x, 'completeUpload').mockRejectedValueOnce(s3Error(403, 'Denied'));
+  vi.spyOn(scene.x, 'dropUpload').mockResolvedValueOnce(false);
+  vi.spyOn(scene.x, 'listParts').mockRejectedValueOnce(s3Error(403, 'Expired'));
+  const sent = vi.spyOn(scene.x, 'uploadPart');
+  const results = [
+    await run(scene, 'f', 'x/b/k', {}, RANGES),
+    await run(scene, 'f', 'x/b/k', {}, RANGES),
+    await run(scene, 'f', 'x/b/k', {}, RANGES),
+  ];
+  expect([results, sent.mock.calls.length, scene.x.uploads.size]).toEqual([['Denied', 'Expired', 'copied'], 3, 0]);
 });

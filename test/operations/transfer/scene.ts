@@ -1,8 +1,19 @@
-/** A directory and two servers in memory, for one test. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+/** A directory and two servers in memory, for one test, after which none of their files or responses may be open. */
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { setImmediate } from 'node:timers/promises';
+import { expect, onTestFinished } from 'vitest';
 
 import type { TransferContext } from '../../../src/operations/transfer/context.js';
 import type { Location } from '../../../src/operations/transfer/location.js';
@@ -18,7 +29,12 @@ export class Scene {
   /** @param entries see `add` */
   constructor(entries = '') {
     mkdirSync(this.root);
-    onTestFinished(() => rmSync(this.config, { recursive: true }));
+    onTestFinished(async () => {
+      await setImmediate();
+      const leaks = this.#leaks();
+      rmSync(this.config, { recursive: true });
+      expect(leaks).toEqual([]);
+    });
     this.add(entries);
   }
 
@@ -63,6 +79,19 @@ export class Scene {
       .map((path) => `${relative(this.root, path)}=${readFileSync(path, 'utf8')}`);
     const objects = [this.x, this.y].flatMap(({ name, contents }) => contents.map((text) => `${name}/${text}`));
     return [...new Set([...files.sort(), ...objects])].map((text) => text.replace(/=1?$/, '')).join(' ');
+  }
+
+  /** The files and responses that are still open. */
+  #leaks(): string[] {
+    const paths = (existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd') : []).flatMap((fd) => {
+      try {
+        return readlinkSync(`/proc/self/fd/${fd}`);
+      } catch {
+        return [];
+      }
+    });
+    const bodies = [...this.x.bodies, ...this.y.bodies].flatMap(({ destroyed }) => (destroyed ? [] : 'a response'));
+    return [...paths.filter((path) => path.startsWith(this.config)), ...bodies];
   }
 
   /** The described items, followed by `!` and the message if the iteration fails. */

@@ -1,6 +1,6 @@
 /** What `rm`, `cp` and `mv` select, and what a run counts and leaves to do. */
-import { existsSync, rmSync, utimesSync } from 'node:fs';
-import { describe, expect, it, vi } from 'vitest';
+import { existsSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { ConnectionError } from '../../../src/client/index.js';
 import { NameFilter } from '../../../src/operations/filter/name-filter.js';
@@ -10,12 +10,15 @@ import {
   DryRun,
   planCopies,
   removeLocation,
+  runTransfers,
+  transferContext,
   type RemovalOptions,
   type RunOptions,
 } from '../../../src/operations/transfer/index.js';
 import { exists, hasPrefix } from '../../../src/operations/transfer/location.js';
+import { temporaryPath } from '../../../src/operations/transfer/sink/temporary-files.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
-import { LinkTrail, walkObjectsInOrder, walkPath } from '../../../src/operations/transfer/walk.js';
+import { LinkTrail, walkFiles, walkObjectsInOrder, walkPath, walkTree } from '../../../src/operations/transfer/walk.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from './scene.js';
 
@@ -319,11 +322,13 @@ describe('a run', () => {
 
   it.each([
     ['x/b/a/', ['x/b/a/'], ['c', 'd']],
+    ['d/', ['d/'], ['a', 'e/b']],
+    ['x/c', ['x/c'], ['e']],
     ['f', ['f'], undefined],
     ['f x/b/a/', ['f', 'x/b/a/'], undefined],
     ['x/b/none', ['x/b/none'], undefined],
   ])('of %s that fails leaves %j with the names %j', async (sources, left, names) => {
-    expect(await run(new Scene(`f ${OBJECTS}`), sources, 'y/none')).toMatchObject({ left, names });
+    expect(await run(new Scene(`d/a d/e/b f ${OBJECTS}`), sources, 'y/none')).toMatchObject({ left, names });
   });
 
   it('ends after three items in a row that could not connect', async () => {
@@ -396,4 +401,66 @@ describe('totals that are shown', () => {
       undefined,
     ]);
   });
+});
+
+it.each([
+  ['d/lost+found/', 'EACCES', 'NoFile'],
+  ['d/lost+found/', 'EIO', 'Error'],
+  ['d/other/', 'EACCES', 'Error'],
+  ['d/other/', 'ENOENT', ''],
+  ['d/other/', 'ENOTDIR', ''],
+])('takes the directory %s that fails with %s for: %s', async (name, code, expected) => {
+  const scene = new Scene(name);
+  const links = { enter: () => Promise.reject(Object.assign(new Error(code), { code })) } as unknown as LinkTrail;
+  const entries = walkTree(scene.path('d'), signal, { skipsDirectory: () => false, links });
+  expect(await scene.list(entries, (entry) => (entry.kind === 'obstacle' ? entry.reason.name : entry.kind))).toBe(
+    expected,
+  );
+});
+
+it('walks in key order, past temporary files and names that are not UTF-8, and stops at the signal', async () => {
+  const scene = new Scene('d/a/b d/a.c d/\uFFFD');
+  writeFileSync(Buffer.concat([Buffer.from(scene.path('d/')), Buffer.of(0xff)]), '');
+  writeFileSync(temporaryPath(scene.path('d/f')), '');
+  const onTemporary = vi.fn();
+  const entries = walkTree(scene.path('d'), signal, { skipsDirectory: () => false, onTemporary });
+  expect(await scene.list(entries, ({ kind, name }) => `${kind[1]}:${name}`)).toBe(
+    'i:a.c o:a/ i:a/b i:\uFFFD b:\uFFFDff',
+  );
+  expect(onTemporary).toHaveBeenCalledOnce();
+  expect(await scene.list(walkFiles(scene.path('d'), signal), ({ name }) => name)).toContain('not valid UTF-8');
+  expect(await scene.list(walkFiles(scene.path('d'), AbortSignal.abort()), ({ name }) => name)).toMatch(/^!.*aborted/);
+});
+
+it('takes the size and number of parts from the environment, if they are valid', () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const under = (size: string, threads: string): number[] => {
+    vi.stubEnv('MC_UPLOAD_MULTIPART_SIZE', size).stubEnv('MC_UPLOAD_MULTIPART_THREADS', threads);
+    const { partSizeBytes, partParallel } = transferContext('', signal);
+    return [partSizeBytes, partParallel];
+  };
+  expect([under('5k', '2'), under('', '0'), under('', '1.5')]).toEqual([
+    [5000, 2],
+    [2 ** 24, 8],
+    [2 ** 24, 8],
+  ]);
+});
+
+it('shows a large file while it is copied, and counts the size that it has by then', async () => {
+  const scene = new Scene(`f=${'a'.repeat(2 ** 20)}`);
+  const totals = new TransferTotals(true);
+  const files: { movedBytes: number }[] = [];
+  const listener = {
+    onStart: () => (files.push(...totals.active), scene.add('f=123')),
+    onFailed: vi.fn(),
+    onDone: vi.fn(),
+  };
+  const items = planCopies([scene.at('f')], scene.at('g'), { isRecursive: false, signal });
+  await runTransfers(items, { metadata: {}, isPreserving: false, isMove: false }, scene.context(), listener, totals);
+  expect([files, totals.active.size, totals.sizeBytes, listener.onDone.mock.calls.length]).toMatchObject([
+    [{ movedBytes: 3 }],
+    0,
+    3,
+    1,
+  ]);
 });
