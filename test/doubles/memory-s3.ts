@@ -23,6 +23,10 @@ import type { RemoteLocation } from '../../src/operations/transfer/location.js';
 
 export const s3Error = (status: number, Code: string): S3Error => new S3Error(status, { Code, Message: Code } as never);
 
+/** Has what a transfer uses of an HTTP response. */
+export const responseBody = (chunks: Iterable<Buffer> | AsyncIterable<Buffer>, headers = {}): ObjectBody['body'] =>
+  Object.assign(Readable.from(chunks), { headers }) as unknown as ObjectBody['body'];
+
 export interface Stored {
   readonly data: Buffer;
   readonly etag: string;
@@ -111,7 +115,7 @@ export class MemoryS3 {
   get = (bucket: string, key: string, options: GetOptions = {}): Promise<ObjectBody> =>
     later(() => {
       const { head, bytes, firstByte } = this.#read(bucket, key, options);
-      const body = Readable.from([Buffer.from(bytes)]);
+      const body = responseBody([Buffer.from(bytes)], head.headers);
       this.bodies.add(body);
       return { ...head, body, firstByte, bodyBytes: bytes.length };
     });

@@ -342,8 +342,9 @@ describe('a reader of a range', () => {
     await chunks.next();
     await expect(chunks.next()).rejects.toThrow('could not be read');
     expect(reader.failure?.message).toBe('mismatch');
-    await expect(readerOf(twoChunks).reader.blocks(() => Promise.reject(new Error('full')))).rejects.toThrow('full');
-    await expect(readerOf(twoChunks, { signal: AbortSignal.abort() }).reader.blocks(vi.fn())).rejects.toThrow(
+    const full = (): Promise<void> => Promise.reject(new Error('full'));
+    await expect(readerOf(twoChunks).reader.blocks(full, true)).rejects.toThrow('full');
+    await expect(readerOf(twoChunks, { signal: AbortSignal.abort() }).reader.blocks(vi.fn(), true)).rejects.toThrow(
       'aborted',
     );
   });
@@ -473,7 +474,8 @@ it('ends a failed download only when no block is being written any more', async 
   } as const;
   const events: string[] = [];
   const reader = new RangeReader({ open: failing } as unknown as Source, range, options);
-  await reader.blocks(() => setImmediate().then(() => void events.push('written'))).catch(() => events.push('failed'));
+  const write = (): Promise<void> => setImmediate().then(() => void events.push('written'));
+  await reader.blocks(write, true).catch(() => events.push('failed'));
   expect(events).toEqual(['written', 'failed']);
 });
 

@@ -1,7 +1,6 @@
 /** Single copies and moves of objects, with servers that misbehave as a test says. */
 import { randomBytes } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
-import { Readable } from 'node:stream';
 import { describe, expect, it, vi } from 'vitest';
 
 import { ConnectionError, type ObjectBody } from '../../../src/client/index.js';
@@ -11,7 +10,7 @@ import { ServerCopy } from '../../../src/operations/transfer/sink/server-copy.js
 import { findParts } from '../../../src/operations/transfer/source/object-parts.js';
 import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
 import { currentState } from '../../../src/operations/transfer/source/object-state.js';
-import { s3Error, type MemoryS3 } from '../../doubles/memory-s3.js';
+import { responseBody, s3Error, type MemoryS3 } from '../../doubles/memory-s3.js';
 import { copy } from './copy.js';
 import { matching, Scene } from './scene.js';
 
@@ -53,7 +52,7 @@ function alterGets(s3: MemoryS3, change: (answer: ObjectBody, count: number) => 
 }
 
 const bodyOf = (...chunks: (string | Error)[]): Pick<ObjectBody, 'body'> => ({
-  body: Readable.from(
+  body: responseBody(
     (async function* () {
       for (const chunk of chunks) {
         await new Promise(setImmediate);
