@@ -208,7 +208,12 @@ export class ObjectSource implements Source {
       const begin = async () => {
         const answer = await this.#get({ first: position, last });
         const chunks = this.#chunksOf(answer, { first: position, last });
-        return { answer, chunks, next: await chunks.next() };
+        try {
+          return { answer, chunks, next: await chunks.next() };
+        } catch (error) {
+          answer.body.destroy();
+          throw error;
+        }
       };
       const { answer, chunks, next: start } = await withRetry(begin, signal, retry);
       try {
