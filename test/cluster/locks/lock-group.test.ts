@@ -107,7 +107,7 @@ describe('a distributed lock', () => {
     expect(second.lock).toBeUndefined();
   });
 
-  it('costs no messages while nobody holds it', async () => {
+  it('is not renewed after its release', async () => {
     await started();
     (await locked('a')).release();
     const renew = vi.spyOn(net.node('b').table, 'renew');
