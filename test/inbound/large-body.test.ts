@@ -97,7 +97,7 @@ async function expectFullPool(): Promise<void> {
     for (const buffer of taken) buffer?.release();
     return taken.filter(Boolean).length;
   };
-  await expect.poll(countFree).toBe(20);
+  await expect.poll(countFree).toBe(24);
 }
 
 it('pipelined requests arrive intact, whatever the pace of their readers', async () => {

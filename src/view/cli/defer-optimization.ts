@@ -2,8 +2,8 @@ const UNTIL_MS = 3000;
 let isDeferred = false;
 
 /**
- * Keeps V8's optimizing compiler off for the first seconds of a command. Until then it would take up to a third of the
- * CPU time, more than it saves. Built-in modules and threads should be loaded within `afterMs`, because a
+ * Keeps V8's optimizing compilers off for the first seconds of a command. Until then they would take up to a third of the
+ * CPU time, more than they save. Built-in modules and threads should be loaded within `afterMs`, because a
  * changed flag invalidates their code cache.
  */
 export function deferOptimization(afterMs: number): void {
@@ -11,7 +11,7 @@ export function deferOptimization(afterMs: number): void {
   isDeferred = true;
   const setFlag = (flag: string) => (): void => process.getBuiltinModule('node:v8').setFlagsFromString(flag);
   // On a busy machine, waiting for the helper threads takes longer than the collection of the young generation.
-  setTimeout(setFlag('--no-turbofan --no-parallel-scavenge'), afterMs).unref();
+  setTimeout(setFlag('--no-turbofan --no-maglev --no-parallel-scavenge'), afterMs).unref();
   // The young generation is large enough by then. Node.js 24 would let it grow to 128 MB.
   setTimeout(setFlag('--turbofan --semi-space-growth-factor=1'), UNTIL_MS).unref();
 }
