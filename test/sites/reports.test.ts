@@ -22,12 +22,14 @@ it(
     await a.join([b, c]);
     for (const site of [b, c]) await expect.poll(() => site.keys('docs'), WAIT).toHaveLength(2);
     for (const site of [a, b]) await expect.poll(() => site.isDrained('docs'), WAIT).toBe(true);
-    await c.stop();
+    // Nothing would be attempted for a site that is known to be offline.
+    c.gateway.refuses = /^DELETE \/docs\//;
     await a.s3.delete('docs', 'deleted', { versionId: 'null' });
     const backlog = async () => (await b.targets('docs')).find(({ endpoint }) => endpoint === c.gateway.url)!;
     await expect.poll(backlog, WAIT).toMatchObject({ failing: { count: 1 } });
     expect((await backlog()).backlog.oldestAgeSeconds).toBeLessThan(600);
 
+    await c.stop();
     // The removal makes the remaining sites compare all versions.
     const sent = async () => (await a.targets('docs')).find(({ endpoint }) => endpoint === b.gateway.url)!.replicated;
     const before = await sent();
