@@ -109,6 +109,8 @@ it.concurrent.each(SEEDS)(
       await expectEverything(old);
       await deployment.changeUser(old);
       await underWrites(old, '4. Compare');
+      // A removal of tags that were set on mts needs a repair, and may have come after the comparison of its key.
+      await operator.follow('4. Compare');
       await expectEverything(next);
       await vi.waitFor(
         async () =>
