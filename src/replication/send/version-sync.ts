@@ -1,5 +1,6 @@
 /** Makes one version on a target match its state here, with the fewest requests that are safe. */
 import {
+  changeTimeNs,
   isPendingFor,
   REPLICATED_PROPERTIES,
   sentTimeNs,
@@ -70,7 +71,11 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
   // A null version can be written again with the same content within a second.
   const mayDiffer = isNull && (!isThere || isPendingFor(version, task.arn) || key.endsWith('/'));
   const order = mayDiffer ? await compareNullVersion(task, found, timeMs) : undefined;
-  if (order === 'later') return KEPT;
+  if (order === 'later') {
+    if (head !== undefined && isTaggedAfterRewrite(object, head))
+      await putProperties(destination, object, version.versionId, ['tags'], head);
+    return KEPT;
+  }
   if (!isThere || order === 'earlier') {
     if (object.length === 0) await confirm();
     if (isNull && head !== undefined) return replaceNullVersion(destination, object, head);
@@ -121,6 +126,13 @@ async function inspectIfAllowed({ destination, key, version }: VersionTask): Pro
 }
 
 const seconds = (ms: number): number => Math.floor(ms / 1000);
+
+/** MinIO may never send a folder object that it has written again, so the later tags of this one apply to its own. */
+function isTaggedAfterRewrite({ key, size, version }: OutgoingObject, head: ObjectHead): boolean {
+  const isSameFolder = key.endsWith('/') && size === 0 && head.sizeBytes === 0 && !isOnMts(head);
+  const isLater = seconds(nsToMs(changeTimeNs(version, 'tags'))) > seconds(knownTime(head).getTime());
+  return isSameFolder && isLater && unsentChanges(version).includes('tags');
+}
 
 function isSame(head: ObjectHead, { etag, size, version }: OutgoingObject): boolean {
   const isSameTime = seconds(knownTime(head).getTime()) === seconds(nsToMs(version.modTimeNs));
