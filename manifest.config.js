@@ -1,6 +1,9 @@
 /** Writes oclif.manifest.json, from which the command line finds a command and its help without loading the others. */
 import { writeFileSync } from 'node:fs';
-import { Plugin } from '@oclif/core';
+import { Plugin, settings } from '@oclif/core';
+
+// With NODE_ENV=test, oclif would record the paths of the TypeScript sources, which no bundle has.
+settings.enableAutoTranspile = false;
 
 const plugin = new Plugin({
   root: import.meta.dirname,
