@@ -5,7 +5,15 @@ import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js
 export const POLL_MS = 2000;
 
 export type Panel =
-  'drives' | 'nodes' | 'buckets' | 'capacity' | 'traffic' | 'clients' | 'healing' | 'jobs' | 'requests';
+  | 'drives'
+  | 'nodes'
+  | 'buckets'
+  | 'capacity'
+  | 'traffic'
+  | 'clients'
+  | 'healing'
+  | 'jobs'
+  | 'requests';
 
 export type Order = 'size' | 'objects' | 'name';
 

@@ -71,7 +71,8 @@ function drivesOf({ statuses, deployment }: AdminContext): Drive[] {
 }
 
 type Read =
-  { readonly drive: string; readonly bytes: Uint8Array } | { readonly drive: string; readonly reason: string };
+  | { readonly drive: string; readonly bytes: Uint8Array }
+  | { readonly drive: string; readonly reason: string };
 
 async function readFrom(drive: InspectedDrive, volume: string, file: string): Promise<Read> {
   try {

@@ -11,7 +11,15 @@ import { vanishedMount, type PlanOptions } from './root-device.js';
 
 /** `misplaced`: it belongs to another pool of this deployment. */
 export type DriveCondition =
-  'ok' | 'unformatted' | 'missing' | 'old' | 'damaged' | 'offline' | 'foreign' | 'doubled' | 'misplaced';
+  | 'ok'
+  | 'unformatted'
+  | 'missing'
+  | 'old'
+  | 'damaged'
+  | 'offline'
+  | 'foreign'
+  | 'doubled'
+  | 'misplaced';
 
 interface DrivePlanOptions extends PlanOptions {
   /** No drive of the pool has ever stored anything: its first formatting was interrupted. */

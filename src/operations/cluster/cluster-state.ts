@@ -72,7 +72,12 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
 }
 
 type Derived =
-  'drivesOnline' | 'drivesOffline' | 'rawTotalBytes' | 'rawUsedBytes' | 'maintenance' | keyof ClusterHealth;
+  | 'drivesOnline'
+  | 'drivesOffline'
+  | 'rawTotalBytes'
+  | 'rawUsedBytes'
+  | 'maintenance'
+  | keyof ClusterHealth;
 
 /** Computes the cluster-wide totals and health. */
 export function summarize(

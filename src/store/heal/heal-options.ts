@@ -17,7 +17,8 @@ export interface ObjectHealOptions {
   readonly missedBy?: ReadonlySet<number> | undefined;
   /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
   readonly onDangling?:
-    ((dangling: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>) | undefined;
+    | ((dangling: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>)
+    | undefined;
   /** Handles a deletion's remnant. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
 }

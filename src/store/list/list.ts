@@ -86,7 +86,8 @@ function mergeEntries(a: SetEntry, b: SetEntry): SetEntry {
 
 /** An item of a page: a key with its versions, or a common prefix. */
 type ListStep =
-  { readonly kind: 'key'; readonly entry: SetEntry } | { readonly kind: 'prefix'; readonly prefix: string };
+  | { readonly kind: 'key'; readonly entry: SetEntry }
+  | { readonly kind: 'prefix'; readonly prefix: string };
 
 /**
  * Passes keys and common prefixes from `from` on (inclusive) to `accept`, in order. Returns true if `accept` rejects one,

@@ -8,7 +8,8 @@ import { heldStripes } from './held-stripes.js';
  * few are left to identify the wrong one. `unproven`: there is no spare shard to compare with.
  */
 export type StripeCheck =
-  { readonly kind: 'fits' | 'unclear' | 'unproven' } | { readonly kind: 'odd'; readonly shards: readonly number[] };
+  | { readonly kind: 'fits' | 'unclear' | 'unproven' }
+  | { readonly kind: 'odd'; readonly shards: readonly number[] };
 
 /** True if every stripe of a version has a spare shard, and all its shards agree. */
 export async function areStripesProven(read: StoredVersion): Promise<boolean> {

@@ -8,7 +8,16 @@ import { wipe } from '../server-process.js';
 import type { TestCluster, TestNode } from './harness.js';
 
 type FaultKind =
-  'kill' | 'kill-all' | 'stop' | 'freeze' | 'rename' | 'swap' | 'rot' | 'rot-kept' | 'successive' | 'clock-jump';
+  | 'kill'
+  | 'kill-all'
+  | 'stop'
+  | 'freeze'
+  | 'rename'
+  | 'swap'
+  | 'rot'
+  | 'rot-kept'
+  | 'successive'
+  | 'clock-jump';
 
 interface Fault {
   readonly atMs: number;
