@@ -20,7 +20,7 @@ export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / SMALL_PER_SLOT / PAGE_SIZE
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
 /** There are slabs to spare while fewer slots are in use. With more transfers, each makes smaller calls. */
-export const SPARE_SLABS_MAX = 32;
+export const SPARE_THRESHOLD_SLOTS = 32;
 /** The most leased and spare slabs together, since slow clients can hold all of them. */
 const LEASED_SLABS_MAX = 40;
 
@@ -105,7 +105,7 @@ export class Arena {
   /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
     const usedSlotCount = this.#openedSlotCount - this.#freeSlots.length;
-    const isAllowed = Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_SLABS_MAX;
+    const isAllowed = Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_THRESHOLD_SLOTS;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#spareCount += change)) : undefined;
   }
 

@@ -4,7 +4,7 @@ import {
   Arena,
   LARGE_SLAB_SIZE,
   SMALL_SLAB_SIZE,
-  SPARE_SLABS_MAX,
+  SPARE_THRESHOLD_SLOTS,
   acquireSlab,
   tryAcquireSlab,
   type Slab,
@@ -100,8 +100,8 @@ describe('an arena', () => {
   });
 
   it('limits the number of second slabs', () => {
-    const arena = arenaOf(SPARE_SLABS_MAX + 2);
-    for (let count = 1; count < SPARE_SLABS_MAX; count++) expect(arena.trySpare(LARGE_SLAB_SIZE)).toBeDefined();
+    const arena = arenaOf(SPARE_THRESHOLD_SLOTS + 2);
+    for (let count = 1; count < SPARE_THRESHOLD_SLOTS; count++) expect(arena.trySpare(LARGE_SLAB_SIZE)).toBeDefined();
     const spare = arena.trySpare(LARGE_SLAB_SIZE)!;
     expect(arena.trySpare(1)).toBeUndefined();
     spare.release();
