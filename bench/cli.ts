@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { MTS } from '../test/e2e/server-process.js';
 import { BenchServer, KEYS, MIB } from './server.js';
-import { MTS } from './start-up.js';
 import { median } from './throughput/table.js';
 
 const ROUNDS = 3;
@@ -55,7 +55,12 @@ interface Client {
 }
 
 const mcArgs: Client['args'] = (verb, paths) => [verb, verb === 'ls' ? '-r' : '-q', ...paths];
-const MTS_CLIENT: Client = { name: 'mts', program: MTS, remote: 'bench/', args: mcArgs };
+const MTS_CLIENT: Client = {
+  name: 'mts',
+  program: process.env['MTS_EXECUTABLE'] ?? MTS,
+  remote: 'bench/',
+  args: mcArgs,
+};
 const CLIENTS: readonly Client[] = [
   MTS_CLIENT,
   { name: 'mc', program: process.env['MTS_MC'], remote: 'bench/', args: mcArgs },

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/operations/index.js';
+import { MTS_COMMAND } from '../test/e2e/server-process.js';
 import { reservePort } from '../test/ports.js';
 import { rawWrites, staticReads, type FloorRow } from './floor.js';
 
@@ -54,7 +55,7 @@ export class BenchServer {
     drives = [1, 2, 3, 4].map((n) => join(folder, `d${n}`)),
   ): Promise<BenchServer> {
     const port = await reservePort();
-    const program = minio === undefined ? [process.execPath, join(import.meta.dirname, '../bin/run.js')] : [minio];
+    const program = minio === undefined ? MTS_COMMAND : [minio];
     const [command = '', ...args] = [...program, 'server', '--quiet', '--address', `127.0.0.1:${port}`, ...drives];
     const child = spawn(command, args, {
       // A real MinIO refuses drives of the root device without MINIO_CI_CD.

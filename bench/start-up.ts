@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { MTS } from '../test/e2e/server-process.js';
 
-export const MTS = join(import.meta.dirname, '../bin/run.js');
 const EXECUTABLE = join(import.meta.dirname, `../release/mts-linux-${process.arch}`);
 const ROUNDS = 15;
 

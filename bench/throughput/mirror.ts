@@ -5,8 +5,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LightClient, makePayload } from '../../src/operations/perf/light-client.js';
+import { MTS_COMMAND } from '../../test/e2e/server-process.js';
 import { BenchServer, KEYS, MIB } from '../server.js';
-import { commandEnvironment, MTS } from '../start-up.js';
+import { commandEnvironment } from '../start-up.js';
 import { median, type BenchContext } from './table.js';
 
 const OBJECTS = 20;
@@ -38,7 +39,7 @@ export async function mirror({ table, folder, minio }: BenchContext): Promise<vo
   const own: number[] = [];
   const others: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
-    own.push(await seconds(process.execPath, MTS));
+    own.push(await seconds(...MTS_COMMAND));
     if (mc !== undefined) others.push(await seconds(mc));
   }
   // mts syncs each file and mc does not, so the disk's own time is a lower bound for mts only.

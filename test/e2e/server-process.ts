@@ -9,6 +9,9 @@ import { reservePort } from '../ports.js';
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
 export const MTS = join(import.meta.dirname, '../../bin/run.js');
+const executable = process.env['MTS_EXECUTABLE'];
+/** Starts mts: the single executable that MTS_EXECUTABLE names, or else this checkout. */
+export const MTS_COMMAND: readonly [string, ...string[]] = executable ? [executable] : [process.execPath, MTS];
 /** How long a test waits for an event. It only ends a test that has failed, so it allows for a very busy machine. */
 export const WAIT_MS = 150_000;
 /** A command prefix that subjects root to file permissions. */
@@ -95,7 +98,7 @@ export class ServerProcess implements AsyncDisposable {
       drives,
       port ?? (await reservePort()),
       env,
-      program === undefined ? [process.execPath, MTS] : [program],
+      program === undefined ? MTS_COMMAND : [program],
       certificates,
       flags,
     );

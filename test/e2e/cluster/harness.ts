@@ -9,7 +9,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 
 import { one as certificate } from '../../net/test-certificates.js';
-import { ACCESS_KEY, MTS, NO_MINIO_CONSOLE, SECRET_KEY, WAIT_MS, wipe, workersOf } from '../server-process.js';
+import {
+  ACCESS_KEY,
+  MTS,
+  MTS_COMMAND,
+  NO_MINIO_CONSOLE,
+  SECRET_KEY,
+  WAIT_MS,
+  wipe,
+  workersOf,
+} from '../server-process.js';
 import { reservePort } from '../../ports.js';
 import { LoopbackHosts, NamespaceHosts, type Hosts } from './hosts.js';
 
@@ -197,7 +206,7 @@ export class TestNode {
   ): void {
     const { isTls } = this.cluster.options;
     const minio = more.minio ?? this.cluster.options.minio;
-    const program = minio === undefined ? [process.execPath, MTS] : [minio];
+    const program = minio === undefined ? MTS_COMMAND : [minio];
     const words = [
       ...this.cluster.hosts.on(this.machine),
       ...(more.before ?? []),
