@@ -69,7 +69,7 @@ it.each([
       reported
         .map((testSet, i) => ({
           ...testSet,
-          rules: rules[i]!.filter((rule) => bucket !== 'locked' || !takesAll(rule)),
+          rules: allVersionsLast(rules[i]!.filter((rule) => bucket !== 'locked' || !takesAll(rule))),
         }))
         .filter(({ real }) => real.bucket === bucket)
         .slice(0, EXPIRING_MAX),
@@ -96,6 +96,10 @@ it.each([
 /** Object lock does not go with such rules. */
 const takesAll = ({ expiration, deleteMarkerDays }: LifecycleRule): boolean =>
   expiration?.allVersions !== undefined || deleteMarkerDays !== undefined;
+
+/** Of several expirations that are due, MinIO applies that of the last rule. The model prefers the one of all versions. */
+const allVersionsLast = (rules: readonly LifecycleRule[]): LifecycleRule[] =>
+  rules.toSorted((a, b) => Number(a.expiration?.allVersions === true) - Number(b.expiration?.allVersions === true));
 
 /** The walks of a busy server take long. */
 async function expectExpired(model: Model, real: S3Bucket, rules: readonly LifecycleRule[]): Promise<void> {
