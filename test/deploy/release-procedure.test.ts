@@ -12,7 +12,8 @@ it('the changelog has a section for this version, and every upgrade starts with 
   const sections = readFileSync(join(root, 'CHANGELOG.md'), 'utf8').split(/^## /m).slice(1);
   const released = sections.filter((section) => !section.startsWith('Unreleased\n'));
   expect(released[0]?.split('\n', 1)).toEqual([VERSION]);
-  for (const section of released.slice(0, -1)) expect(section).toMatch(/^[\d.]+\n\n### Before you upgrade\n/);
+  for (const section of released.slice(0, -1))
+    expect(section).toMatch(/^[\d.]+\n\n(?:### Security\n(?:(?!### ).*\n)+)?### Before you upgrade\n/);
 });
 
 it('the GitHub workflow passes actionlint', { tags: ['system'] }, () => {
