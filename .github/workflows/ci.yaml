@@ -15,7 +15,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 300
     # The system tests install Debian packages, and create namespaces and mounts as root. Their overlay mounts need a /tmp
     # that is not itself on an overlay.
     container:
@@ -37,7 +37,11 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
       - if: github.event_name == 'schedule'
-        run: npm run test:node24 && npm run test:soak -- --minutes 60
+        run: |
+          npm run test:node24
+          npx vitest run --tags-filter=soak
+          MTS_TEST_SOAK=1 MTS_TEST_RELEASE=1 npx vitest run --project release
+          npm run test:soak -- --minutes 60
 
   build:
     strategy:

@@ -278,7 +278,7 @@ async function startWebhook(): Promise<{ url: string; keys: string[]; accept: ()
 
 it(
   'the first pool is decommissioned; mts and MinIO then serve everything without it',
-  { timeout: 400_000 },
+  { timeout: 400_000, tags: ['exhaustive'] },
   async () => {
     await using site = new Site(await reservePort());
     const { s3, old, fresh } = site;

@@ -15,6 +15,9 @@ import { change, openTargets, stateOf, testConnection, type EventService } from 
 
 export { change, openTargets, testConnection, type EventService } from '../events/services/event-service.js';
 
+/** Erlang and Java services take 5 to 15 s to restart. */
+const SLOW_TO_START = ['amqp', 'elasticsearch', 'kafka'];
+
 /** @param kind of its settings */
 export function describeEventTarget(kind: string, start: () => Promise<EventService>): void {
   describe(`events for ${kind}`, () => {
@@ -71,7 +74,8 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
       await later.close();
     });
 
-    it('fails the connection test while the service is down', async () => {
+    const tags = SLOW_TO_START.includes(kind) ? ['soak'] : [];
+    it('fails the connection test while the service is down', { tags }, async () => {
       await testConnection(kind, service.settings);
       await service.end();
       await expect(testConnection(kind, service.settings)).rejects.toThrow(/\w/);

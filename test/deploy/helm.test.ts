@@ -106,48 +106,52 @@ it('gives a cluster a disruption budget, the scrape jobs of the alert rules and 
   expect(env).toContainEqual({ name: 'MINIO_SITE_NAME', value: 'a: "b" $$(HOME)' });
 });
 
-it('starts a cluster of four nodes with TLS, whose pods become ready only with a quorum', async () => {
-  using folder = temporaryFolder('helm');
-  const directory = String(folder);
-  const set = statefulSetOf(render({ replicas: 4, tls: { existingSecret: 'certificate' } }));
-  const hosts = new NamespaceHosts(set.spec.replicas);
-  onTestFinished(() => hosts.close());
-  const records = [0, 1, 2, 3].map(
-    (n) => `${hosts.address(n + 1)} ${set.metadata.name}-${n}.${set.spec.serviceName}.data.svc\n`,
-  );
-  writeFileSync(join(directory, 'hosts'), records.join(''));
-  const certificates = join(directory, 'certificates');
-  mkdirSync(certificates);
-  writeFileSync(join(certificates, 'public.crt'), one.cert);
-  writeFileSync(join(certificates, 'private.key'), one.key);
-  const image = await baseImage(directory, { hasNode: true });
-  const volumes = {
-    '/opt/mts': join(import.meta.dirname, '../..'),
-    '/etc/hosts': join(directory, 'hosts'),
-    '/etc/mts/certs': certificates,
-  };
-  const start = (ordinal: number): Container =>
-    startPod(image, set, { entrypoint: ['/opt/mts/bin/minio.js'], network: hosts.on(ordinal + 1), volumes });
+it(
+  'starts a cluster of four nodes with TLS, whose pods become ready only with a quorum',
+  { tags: ['soak'] },
+  async () => {
+    using folder = temporaryFolder('helm');
+    const directory = String(folder);
+    const set = statefulSetOf(render({ replicas: 4, tls: { existingSecret: 'certificate' } }));
+    const hosts = new NamespaceHosts(set.spec.replicas);
+    onTestFinished(() => hosts.close());
+    const records = [0, 1, 2, 3].map(
+      (n) => `${hosts.address(n + 1)} ${set.metadata.name}-${n}.${set.spec.serviceName}.data.svc\n`,
+    );
+    writeFileSync(join(directory, 'hosts'), records.join(''));
+    const certificates = join(directory, 'certificates');
+    mkdirSync(certificates);
+    writeFileSync(join(certificates, 'public.crt'), one.cert);
+    writeFileSync(join(certificates, 'private.key'), one.key);
+    const image = await baseImage(directory, { hasNode: true });
+    const volumes = {
+      '/opt/mts': join(import.meta.dirname, '../..'),
+      '/etc/hosts': join(directory, 'hosts'),
+      '/etc/mts/certs': certificates,
+    };
+    const start = (ordinal: number): Container =>
+      startPod(image, set, { entrypoint: ['/opt/mts/bin/minio.js'], network: hosts.on(ordinal + 1), volumes });
 
-  await using first = start(0);
-  await expect.poll(() => first.output, POLL).toContain('waiting');
-  await expect
-    .poll(async () => (await first.exec('curl -fk https://127.0.0.1:9000/minio/health/live')).code, POLL)
-    .toBe(0);
-  expect(await passesProbes(first, set)).toBe(false);
+    await using first = start(0);
+    await expect.poll(() => first.output, POLL).toContain('waiting');
+    await expect
+      .poll(async () => (await first.exec('curl -fk https://127.0.0.1:9000/minio/health/live')).code, POLL)
+      .toBe(0);
+    expect(await passesProbes(first, set)).toBe(false);
 
-  await using second = start(1);
-  await using third = start(2);
-  await using fourth = start(3);
-  for (const pod of [first, second, third, fourth]) await expect.poll(() => passesProbes(pod, set), POLL).toBe(true);
+    await using second = start(1);
+    await using third = start(2);
+    await using fourth = start(3);
+    for (const pod of [first, second, third, fourth]) await expect.poll(() => passesProbes(pod, set), POLL).toBe(true);
 
-  const request = `curl -fsSk --aws-sigv4 aws:amz:us-east-1:s3 -u ${ROOT_SECRET['rootUser']}:${ROOT_SECRET['rootPassword']} -H x-amz-content-sha256:UNSIGNED-PAYLOAD --retry 9 https://127.0.0.1:9000/files`;
-  expect(await first.exec(`${request} -X PUT && ${request}/key -X PUT -d content`)).toMatchObject({ code: 0 });
-  const hook = set.spec.template.spec.containers[0].lifecycle?.preStop.exec.command[2] ?? 'false';
-  expect(set.spec.template.spec.terminationGracePeriodSeconds).toBe(86_460);
-  expect(await first.exec(hook)).toMatchObject({ code: 0 });
-  expect(await first.stop()).toBe(0);
-  // The next pod's hook must wait while the first is missing. Its pause is replaced, to show which one it reaches.
-  expect(await second.exec(`sleep() { echo "$1"; exit; }\n${hook}`)).toMatchObject({ stdout: '2\n' });
-  expect(await fourth.exec(`${request}/key`)).toMatchObject({ code: 0, stdout: 'content' });
-});
+    const request = `curl -fsSk --aws-sigv4 aws:amz:us-east-1:s3 -u ${ROOT_SECRET['rootUser']}:${ROOT_SECRET['rootPassword']} -H x-amz-content-sha256:UNSIGNED-PAYLOAD --retry 9 https://127.0.0.1:9000/files`;
+    expect(await first.exec(`${request} -X PUT && ${request}/key -X PUT -d content`)).toMatchObject({ code: 0 });
+    const hook = set.spec.template.spec.containers[0].lifecycle?.preStop.exec.command[2] ?? 'false';
+    expect(set.spec.template.spec.terminationGracePeriodSeconds).toBe(86_460);
+    expect(await first.exec(hook)).toMatchObject({ code: 0 });
+    expect(await first.stop()).toBe(0);
+    // The next pod's hook must wait while the first is missing. Its pause is replaced, to show which one it reaches.
+    expect(await second.exec(`sleep() { echo "$1"; exit; }\n${hook}`)).toMatchObject({ stdout: '2\n' });
+    expect(await fourth.exec(`${request}/key`)).toMatchObject({ code: 0, stdout: 'content' });
+  },
+);

@@ -63,7 +63,7 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-it('the cluster of the tutorial serves without a node, and rebuilds a drive', async () => {
+it('the cluster of the tutorial serves without a node, and rebuilds a drive', { tags: ['soak'] }, async () => {
   const ports = [await reservePort(), await reservePort(), await reservePort()];
   const script = blocksOf(read('tutorials/cluster.md')).join('\n');
   const output = await shell(script.replace(/\b900([123])\b/g, (_, node: string) => String(ports[Number(node) - 1])));

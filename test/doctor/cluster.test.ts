@@ -101,51 +101,59 @@ it('reports a set that would not survive the loss of a node', async () => {
     ]);
 }, 360_000);
 
-it('reports a server that waits for nodes, a slow node, a clock that is a little off and too little parity', async () => {
-  await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
-  const [slow, behind, queried] = [cluster.node(1), cluster.node(2), cluster.node(3)];
-  const ignored = ['space', 'inodes', 'shared-disk', 'jobs'] as const;
-  const lines = async (): Promise<string[]> => (await findingsOf(queried, { ignored })).map(lineOf);
-  const minuteBehind = preloading('const { now } = Date; Date.now = () => now() - 60000;');
-  const line = await faultyLine(cluster.port);
-  onTestFinished(() => line.close());
-  line.delayMs = 60;
+it(
+  'reports a server that waits for nodes, a slow node, a clock that is a little off and too little parity',
+  { tags: ['soak'], timeout: 600_000 },
+  async () => {
+    await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
+    const [slow, behind, queried] = [cluster.node(1), cluster.node(2), cluster.node(3)];
+    const ignored = ['space', 'inodes', 'shared-disk', 'jobs'] as const;
+    const lines = async (): Promise<string[]> => (await findingsOf(queried, { ignored })).map(lineOf);
+    const minuteBehind = preloading('const { now } = Date; Date.now = () => now() - 60000;');
+    const line = await faultyLine(cluster.port);
+    onTestFinished(() => line.close());
+    line.delayMs = 60;
 
-  slow.launch();
-  // With the default timeout, which is shorter than the time for which a starting server holds requests.
-  await expect
-    .poll(async () => (await findingsOf(slow, { timeoutMs: 4000 })).map(lineOf), WAIT)
-    .toEqual([
-      'critical nodes srv: the server is still waiting for other nodes or drives',
-      `critical nodes ${slow.host}:${cluster.port}: the node is initializing`,
-      expect.stringContaining(`critical nodes ${behind.host}:${cluster.port}: the node is offline`),
-      expect.stringContaining(`critical nodes ${queried.host}:${cluster.port}: the node is offline`),
-    ]);
+    slow.launch();
+    // With the default timeout, which is shorter than the time for which a starting server holds requests.
+    await expect
+      .poll(async () => (await findingsOf(slow, { timeoutMs: 4000 })).map(lineOf), WAIT)
+      .toEqual([
+        'critical nodes srv: the server is still waiting for other nodes or drives',
+        `critical nodes ${slow.host}:${cluster.port}: the node is initializing`,
+        expect.stringContaining(`critical nodes ${behind.host}:${cluster.port}: the node is offline`),
+        expect.stringContaining(`critical nodes ${queried.host}:${cluster.port}: the node is offline`),
+      ]);
 
-  queried.launch({ env: preloading(throughProxy(cluster.port, line.port)) });
-  behind.launch({ env: minuteBehind });
-  await Promise.all(cluster.nodes.map((node) => node.ready(START_MS)));
-  await expect
-    .poll(lines, WAIT)
-    .toEqual(
-      expect.arrayContaining([
-        expect.stringMatching(`^warning nodes ${slow.host}:${cluster.port}: \\d+ ms round trip from the queried node`),
-        expect.stringMatching(`^warning clock ${behind.host}:${cluster.port}: its clock is \\d+ s behind that of 127`),
-      ]),
-    );
-  line.delayMs = 0;
-  await expect
-    .poll(async () => (await doctor(slow, [], minuteBehind)).findings.map(lineOf), WAIT)
-    .toContainEqual(expect.stringMatching(/^warning clock .* ahead of that of this machine/));
+    queried.launch({ env: preloading(throughProxy(cluster.port, line.port)) });
+    behind.launch({ env: minuteBehind });
+    await Promise.all(cluster.nodes.map((node) => node.ready(START_MS)));
+    await expect
+      .poll(lines, WAIT)
+      .toEqual(
+        expect.arrayContaining([
+          expect.stringMatching(
+            `^warning nodes ${slow.host}:${cluster.port}: \\d+ ms round trip from the queried node`,
+          ),
+          expect.stringMatching(
+            `^warning clock ${behind.host}:${cluster.port}: its clock is \\d+ s behind that of 127`,
+          ),
+        ]),
+      );
+    line.delayMs = 0;
+    await expect
+      .poll(async () => (await doctor(slow, [], minuteBehind)).findings.map(lineOf), WAIT)
+      .toContainEqual(expect.stringMatching(/^warning clock .* ahead of that of this machine/));
 
-  const nodeLoss = async () => (await findingsOf(slow, { ignored })).filter(({ check }) => check === 'node-loss');
-  const lowerParity = ['admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:1'];
-  await expect.poll(() => mtsOn(slow, lowerParity), WAIT).toMatchObject({ code: 0 });
-  await expect
-    .poll(nodeLoss, WAIT)
-    .toMatchObject([
-      { severity: 'warning', problem: expect.stringMatching(/^reads and writes would fail/) as unknown },
-    ]);
-  await runFix(slow, (await nodeLoss())[0]!);
-  await expect.poll(nodeLoss, WAIT).toEqual([]);
-}, 600_000);
+    const nodeLoss = async () => (await findingsOf(slow, { ignored })).filter(({ check }) => check === 'node-loss');
+    const lowerParity = ['admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:1'];
+    await expect.poll(() => mtsOn(slow, lowerParity), WAIT).toMatchObject({ code: 0 });
+    await expect
+      .poll(nodeLoss, WAIT)
+      .toMatchObject([
+        { severity: 'warning', problem: expect.stringMatching(/^reads and writes would fail/) as unknown },
+      ]);
+    await runFix(slow, (await nodeLoss())[0]!);
+    await expect.poll(nodeLoss, WAIT).toEqual([]);
+  },
+);

@@ -72,7 +72,7 @@ describe('client libraries, over HTTP and over TLS with virtual-hosted-style req
     await expectSessions('go', ['run', './aws-sdk'], join(import.meta.dirname, 'go'));
   });
 
-  it.runIf(has('mvn'))('the AWS SDK for Java', { tags: ['long'], timeout: 600_000 }, async () => {
+  it.runIf(has('mvn'))('the AWS SDK for Java', { tags: ['soak'], timeout: 600_000 }, async () => {
     const classpath = join(folder.toString(), 'classpath');
     await run('mvn', ['--quiet', '--batch-mode', '--file', join(import.meta.dirname, 'java'), 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath', `-Dmdep.outputFile=${classpath}`]); // prettier-ignore
     const trusted = join(folder.toString(), 'trusted.p12');

@@ -1,19 +1,23 @@
-// @module-tag system
-/** The container image, used as deployments that were written for MinIO's image use it. See image.ts for the replay. */
+/**
+ * The container image, used as deployments that were written for MinIO's image use it. deploy/image.ts replays the
+ * Dockerfile: with the release's executable, or in the soak suite with its own build of the sources.
+ */
 import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { parse } from 'yaml';
 
+import { buildImage, Container, type Image } from '../deploy/image.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { one } from '../net/test-certificates.js';
-import { buildImage, Container, type Image } from './image.js';
+import { IS_SOAK } from '../soak.js';
+import { ROOT } from './artifacts.js';
 
 const POLL = { timeout: 100_000, interval: 200 };
 const CREDENTIALS = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator-secret' };
 
-const compose = parse(readFileSync(join(import.meta.dirname, '../../deploy/compose.yaml'), 'utf8')) as {
+const compose = parse(readFileSync(join(ROOT, 'deploy/compose.yaml'), 'utf8')) as {
   readonly 'x-node': { readonly healthcheck: { readonly test: readonly [string, string] } };
 };
 const [, HEALTH_CHECK] = compose['x-node'].healthcheck.test;
@@ -21,7 +25,7 @@ const [, HEALTH_CHECK] = compose['x-node'].healthcheck.test;
 const folder = temporaryFolder('image');
 let image: Image;
 beforeAll(async () => {
-  image = await buildImage(join(import.meta.dirname, '../..'), String(folder));
+  image = await buildImage(ROOT, String(folder), IS_SOAK ? undefined : inject('release'));
 }, 1_200_000);
 afterAll(() => folder[Symbol.dispose]());
 
