@@ -9,8 +9,8 @@ import {
 } from '../bucket/index.js';
 import type { Locker } from '../cluster/index.js';
 import { SITE_REPLICATION_PATH } from '../format/index.js';
-import { accountOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY } from '../iam/index.js';
-import type { IamDocuments, Identities } from '../iam/index.js';
+import { accountOf, groupOf, identityAt, parseDocument, sessionPolicyOf, SITE_ACCESS_KEY } from '../iam/index.js';
+import type { Document, IamDocuments, Identities } from '../iam/index.js';
 import type { ObjectStore } from '../store/index.js';
 import { settingDigest } from './buckets/precedence.js';
 import { SETTINGS, sharedDocument } from './buckets/settings.js';
@@ -85,7 +85,8 @@ export class SiteRecorder {
       if (account?.parent === this.options.root || hasExpired) return apply();
       // The previous version may come from a site whose clock is ahead.
       const tombstone = subject.kind === 'temporary' ? undefined : await this.outbox.tombstone(subject);
-      const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1);
+      const leftMs = subject.kind === 'group' ? await this.#lastRemovalOfAdded(before, after) : 0;
+      const atMs = Math.max(nowMs, documentTimeMs(before) + 1, (tombstone?.atMs ?? 0) + 1, leftMs + 1);
       const isRemoval = bytes === undefined && subject.kind !== 'temporary';
       const detail = subject.kind === 'temporary' ? account?.parent : undefined;
       const recorded = { ...subject, atMs, detail, removedMs: isRemoval ? atMs : undefined };
@@ -105,6 +106,16 @@ export class SiteRecorder {
         if (hasRecorded) await this.options.deliver();
       },
     };
+  }
+
+  /** Removing a user also changes its groups, but a peer's removal arrives without their times. */
+  async #lastRemovalOfAdded(before: Document = {}, after: Document = {}): Promise<number> {
+    const members = new Set(groupOf(before).members);
+    let lastMs = 0;
+    for (const name of groupOf(after).members)
+      if (!members.has(name))
+        lastMs = Math.max(lastMs, (await this.outbox.tombstone({ kind: 'user', name }))?.removedMs ?? 0);
+    return lastMs;
   }
 
   /** The store for requests of clients. Changes from peers go to the store itself, so that they are not sent on. */

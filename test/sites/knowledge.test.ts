@@ -99,3 +99,24 @@ it('replaces a folder object that a site with a fast clock has written', LONG, a
     await expect.poll(read, WAIT).toBe(writer.name);
   }
 });
+
+it('keeps the group of a user who is created again after a removal on a site with a fast clock', LONG, async () => {
+  skewClocks();
+  await using a = await Member.start('a');
+  await using b = await Member.start('b');
+  const anna = keyOf('anna');
+  await a.putUser(anna);
+  await a.iam.groups.add('team', ['anna']);
+  await a.iam.policies.attach(['readwrite'], { group: 'team' });
+  await a.join([b]);
+  await expect.poll(() => b.accepts(anna), WAIT).toBe(true);
+  a.skewMs = 600_000;
+  await b.sites.removeSites(['a'], false);
+  await a.iam.users.remove('anna');
+  await b.join([a], true);
+  await expect.poll(() => b.accepts(anna), WAIT).toBe(false);
+
+  await b.putUser(anna);
+  await b.iam.groups.add('team', ['anna']);
+  for (const site of [a, b]) await expect.poll(() => site.accepts(anna), WAIT).toBe(true);
+});
