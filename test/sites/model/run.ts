@@ -630,8 +630,10 @@ class History {
       for (const site of this.members) {
         const listed = await site.versions(bucket);
         found.push(...versionViolations(written, listed).map((text) => `${site.name}: ${text}`));
-        // Lifecycle rules remove the markers of keys without objects, on each site by itself.
-        const compared = listed.filter(({ key }) => listed.some((one) => one.key === key && !one.isDeleteMarker));
+        // Lifecycle rules remove markers that hide nothing, on each site by itself, until a later version covers them.
+        const compared = listed.filter(({ key }, index) =>
+          listed.slice(index).some((one) => one.key === key && !one.isDeleteMarker),
+        );
         contents.add(
           compared
             .map(({ key, versionId, isDeleteMarker }) => `${key} ${versionId}${isDeleteMarker ? ' marker' : ''}`)
