@@ -14,6 +14,7 @@
  * | `replication-changes`          | source | the properties that changed since all targets last had it; not MinIO's |
  * | `replication-kept-until`       | source | of a delete marker for a version that has not arrived; not MinIO's    |
  */
+import { createHash } from 'node:crypto';
 import { findName, NS_PER_SECOND, nsToMs, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
 import type { DeleteMarker, Version } from '../format/index.js';
 import type { BucketSettings } from './settings.js';
@@ -112,13 +113,33 @@ export function withChangeTime(metaSys: InternalMetadata, property: ReplicatedPr
 }
 
 /**
+ * The time of a client's change, which follows the previous one even if a faster clock dated that. A receiver accepts tags
+ * with the time of its own, so two sites would swap different ones; their hash therefore adds up to a millisecond.
+ */
+export function nextChangeTimeNs(
+  before: TimedVersion,
+  property: ReplicatedProperty,
+  nowNs: bigint,
+  tags: string,
+): bigint {
+  const previousNs = changeTimeNs(before, property);
+  const spreadNs = property === 'tags' ? createHash('sha256').update(tags).digest().readUInt32BE() % 1_000_000 : 0;
+  return (nowNs > previousNs ? nowNs : previousNs + 1n) + BigInt(spreadNs);
+}
+
+/**
  * The internal metadata after a client changed a property. A replicated version records the time, so that an older
  * change from another server cannot undo this one.
+ * @param tags the new ones, form-encoded
  */
-export function afterLocalChange(version: TimedVersion, property: ReplicatedProperty, nowNs: bigint): InternalMetadata {
+export function afterLocalChange(
+  version: TimedVersion,
+  property: ReplicatedProperty,
+  nowNs: bigint,
+  tags = '',
+): InternalMetadata {
   if (replicationStatus(version) === undefined) return version.metaSys;
-  const previousNs = changeTimeNs(version, property);
-  return withChangeTime(version.metaSys, property, nowNs > previousNs ? nowNs : previousNs + 1n);
+  return withChangeTime(version.metaSys, property, nextChangeTimeNs(version, property, nowNs, tags));
 }
 
 /** True if the property was changed after the version was written. */

@@ -6,6 +6,7 @@ import {
   changeTimeNs,
   isExempt,
   isReplica,
+  nextChangeTimeNs,
   purgeStatusOf,
   queuedTimeNs,
   receivedTimeNs,
@@ -96,10 +97,8 @@ export function afterUpdate(
   );
   if (rules.length === 0) return after;
   let metaSys = withUnsentChanges(after.metaSys, [...unsentChanges(before), ...changed]);
-  for (const property of changed) {
-    const previousNs = changeTimeNs(before, property);
-    metaSys = withChangeTime(metaSys, property, nowNs > previousNs ? nowNs : previousNs + 1n);
-  }
+  for (const property of changed)
+    metaSys = withChangeTime(metaSys, property, nextChangeTimeNs(before, property, nowNs, tagsOf(after)));
   return pendingFor(rules, { ...after, metaSys }, nowNs);
 }
 

@@ -67,7 +67,7 @@ async function setTags(
       await request.permission.confirm(request.bucket, current, tags && { tags }, action);
       const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
       if (text !== '') metaUser.set(TAGGING_KEY, text);
-      return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now())) };
+      return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now()), text) };
     })
     .catch(asMethodNotAllowed(versionId));
 }
