@@ -491,7 +491,8 @@ class History {
       // What could not reach the site is spared.
       const isSpared = !one.isSettled && site.gateway.isCut && !held.includes(one.versionId);
       if (one.bucket === 'share' && one.disposition !== 'deleted' && !isSpared)
-        one.disposition = one.isSettled ? 'deleted' : 'either';
+        // A site that has just joined may lack a version that the others have settled on.
+        one.disposition = one.isSettled && held.includes(one.versionId) ? 'deleted' : 'either';
     }
     this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
     await (this.members.length === 1 ? site.makeBucket('share') : site.s3.createBucket('share'));
