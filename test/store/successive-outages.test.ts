@@ -79,6 +79,9 @@ it.each([4, 6])('no acknowledged change is undone on %i drives', async (driveCou
         possible.push(`${index}`);
       }
       await testSet.idle();
+      // A real drive learns that the writer has gone, and then lets a read complete its commit.
+      if (action === 'overwrite' && index === steps.length - 1)
+        for (const { inner } of faulty) await inner.listStaged({ abandonedMs: 0 });
       // After an overwrite, half of the drives can have too few shards, and a read would wait for a commit.
       const isOneVersion = steps.slice(0, index + 1).every((step) => step.action !== 'overwrite');
       for (const slots of isOneVersion ? reads : [[]]) {
