@@ -2,16 +2,16 @@
 import { expect, it } from 'vitest';
 
 import { updatedReplica } from '../../src/bucket/replica-update.js';
-import { afterLocalChange, changeTimeNs, withStatus } from '../../src/bucket/replication-state.js';
+import { afterLocalChange, changeTimeNs, markedAsReplica } from '../../src/bucket/replication-state.js';
 
 const MOD_TIME_NS = 1_700_000_000_000_000_000n;
-const VERSION = { modTimeNs: MOD_TIME_NS, metaUser: new Map<string, string>(), metaSys: new Map<string, Uint8Array>() };
+const VERSION = { modTimeNs: MOD_TIME_NS, metaUser: new Map<string, string>() };
 
 it.each([
   ['in the same millisecond', MOD_TIME_NS + 5_000_000_000n],
   ["with clocks that are behind the version's time", MOD_TIME_NS - 5_000_000_000n],
 ])('sites agree on tags that they change %s', (_, nowNs) => {
-  const replicated = withStatus(VERSION, 'arn', 'COMPLETED');
+  const replicated = { ...VERSION, metaSys: markedAsReplica(new Map(), MOD_TIME_NS) };
   const tagged = (tags: string) => ({
     ...replicated,
     metaUser: new Map([['X-Amz-Tagging', tags]]),
