@@ -28,17 +28,17 @@ const TRIES_MAX = 36;
 
 const BUCKETS: Record<string, Versioning> = { plain: 'unversioned', versions: 'enabled', locked: 'enabled' };
 
-it.each([
+for (const { name, tags, env, launch, steps } of [
   {
     name: 'MinIO',
+    tags: ['calibration'],
     env: { MINIO_CI_CD: '1', MINIO_SCANNER_SPEED: 'fastest' },
     launch: { program: MINIO },
     steps: stepsOfThePast,
   },
-  { name: 'mts', env: { MINIO_SCANNER_CYCLE: '1s' }, launch: {}, steps: stepsOfNow },
-])(
-  '$name retains and expires the same versions as the model',
-  async ({ name, env, launch, steps }) => {
+  { name: 'mts', tags: [], env: { MINIO_SCANNER_CYCLE: '1s' }, launch: {}, steps: stepsOfNow },
+])
+  it(`${name} retains and expires the same versions as the model`, { tags, timeout: 1_800_000 }, async () => {
     using folder = temporaryFolder('model');
     await using server = await ServerProcess.start([join(folder.toString(), 'd1')], env, launch);
     const session = new Session({ configDir: folder.toString() });
@@ -89,9 +89,7 @@ it.each([
     }
     console.log(`${name}: ${reported.length} sequences, ${expiring.length} of them with rules`);
     session.close();
-  },
-  1_800_000,
-);
+  });
 
 /** Object lock does not go with such rules. */
 const takesAll = ({ expiration, deleteMarkerDays }: LifecycleRule): boolean =>

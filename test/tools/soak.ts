@@ -21,7 +21,9 @@ const seeded = readdirSync('test', { recursive: true, encoding: 'utf8' })
 
 function commandsOf(seed: number): string[] {
   const runner = (file: string): string =>
-    file.includes('/beside-minio/') ? 'npm run test:minio -- --all' : "npx vitest run --tags-filter='!soak'";
+    file.includes('/beside-minio/')
+      ? "npm run test:minio -- --all --tags-filter='!calibration'"
+      : "npx vitest run --tags-filter='!soak'";
   return [
     `npx tsx test/simulation/run.ts ${seed} 100`,
     `npx tsx test/e2e/transfers/run.ts ${seed} 200`,
