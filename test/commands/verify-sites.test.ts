@@ -124,6 +124,23 @@ it.each<[string, (s3: S3) => Promise<unknown>, object]>([
   expect(await losses()).toEqual([]);
 });
 
+it('takes the time of a delete marker for a loss only if the marker hides another version', async () => {
+  const [versionId, markerId] = ['5f0c1a52-7d1e-4b0a-9c57-3f6f1d2a8b12', '5f0c1a52-7d1e-4b0a-9c57-3f6f1d2a8b13'];
+  const source = (time: string) => ({ 'x-minio-source-mtime': time, 'x-minio-source-replication-request': 'true' });
+  const mark = async (s3: S3, key: string, time: string): Promise<void> => {
+    await s3.put('marked', key, Buffer.from('a'), { versionId, headers: source('2025-02-01T00:00:00Z') });
+    const headers = { ...source(time), 'x-minio-source-deletemarker': 'true' };
+    const query = { versionId: markerId };
+    (await s3.request({ method: 'DELETE', bucket: 'marked', key, query, headers })).body.resume();
+  };
+  for (const s3 of [old, next]) await s3.createBucket('marked').then(() => s3.setVersioning('marked', 'Enabled'));
+  for (const key of ['hidden', 'shown']) await mark(old, key, '2025-03-01T00:00:00Z');
+  await mark(next, 'hidden', '2025-04-01T00:00:00Z');
+  await mark(next, 'shown', '2025-01-01T00:00:00Z');
+  expect(await losses()).toMatchObject([{ key: 'shown', isDeleteMarker: true, fields: ['time'] }]);
+  for (const s3 of [old, next]) await s3.deleteBucket('marked', { force: true });
+});
+
 it('counts what it cannot read as a loss, and refuses to compare a deployment with itself', async () => {
   const restricted = clientOf({ ...endpoints[0]!, secretKey: 'wrong-secret' });
   expect(await losses(restricted)).toMatchObject(

@@ -87,9 +87,12 @@ async function* pairs({ source, target, matchesMarkersByPosition }: Comparison):
     const listed = (order >= 0 ? there?.versions : undefined) ?? [];
     const matched = matchesMarkersByPosition === true ? withMatchedMarkers(owns, listed) : listed;
     const copies = new Map(matched.map((copy) => [copy.versionId, copy]));
-    const redundant = new Set(
-      matchesMarkersByPosition === true ? [...redundantMarkers(owns, matched), ...redundantMarkers(matched, owns)] : [],
-    );
+    const redundant = new Set([
+      ...equivalentMarkers(owns, matched),
+      ...(matchesMarkersByPosition === true
+        ? [...redundantMarkers(owns, matched), ...redundantMarkers(matched, owns)]
+        : []),
+    ]);
     for (const own of owns) {
       const id = own.targetVersionId ?? own.versionId;
       yield { key, own, copy: copies.get(id), isRedundant: redundant.has(own) };
@@ -120,16 +123,26 @@ function withMatchedMarkers(owns: readonly ListedVersion[], copies: readonly Lis
   return copies.map((copy) => matches.get(copy) ?? copy);
 }
 
+/** For each marker, the ID of the next older object; empty if there is none. */
+function hiddenBy(versions: readonly ListedVersion[]): Map<ListedVersion, string> {
+  const byMarker = new Map<ListedVersion, string>();
+  let hidden = '';
+  for (const version of versions.toReversed())
+    if (version.isDeleteMarker) byMarker.set(version, hidden);
+    else hidden = version.versionId;
+  return byMarker;
+}
+
+/** The markers that hide the same version on both sides, whatever their times. */
+function equivalentMarkers(versions: readonly ListedVersion[], others: readonly ListedVersion[]): ListedVersion[] {
+  const hiddenThere = new Map([...hiddenBy(others)].map(([{ versionId }, hidden]) => [versionId, hidden]));
+  return [...hiddenBy(versions)].flatMap(([marker, hidden]) =>
+    hiddenThere.get(marker.versionId) === hidden ? [marker] : [],
+  );
+}
+
 /** The markers that `others` lacks, where both sides hide the same version, or where no object is older. */
 function redundantMarkers(versions: readonly ListedVersion[], others: readonly ListedVersion[]): ListedVersion[] {
-  const hiddenBy = (all: readonly ListedVersion[]): Map<ListedVersion, string> => {
-    const byMarker = new Map<ListedVersion, string>();
-    let hidden = '';
-    for (const version of all.toReversed())
-      if (version.isDeleteMarker) byMarker.set(version, hidden);
-      else hidden = version.versionId;
-    return byMarker;
-  };
   const ids = new Set(others.map(({ versionId }) => versionId));
   const hiddenThere = new Set(hiddenBy(others).values());
   const oldestMs = others.findLast(({ isDeleteMarker }) => !isDeleteMarker)?.modifiedMs ?? Infinity;
@@ -165,6 +178,7 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
     fields,
     ...CAUSES[causeOf(fields, own, copy)],
   });
+  if (isRedundant && listed.join() === 'time') return { difference: 'different', fields: listed, ...CAUSES.marker };
   const isRewrittenFolder =
     listed.join() === 'time' && key.endsWith('/') && own.versionId === 'null' && !own.isDeleteMarker;
   if (listed.length > 0 && !isRewrittenFolder) return different(listed);

@@ -110,7 +110,7 @@ export interface Pair {
   readonly key: string;
   readonly own: ListedVersion | undefined;
   readonly copy: ListedVersion | undefined;
-  /** Only one side has this delete marker, and it hides nothing that the other side shows. */
+  /** This delete marker hides nothing that the other side shows. */
   readonly isRedundant?: boolean;
 }
 
