@@ -177,9 +177,11 @@ export class CatchUp {
 
   /** Also true for a version that was deleted or replaced here. */
   async #has(bucket: string, listed: VersionEntry): Promise<boolean> {
-    const { versionId, modifiedAt } = listed;
+    const { key, versionId, modifiedAt } = listed;
     const own = await this.#own(bucket, listed);
     if (own === undefined) return false;
+    // A folder object has no data to wait for, and no repair sends one that differs only in its time.
+    if (key.endsWith('/') && listed.sizeBytes === 0) return true;
     return versionId !== NULL_VERSION_ID || isHidden(own) || nsToMs(own.header.modTimeNs) >= modifiedAt.getTime();
   }
 }

@@ -394,6 +394,7 @@ describe('a bucket that catches up', () => {
     [version('k', { modifiedAt: new Date(NOW_MS + SKEW_MS + 1) }), [], false],
     [version('k', { versionId: 'null' }), [objectEntry(1, { versionId: 'null' })], true],
     [version('k', { versionId: 'null' }), [objectEntry(1_000_000, { versionId: 'null' })], false],
+    [version('k/', { versionId: 'null', sizeBytes: 0 }), [objectEntry(1, { versionId: 'null' })], false],
   ])('waits for a version that it lacks (%#)', async (entry, own, isAwaited) => {
     const site = waiting('minio');
     site.client.s3.listVersions.mockResolvedValue({ entries: [entry] });
