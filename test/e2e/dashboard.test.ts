@@ -99,7 +99,7 @@ describe('the dashboard', () => {
       expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
   });
 
-  it('reports a lost connection, and resumes when the server returns', { tags: ['soak'] }, async () => {
+  it('reports a lost connection, and resumes when the server returns', { tags: ['long'] }, async () => {
     using terminal = open(80, 24, { machine: 3 });
     await terminal.shows(/6 drives online, 0 drives offline/);
     await cluster.node(3).kill();
