@@ -234,7 +234,7 @@ export interface UploadInfo {
   readonly key: string;
   readonly uploadId: string;
   readonly initiatedMs: number;
-  /** `null` for the replica of a null version. */
+  /** Only of a replica, whose ID is known from the start. */
   readonly versionId?: string;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;

@@ -39,7 +39,7 @@ import { continued, refuseForeignUpload } from '../request/new-content.js';
 import { checksumElement } from './copy.js';
 import { uploadChecksum } from './multipart.js';
 import { versionHeader } from './put-object.js';
-import { authorizeUpload, refuseOlderUpload } from './replica.js';
+import { authorizeUpload, refuseExistingUpload, withRefusal } from './replica.js';
 import { awaitConditionSubject } from './unarrived.js';
 
 /** 10,000 parts with an etag and a SHA-256 each, generously indented. */
@@ -54,10 +54,12 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
   const precondition = writePrecondition(context, bucket, parameters.conditions);
   const origin = originOf(claim, await context.store.bucketSettings(bucket), key);
   let checksum: ObjectChecksum | undefined;
+  let completed: UploadInfo | undefined;
+  const refuse = (): Promise<void> => refuseExistingUpload(context, request, claim, completed);
   const finalize = async (chosen: readonly PartInfo[], upload: UploadInfo): Promise<BodyMetadata> => {
     refuseForeignUpload(upload);
     await authorizeUpload(request, upload, claim);
-    await refuseOlderUpload(context, request, claim, upload);
+    completed = upload;
     checkSize('x-amz-mp-object-size', parameters.objectSize, chosen);
     // The ciphertext of an object that was also compressed is not readable as what the source says it is.
     if (isReplica(upload) && encryptionKind(upload.metaSys) === 'SSE-C')
@@ -86,6 +88,7 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
       finalize,
       etags: ({ metaSys }) => etagOpener(metaSys, request, context),
       ...(precondition === undefined ? {} : { precondition }),
+      ...(claim === undefined ? {} : { precondition: withRefusal(precondition, refuse) }),
       ...(origin === undefined ? {} : { origin }),
     });
     if (claim?.isReplication !== true) await request.publish('s3:ObjectCreated:CompleteMultipartUpload', info);

@@ -17,7 +17,7 @@ import { withSizeIfSmall, type UploadBody } from '../request/body.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
 import { receiveUpload } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
-import { ignoresQuota, keptEtag, refuseExisting, sealedContent, withReplicaState } from './replica.js';
+import { ignoresQuota, keptEtag, refuseExisting, sealedContent, withRefusal, withReplicaState } from './replica.js';
 import { awaitConditionSubject } from './unarrived.js';
 
 export async function putObject(
@@ -32,7 +32,8 @@ export async function putObject(
   refuseForbiddenAcl(settings, acl);
   const origin = originOf(claim, settings, key);
   const etag = keptEtag(claim, encryption);
-  await refuseExisting(context, request, claim, origin);
+  const refuse = (): Promise<void> => refuseExisting(context, request, claim, origin);
+  await refuse();
   await authorizeOrigin(context, request, origin, metaUser);
   if (conditions !== undefined) await awaitConditionSubject(context, request, conditions);
   // The store checks again under its lock; checking now avoids uploading a body that would be rejected.
@@ -61,6 +62,7 @@ export async function putObject(
     ...(storageClass === undefined ? {} : { storageClass }),
     ...(lock === undefined ? {} : { lock }),
     ...(precondition === undefined ? {} : { precondition }),
+    ...(origin?.versionId === undefined ? {} : { precondition: withRefusal(precondition, refuse) }),
     ...(origin === undefined ? {} : { origin, ignoresQuota: await ignoresQuota(context, request, claim) }),
     finalize,
   });

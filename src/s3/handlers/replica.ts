@@ -106,15 +106,28 @@ export async function isSuperseded(
   return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
 }
 
+type Precondition = (current: ObjectInfo | undefined) => void | Promise<void>;
+
+/**
+ * Adds a check under the key's lock. Two sites can send one version at the same time, and the copy that commits last
+ * must not replace the other, whose tags may be later.
+ */
+export function withRefusal(precondition: Precondition | undefined, refuse: () => Promise<void>): Precondition {
+  return async (current) => {
+    await refuse();
+    await precondition?.(current);
+  };
+}
+
 /** The time of a multipart replica arrives only with its completion. @throws S3Error PreconditionFailed */
-export async function refuseOlderUpload(
+export async function refuseExistingUpload(
   context: S3Context,
   request: Pick<S3Request, 'bucket' | 'key'>,
   claim: OriginClaim | undefined,
-  upload: UploadInfo,
+  upload: UploadInfo | undefined,
 ): Promise<void> {
-  if (claim?.modTimeNs === undefined || !isReplica(upload) || upload.versionId !== 'null') return;
-  await refuseExisting(context, request, claim, { versionId: 'null', modTimeNs: claim.modTimeNs });
+  if (claim?.modTimeNs === undefined || upload?.versionId === undefined) return;
+  await refuseExisting(context, request, claim, { versionId: upload.versionId, modTimeNs: claim.modTimeNs });
 }
 
 export function versionExists(): S3Error {

@@ -57,7 +57,7 @@ export function uploadInfoOf(key: string, uploadId: string, version: ObjectVersi
     key,
     uploadId,
     initiatedMs: Number(version.modTimeNs / 1_000_000n),
-    ...(version.versionId === NULL_VERSION_ID && isReplica(version) && { versionId: NULL_VERSION_ID }),
+    ...(isReplica(version) && { versionId: version.versionId }),
     metaUser,
     metaSys,
     ...(isOld && { isOld }),

@@ -134,6 +134,12 @@ describe('a replica', () => {
     expect((await target.put(TWO, 'other')).code).toBe('AccessDenied');
   });
 
+  it('is stored once if several sites send it at the same time', async () => {
+    const target = await Target.start();
+    const responses = await Promise.all(Array.from({ length: 6 }, () => target.put(ONE, 'same')));
+    expect(responses.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412, 412, 412, 412, 412]);
+  });
+
   it("has its source's retention, even one that has ended, and not the bucket's default", async () => {
     const target = await Target.start();
     const rule = '<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule>';
