@@ -267,7 +267,7 @@ function formatEntries(byArn: ReadonlyMap<string, string>): string {
   return [...byArn].map(([arn, value]) => `${arn}=${value};`).join('');
 }
 
-function targetStatuses({ metaSys, metaUser }: StoredVersion): TargetStatuses {
+export function targetStatuses({ metaSys, metaUser }: StoredVersion): TargetStatuses {
   return parseStatuses(textOf(metaSys, SENT_STATUS) || (metaUser && findName(metaUser, USER_STATUS)) || '');
 }
 

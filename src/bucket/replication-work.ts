@@ -14,6 +14,7 @@ import {
   replicationStatus,
   sentTimeNs,
   statusOf,
+  targetStatuses,
   tombstoneOf,
   unsentChanges,
   withChangeTime,
@@ -171,7 +172,9 @@ export function pendingSinceMs(
   // Replicas and lifecycle's delete markers have no status either, but are sent only if they predate the rules.
   // A client's marker has a status for another target, and may be dated ahead to hide a version from a faster clock.
   const isByClient = !isReplica(version) && (version.kind === 'object' || replicationStatus(version) !== undefined);
-  return isByClient || (arrivedMs <= rulesMs && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
+  // A replica with such a status may hold a client's change, and a peer's later update has replaced its time of arrival.
+  const isOlder = arrivedMs <= rulesMs || targetStatuses(version).size > 0;
+  return isByClient || (isOlder && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
 }
 
 /** True if a rule for existing objects covers the version. */
