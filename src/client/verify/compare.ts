@@ -111,12 +111,8 @@ function withMatchedMarkers(owns: readonly ListedVersion[], copies: readonly Lis
     others: readonly ListedVersion[],
   ): Map<string, ListedVersion> => {
     const ids = new Set(others.map(({ versionId }) => versionId));
-    const byHidden = new Map<string, ListedVersion>();
-    let hidden = '';
-    for (const version of versions.toReversed())
-      if (!version.isDeleteMarker) hidden = version.versionId;
-      else if (!ids.has(version.versionId)) byHidden.set(hidden, version);
-    return byHidden;
+    const markers = [...hiddenBy(versions)].filter(([{ versionId }]) => !ids.has(versionId));
+    return new Map(markers.map(([marker, hidden]) => [hidden, marker]));
   };
   const ownMarkers = unmatched(owns, copies);
   const matches = new Map([...unmatched(copies, owns)].map(([hidden, copy]) => [copy, ownMarkers.get(hidden)]));

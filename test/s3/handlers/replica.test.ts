@@ -140,6 +140,14 @@ describe('a replica', () => {
     expect(responses.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412, 412, 412, 412, 412]);
   });
 
+  it('is stored once if several sites complete its upload at the same time', async () => {
+    const target = await Target.start();
+    const uploadIds = await Promise.all(Array.from({ length: 4 }, () => target.begin({})));
+    const etag = { 'x-minio-source-etag': `${etagOf('same')}-1` };
+    const responses = await Promise.all(uploadIds.map((uploadId) => target.finish(uploadId, 'same', etag)));
+    expect(responses.map(({ status }) => status).sort((a, b) => a - b)).toEqual([200, 412, 412, 412]);
+  });
+
   it("has its source's retention, even one that has ended, and not the bucket's default", async () => {
     const target = await Target.start();
     const rule = '<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule>';
