@@ -43,7 +43,7 @@ export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'wr
     ...sets.flatMap(({ drives }) => drives.filter((drive) => drive.node !== node && isRebuilding(drive)).map(rebuild)),
     ...facts.sets.flatMap((set) => (set.pool === 0 ? lockObstacles(set, node, others, need) : [])),
   ];
-  if (found.length === 0) found.push(...unknowns(facts.nodes));
+  if (found.length === 0) found.push(...unknowns(facts.nodes), ...unreportedViews(facts.nodes));
   const permanent = found.find(({ kind }) => kind === 'layout');
   const obstacles = permanent ? [permanent] : [...new Map(found.map((one) => [one.reason, one])).values()];
   const waits = obstacles.flatMap(({ remainingMs }) => remainingMs ?? []);
@@ -117,6 +117,17 @@ function unknowns(nodes: readonly NodeFacts[]): Obstacle[] {
       reason: `${names.length === nodes.length ? 'the nodes' : names.join(', ')} did not report ${what}`,
     };
   });
+}
+
+/**
+ * A node that did not respond, but that another one is connected to, is starting or already serves. It may still take a
+ * drive for offline or rebuilding, and then lack a quorum.
+ */
+function unreportedViews(nodes: readonly NodeFacts[]): Obstacle[] {
+  const isRunning = (name: string): boolean => nodes.some((viewer) => viewer.isOnline && !cannotReach(viewer, name));
+  return nodes
+    .filter(({ name, isOnline, unreported }) => !isOnline && unreported !== undefined && isRunning(name))
+    .map(({ name }) => ({ kind: 'unknown', reason: `${name} is running but did not report which drives it can use` }));
 }
 
 const isRebuilding = (drive: DriveFacts): boolean => drive.isOnline && drive.isRebuilding === true;

@@ -54,6 +54,19 @@ describe('stopping a node', () => {
     ['pool 1, set 1 needs 3 of its 4 drives for writes, and only 0 are on other nodes', cluster([4], 2)],
   ])('is refused if %s', (reason, facts) => expect(reasons(facts, 'n0')).toEqual([reason]));
 
+  it.each([
+    [['n0', 'n2', 'n3', 'n4'], []],
+    [['n0', 'n2', 'n4'], ['n1 is running but did not report which drives it can use']],
+  ])('with a node that did not report and that %j cannot reach is refused for %j', (viewers, expected) => {
+    const views = viewers.map((name): [string, Partial<NodeFacts>] => [name, { unreachableNodes: ['n1'] }]);
+    const nodes = { ...Object.fromEntries(views), n1: { isOnline: false, unreported: 'missed writes' } };
+    expect(reasons(cluster([1, 1, 1, 1, 1], 2, { nodes }), 'n0')).toEqual(expected);
+  });
+
+  it('is allowed beside a node that is stopping, if the layout can spare both', () => {
+    expect(reasons(cluster([1, 1, 1, 1, 1], 2, { nodes: { n1: { isOnline: false } } }), 'n0')).toEqual([]);
+  });
+
   it('is allowed exactly if every remaining node can still change an object that each lagging drive lacks', () => {
     const rarely = <T>(...faults: T[]): fc.Arbitrary<T | undefined> =>
       fc.oneof({ weight: 14, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: fc.constantFrom(...faults) });
