@@ -6,9 +6,6 @@ if (process.argv[2] === 'server') {
   // libuv reads this at the pool's first use. The drives share the pool for their concurrent fdatasync calls; four
   // threads would make drives wait for each other.
   process.env.UV_THREADPOOL_SIZE ??= '32';
-  // Keeps startup garbage from staying in every thread. src/server/process/heap-limits.ts takes over once the server is
-  // up.
-  require('node:v8').setFlagsFromString('--optimize-for-size');
 }
 
 // Otherwise libraries run development checks: React does three times the work, and with `test`, which test suites that
@@ -62,5 +59,9 @@ async function run(argv) {
   const name = argv.find((text) => !text.startsWith('-'));
   const bundle = Object.keys(COMMANDS).find((key) => COMMANDS[key].includes(name));
   if (bundle !== undefined && (await (await load(bundle)).run(name, argv))) return;
-  await load('main').run(argv);
+  const main = load('main');
+  // Keeps startup garbage from staying in every thread, until src/server/process/heap-limits.ts takes over. It is set
+  // after loading, because V8 rejects a code cache once a flag has changed.
+  if (argv[0] === 'server') require('node:v8').setFlagsFromString('--optimize-for-size');
+  await main.run(argv);
 }
