@@ -28,8 +28,8 @@ const besideMinio = 'test/beside-minio/*.test.ts';
 const release = 'test/release/*.test.ts';
 const withRelease = process.env['MTS_TEST_RELEASE'] !== undefined;
 
-/** Tests wait for disks, processes and timers nearly half of the time, so three extra workers keep the cores busy. */
-const maxWorkers = availableParallelism() + 3;
+/** Tests often wait for disks, processes and timers, so two extra workers keep the cores busy. */
+const maxWorkers = availableParallelism() + 2;
 
 // Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
 if (withRelease && process.env['NODE_EXTRA_CA_CERTS'])
@@ -109,7 +109,7 @@ export default defineConfig({
               test: {
                 name: 'beside-minio',
                 include: [besideMinio],
-                maxWorkers: maxWorkers - 2,
+                maxWorkers: maxWorkers - 1,
                 sequence: { groupOrder: 3 },
               },
             },

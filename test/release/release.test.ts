@@ -208,7 +208,9 @@ describe('the npm package', () => {
   }
 
   it('installs globally from the tarball', () => expectInstallation(tarball(), true));
-  it('installs globally from a git URL', { timeout: 900_000 }, () => expectInstallation(gitUrl(), true));
+  it('installs globally from a git URL', { timeout: 900_000, tags: ['soak'] }, () =>
+    expectInstallation(gitUrl(), true),
+  );
   it('installs into a project from a git URL', { timeout: 900_000, tags: ['soak'] }, () =>
     expectInstallation(gitUrl(), false),
   );

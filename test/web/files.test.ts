@@ -99,7 +99,7 @@ describe('files are uploaded, shown, shared, replaced, restored, deleted and und
   it.each([
     ['by the keys alone, on a phone', keys, { viewport: PHONE }] as const,
     ...(IS_SOAK ? [['on a phone', mouse, { viewport: PHONE }] as const, ['by the keys alone', keys, {}] as const] : []),
-  ])('%s', { tags: ['long'] }, async (name, input, screen) => {
+  ])('%s', { tags: ['soak'] }, async (name, input, screen) => {
     const page = await openConsole(browser, server.url, { ...screen, colorScheme: 'dark' });
     await walk(page, input, name.replaceAll(/\W+/g, '-'));
     await page.context().close();

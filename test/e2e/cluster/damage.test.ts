@@ -2,6 +2,7 @@
  * What becomes of objects when their files, or whole drives, are damaged, lost or mixed up: on four machines with three
  * drives each, a set of twelve drives of which any four may be away, with TLS between everybody.
  * @module-tag long
+ * @module-tag soak
  */
 import {
   chmodSync,
@@ -24,7 +25,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ACCESS_KEY, MTS, SECRET_KEY, WITHOUT_ROOT_FILE_ACCESS, WAIT_MS } from '../server-process.js';
-import { ONE_PROCESS_IN_CI, IS_SOAK } from '../../soak.js';
+import { ONE_PROCESS_IN_CI } from '../../soak.js';
 import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 import { LARGE, get, head, keys, makeBucket, put, remove } from './s3.js';
 
@@ -183,7 +184,7 @@ describe('an object that is damaged on as many drives as the parity', () => {
 });
 
 describe('an object that is damaged on more drives than the parity', () => {
-  it.each(['in its data', ...(IS_SOAK ? ['in its metadata'] : [])])(
+  it.each(['in its data', 'in its metadata'])(
     'B1, B2: %s, is refused as temporarily unreadable, and none of its data is removed',
     async (where) => {
       const key = `beyond-${where.length}`;
@@ -218,68 +219,60 @@ describe('an object that is damaged on more drives than the parity', () => {
     },
   );
 
-  it(
-    'D1: is not deleted by reads if its directories were removed from most drives, and is readable once they are restored',
-    { tags: ['soak'] },
-    async () => {
-      await put(node(1), 'removed', LARGE);
-      const taken = folders('removed').slice(0, 9).map(away);
-      for (const one of cluster.nodes)
-        for (const request of [get, head])
-          expect((await outcomeOf<unknown>(request(one, 'removed'))).status).not.toBe(200);
-      await outcomeOf(keys(node(1)));
-      for (const folder of folders('removed').slice(9)) expect(contentOf(folder).size).toBe(2);
-      for (const { back } of taken.slice(0, 5)) back();
-      expect((await get(node(2), 'removed')).equals(LARGE)).toBe(true);
-      await until(
-        'it is mended everywhere',
-        () => folders('removed').every((folder) => contentOf(folder).size === 2),
-        WAIT_MS,
-        () => cluster.output,
-      );
-    },
-  );
+  it('D1: is not deleted by reads if its directories were removed from most drives, and is readable once they are restored', async () => {
+    await put(node(1), 'removed', LARGE);
+    const taken = folders('removed').slice(0, 9).map(away);
+    for (const one of cluster.nodes)
+      for (const request of [get, head])
+        expect((await outcomeOf<unknown>(request(one, 'removed'))).status).not.toBe(200);
+    await outcomeOf(keys(node(1)));
+    for (const folder of folders('removed').slice(9)) expect(contentOf(folder).size).toBe(2);
+    for (const { back } of taken.slice(0, 5)) back();
+    expect((await get(node(2), 'removed')).equals(LARGE)).toBe(true);
+    await until(
+      'it is mended everywhere',
+      () => folders('removed').every((folder) => contentOf(folder).size === 2),
+      WAIT_MS,
+      () => cluster.output,
+    );
+  });
 
-  it(
-    'D2, D3: is refused, never reported missing, while a deciding node is offline; deletions in that time persist',
-    { tags: ['soak'] },
-    async () => {
-      await put(node(1), 'with-others', LARGE);
-      await put(node(1), 'deleted', LARGE);
-      const taken = folders('with-others').slice(0, 2).map(away);
-      await node(4).kill();
-      await remove(node(2), 'deleted');
-      for (const machine of [1, 2, 3]) {
-        const read = await outcomeOf(get(node(machine), 'with-others'));
-        expect(read.status, read.code).toBe(503);
-      }
-      for (const folder of folders('with-others').slice(2)) expect(contentOf(folder).size).toBe(2);
-      await node(4).start();
-      await until(
-        'it is read again',
-        async () => (await outcomeOf(get(node(4), 'with-others'))).value?.equals(LARGE),
-        WAIT_MS,
-        () => cluster.output,
-      );
-      for (const one of cluster.nodes) {
-        expect((await outcomeOf(get(one, 'deleted'))).status).toBe(404);
-        expect(await keys(one)).not.toContain('deleted');
-      }
-      await until(
-        'the machine that was away has removed it',
-        () => folders('deleted').every((folder) => !existsSync(folder)),
-        WAIT_MS,
-        () => cluster.output,
-      );
-      await until(
-        'the lost folders are back',
-        () => folders('with-others').every((folder) => contentOf(folder).size === 2),
-        WAIT_MS,
-        () => cluster.output,
-      );
-      expect(taken).toHaveLength(2);
-    },
-  );
+  it('D2, D3: is refused, never reported missing, while a deciding node is offline; deletions in that time persist', async () => {
+    await put(node(1), 'with-others', LARGE);
+    await put(node(1), 'deleted', LARGE);
+    const taken = folders('with-others').slice(0, 2).map(away);
+    await node(4).kill();
+    await remove(node(2), 'deleted');
+    for (const machine of [1, 2, 3]) {
+      const read = await outcomeOf(get(node(machine), 'with-others'));
+      expect(read.status, read.code).toBe(503);
+    }
+    for (const folder of folders('with-others').slice(2)) expect(contentOf(folder).size).toBe(2);
+    await node(4).start();
+    await until(
+      'it is read again',
+      async () => (await outcomeOf(get(node(4), 'with-others'))).value?.equals(LARGE),
+      WAIT_MS,
+      () => cluster.output,
+    );
+    for (const one of cluster.nodes) {
+      expect((await outcomeOf(get(one, 'deleted'))).status).toBe(404);
+      expect(await keys(one)).not.toContain('deleted');
+    }
+    await until(
+      'the machine that was away has removed it',
+      () => folders('deleted').every((folder) => !existsSync(folder)),
+      WAIT_MS,
+      () => cluster.output,
+    );
+    await until(
+      'the lost folders are back',
+      () => folders('with-others').every((folder) => contentOf(folder).size === 2),
+      WAIT_MS,
+      () => cluster.output,
+    );
+    expect(taken).toHaveLength(2);
+  });
 });
 
 interface FormatFile {
@@ -340,133 +333,115 @@ describe('a drive in an unexpected state', () => {
     );
   });
 
-  it(
-    'S5: one whose format.json is removed at run time regains its identity and missed writes, and keeps its objects',
-    { tags: ['soak'] },
-    async () => {
-      const right = readFileSync(format(3, 1), 'utf8');
-      await put(node(1), 'before-removal', LARGE);
-      rmSync(format(3, 1));
-      for (const one of cluster.nodes) await put(one, `without-format-${one.machine}`, LARGE);
-      for (const one of cluster.nodes) expect((await get(one, 'before-removal')).equals(LARGE)).toBe(true);
+  it('S5: one whose format.json is removed at run time regains its identity and missed writes, and keeps its objects', async () => {
+    const right = readFileSync(format(3, 1), 'utf8');
+    await put(node(1), 'before-removal', LARGE);
+    rmSync(format(3, 1));
+    for (const one of cluster.nodes) await put(one, `without-format-${one.machine}`, LARGE);
+    for (const one of cluster.nodes) expect((await get(one, 'before-removal')).equals(LARGE)).toBe(true);
+    await until(
+      'the drive has its identity again',
+      () => existsSync(format(3, 1)),
+      WAIT_MS,
+      () => cluster.output,
+    );
+    expect(JSON.parse(readFileSync(format(3, 1), 'utf8'))).toEqual(JSON.parse(right));
+    const missing = (): string[] =>
+      ['before-removal', ...cluster.nodes.map(({ machine }) => `without-format-${machine}`)].filter(
+        (key) => !node(3).has(1, `test1/${key}/xl.meta`),
+      );
+    await until(
+      'the drive has what it missed',
+      () => missing().length === 0,
+      WAIT_MS,
+      () => `${missing().join()}\n${cluster.output}`,
+    );
+  });
+
+  it('one whose directory is inaccessible is skipped, and healed once it is accessible', async () => {
+    const drive = node(4).drive(1);
+    await node(4).stop();
+    node(4).launch({ before: WITHOUT_ROOT_FILE_ACCESS });
+    await node(4).ready();
+    const lines = node(4).output.length;
+    chmodSync(drive, 0o000);
+    try {
+      for (const one of cluster.nodes) await put(one, `closed-${one.machine}`, LARGE);
+      for (const one of cluster.nodes) expect((await get(one, 'closed-4')).equals(LARGE)).toBe(true);
       await until(
-        'the drive has its identity again',
-        () => existsSync(format(3, 1)),
+        'it is said',
+        () =>
+          /m4\/e1 went offline: .*the file mode denies access; run: chmod -R u\+rwX /.test(node(4).output.slice(lines)),
         WAIT_MS,
         () => cluster.output,
       );
-      expect(JSON.parse(readFileSync(format(3, 1), 'utf8'))).toEqual(JSON.parse(right));
-      const missing = (): string[] =>
-        ['before-removal', ...cluster.nodes.map(({ machine }) => `without-format-${machine}`)].filter(
-          (key) => !node(3).has(1, `test1/${key}/xl.meta`),
-        );
-      await until(
-        'the drive has what it missed',
-        () => missing().length === 0,
-        WAIT_MS,
-        () => `${missing().join()}\n${cluster.output}`,
-      );
-    },
-  );
+    } finally {
+      chmodSync(drive, 0o755);
+    }
+    await until(
+      'the drive has what it missed',
+      () => cluster.nodes.every(({ machine }) => node(4).has(1, `test1/closed-${machine}/xl.meta`)),
+      WAIT_MS,
+      () => cluster.output,
+    );
+  });
 
-  it(
-    'one whose directory is inaccessible is skipped, and healed once it is accessible',
-    { tags: ['soak'] },
-    async () => {
-      const drive = node(4).drive(1);
-      await node(4).stop();
-      node(4).launch({ before: WITHOUT_ROOT_FILE_ACCESS });
-      await node(4).ready();
-      const lines = node(4).output.length;
-      chmodSync(drive, 0o000);
-      try {
-        for (const one of cluster.nodes) await put(one, `closed-${one.machine}`, LARGE);
-        for (const one of cluster.nodes) expect((await get(one, 'closed-4')).equals(LARGE)).toBe(true);
-        await until(
-          'it is said',
-          () =>
-            /m4\/e1 went offline: .*the file mode denies access; run: chmod -R u\+rwX /.test(
-              node(4).output.slice(lines),
-            ),
-          WAIT_MS,
-          () => cluster.output,
-        );
-      } finally {
-        chmodSync(drive, 0o755);
-      }
-      await until(
-        'the drive has what it missed',
-        () => cluster.nodes.every(({ machine }) => node(4).has(1, `test1/closed-${machine}/xl.meta`)),
-        WAIT_MS,
-        () => cluster.output,
-      );
-    },
-  );
+  it('S3, S4: drives of another deployment or size do not prevent their node from starting, and are not written to', async () => {
+    const right = [1, 2].map((drive) => readFileSync(format(1, drive)));
+    await node(1).stop();
+    writeFileSync(format(1, 1), edited(1, 1, makeForeign));
+    writeFileSync(
+      format(1, 2),
+      edited(1, 2, (value) => {
+        makeForeign(value);
+        value.xl.sets = value.xl.sets.map((set) => set.slice(0, 4));
+      }),
+    );
+    const before = [1, 2].map((drive) => contentOf(node(1).drive(drive)));
+    await node(1).start();
+    for (const drive of [1, 2])
+      await node(1).waitForOutput(new RegExp(`m1/e${drive} belongs to deployment .* nothing is written to it`));
+    await put(node(1), 'started', LARGE);
+    expect((await get(node(1), 'started')).equals(LARGE)).toBe(true);
+    expect([1, 2].map((drive) => sameContent(contentOf(node(1).drive(drive)), before[drive - 1]!))).toEqual([
+      true,
+      true,
+    ]);
+    right.forEach((bytes, index) => writeFileSync(format(1, index + 1), bytes));
+    await until(
+      'the drives have what they missed',
+      () => [1, 2].every((drive) => node(1).has(drive, 'test1/started/xl.meta')),
+      WAIT_MS,
+      () => cluster.output,
+    );
+  });
 
-  it(
-    'S3, S4: drives of another deployment or size do not prevent their node from starting, and are not written to',
-    { tags: ['soak'] },
-    async () => {
-      const right = [1, 2].map((drive) => readFileSync(format(1, drive)));
-      await node(1).stop();
-      writeFileSync(format(1, 1), edited(1, 1, makeForeign));
-      writeFileSync(
-        format(1, 2),
-        edited(1, 2, (value) => {
-          makeForeign(value);
-          value.xl.sets = value.xl.sets.map((set) => set.slice(0, 4));
-        }),
-      );
-      const before = [1, 2].map((drive) => contentOf(node(1).drive(drive)));
-      await node(1).start();
-      for (const drive of [1, 2])
-        await node(1).waitForOutput(new RegExp(`m1/e${drive} belongs to deployment .* nothing is written to it`));
-      await put(node(1), 'started', LARGE);
-      expect((await get(node(1), 'started')).equals(LARGE)).toBe(true);
-      expect([1, 2].map((drive) => sameContent(contentOf(node(1).drive(drive)), before[drive - 1]!))).toEqual([
-        true,
-        true,
-      ]);
-      right.forEach((bytes, index) => writeFileSync(format(1, index + 1), bytes));
+  it('S1: drives that are swapped between two running nodes are served by their identity', async () => {
+    const [one, other, spare] = [node(1).drive(1), node(4).drive(2), join(cluster.root, 'spare')];
+    const swap = (): void => {
+      renameSync(one, spare);
+      renameSync(other, one);
+      renameSync(spare, other);
+    };
+    const ids = [1, 4].map((machine) => readFileSync(format(machine, machine === 1 ? 1 : 2), 'utf8'));
+    for (const round of ['swapped', 'back']) {
+      swap();
       await until(
-        'the drives have what they missed',
-        () => [1, 2].every((drive) => node(1).has(drive, 'test1/started/xl.meta')),
+        'every drive takes part',
+        async () => {
+          await put(node(2), round, LARGE);
+          expect((await get(node(3), round)).equals(LARGE)).toBe(true);
+          return folders(round).every((folder) => contentOf(folder).size === 2);
+        },
         WAIT_MS,
         () => cluster.output,
       );
-    },
-  );
-
-  it(
-    'S1: drives that are swapped between two running nodes are served by their identity',
-    { tags: ['soak'] },
-    async () => {
-      const [one, other, spare] = [node(1).drive(1), node(4).drive(2), join(cluster.root, 'spare')];
-      const swap = (): void => {
-        renameSync(one, spare);
-        renameSync(other, one);
-        renameSync(spare, other);
-      };
-      const ids = [1, 4].map((machine) => readFileSync(format(machine, machine === 1 ? 1 : 2), 'utf8'));
-      for (const round of ['swapped', 'back']) {
-        swap();
-        await until(
-          'every drive takes part',
-          async () => {
-            await put(node(2), round, LARGE);
-            expect((await get(node(3), round)).equals(LARGE)).toBe(true);
-            return folders(round).every((folder) => contentOf(folder).size === 2);
-          },
-          WAIT_MS,
-          () => cluster.output,
-        );
-        // What was written before anybody looked again lies on the wrong drive, and is not taken for what it is not.
-        for (const reader of cluster.nodes) expect((await get(reader, 'swapped')).equals(LARGE)).toBe(true);
-        if (round === 'swapped')
-          expect([readFileSync(format(4, 2), 'utf8'), readFileSync(format(1, 1), 'utf8')]).toEqual(ids);
-      }
-    },
-  );
+      // What was written before anybody looked again lies on the wrong drive, and is not taken for what it is not.
+      for (const reader of cluster.nodes) expect((await get(reader, 'swapped')).equals(LARGE)).toBe(true);
+      if (round === 'swapped')
+        expect([readFileSync(format(4, 2), 'utf8'), readFileSync(format(1, 1), 'utf8')]).toEqual(ids);
+    }
+  });
 });
 
 function sameContent(a: ReadonlyMap<string, string>, b: ReadonlyMap<string, string>): boolean {

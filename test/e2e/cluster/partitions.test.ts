@@ -1,7 +1,8 @@
 // @module-tag system
 /**
- * Networks that break between machines: each machine is a network namespace, so this needs root, which CI has.
+ * Networks that break between machines: each machine is a network namespace, so this needs root.
  * @module-tag long
+ * @module-tag soak
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -68,31 +69,26 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     );
   });
 
-  it(
-    'P2: two partitioned from two: neither side writes or reports an object as missing',
-    { tags: ['soak'] },
-    async () => {
-      for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
-      const writes = await Promise.all(
-        [1, 2, 3, 4].map((machine) => outcomeOf(put(node(machine), 'p2', String(machine)))),
-      );
-      for (const { status, code } of writes) {
-        expect(status, code).toBe(503);
-      }
-      for (const machine of [1, 2, 3, 4]) {
-        const read = await outcomeOf(get(node(machine), 'before'));
-        if (read.status === 200) expect(read.value?.equals(LARGE)).toBe(true);
-        else expect(read.status, read.code).toBe(503);
-        const listed = await outcomeOf(keys(node(machine)));
-        if (listed.status === 200) expect(listed.value).toContain('before');
-        else expect(listed.status, listed.code).toBe(503);
-      }
-    },
-  );
+  it('P2: two partitioned from two: neither side writes or reports an object as missing', async () => {
+    for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
+    const writes = await Promise.all(
+      [1, 2, 3, 4].map((machine) => outcomeOf(put(node(machine), 'p2', String(machine)))),
+    );
+    for (const { status, code } of writes) {
+      expect(status, code).toBe(503);
+    }
+    for (const machine of [1, 2, 3, 4]) {
+      const read = await outcomeOf(get(node(machine), 'before'));
+      if (read.status === 200) expect(read.value?.equals(LARGE)).toBe(true);
+      else expect(read.status, read.code).toBe(503);
+      const listed = await outcomeOf(keys(node(machine)));
+      if (listed.status === 200) expect(listed.value).toContain('before');
+      else expect(listed.status, listed.code).toBe(503);
+    }
+  });
 
   it.each(['both directions', 'one direction'])(
     'one link broken in %s: all nodes continue, and every write is visible on all',
-    { tags: ['soak'] },
     async (directions) => {
       if (directions === 'both directions') cluster.hosts.cut(1, 2);
       else cluster.hosts.silence(2, 1);
