@@ -13,3 +13,7 @@ it.each(SEEDS)(
   { timeout: 600_000 },
   (seed) => runHistory({ seed, minio: MINIO, ...(!IS_SOAK && { events: ['add'] }) }),
 );
+
+it("MinIO's versions of a deleted bucket do not reach only one site's new bucket", { tags: ['soak'] }, () =>
+  runHistory({ seed: 5110289, minio: MINIO, events: ['add'] }),
+);

@@ -18,7 +18,7 @@
  */
 import { BUCKET_IDENTITY_HEADER, bucketSiteState, keyVersioning, replaces } from '../../bucket/index.js';
 import type { BucketIdentity, BucketSettings, ReplicaUpdate, ReplicatedProperty } from '../../bucket/index.js';
-import { isUuid, NULL_VERSION_ID, rfc3339ToNs } from '../../format/index.js';
+import { isUuid, nsToMs, NULL_VERSION_ID, rfc3339ToNs } from '../../format/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { Origin } from '../../store/index.js';
 import { S3Error } from '../errors.js';
@@ -46,6 +46,7 @@ const SITE_AUTHORIZATION = new RegExp(
 
 /** What a request claims about the origin of a version. Use it only after `originOf` or `requireSigned` accepted it. */
 export interface OriginClaim {
+  readonly bucket: string;
   readonly versionId: string | undefined;
   readonly modTimeNs: bigint | undefined;
   readonly etag: string | undefined;
@@ -109,6 +110,7 @@ export function originClaim(request: RawRequest): OriginClaim | undefined {
     if (ns !== undefined) changeTimesNs[property] = ns;
   }
   return {
+    bucket: request.target.bucket,
     versionId,
     modTimeNs: timeHeader(request, MOD_TIME),
     etag,
@@ -141,9 +143,24 @@ export function sourceBucket(request: RawRequest): SourceBucket | undefined {
 export function requireSameBucket(source: SourceBucket | undefined, settings: BucketSettings): void {
   if (source === undefined) return;
   const own = bucketSiteState(source.name, settings);
-  if (replaces(own, source) || replaces(source, own))
-    throw new S3Error('NoSuchBucket', 'The bucket was deleted and created again, and one site still has the old one.');
+  if (replaces(own, source) || replaces(source, own)) throw otherBucket();
 }
+
+/**
+ * MinIO does not name its bucket. While a site still has the previous one, a version from before its deletion may come
+ * from there. Those that the deletion spares are sent again afterwards.
+ *
+ * @throws S3Error NoSuchBucket
+ */
+function refusePreviousBucket(claim: OriginClaim, settings: BucketSettings): void {
+  const { bucket, source, isFromSite, modTimeNs } = claim;
+  if (source !== undefined || !isFromSite || modTimeNs === undefined) return;
+  const { isPartlyLinked, replacedMs } = bucketSiteState(bucket, settings);
+  if (isPartlyLinked && nsToMs(modTimeNs) <= replacedMs) throw otherBucket();
+}
+
+const otherBucket = (): S3Error =>
+  new S3Error('NoSuchBucket', 'The bucket was deleted and created again, and one site still has the old one.');
 
 /** 64 bits of nanoseconds, as xl.meta stores times, end in 2262. */
 const TIME_MAX_NS = 2n ** 63n - 1n;
@@ -173,6 +190,7 @@ export function originOf(claim: OriginClaim | undefined, settings: BucketSetting
   const versionId = namedVersion(claim.versionId)?.toLowerCase();
   requireSigned(claim);
   requireSameBucket(claim.source, settings);
+  refusePreviousBucket(claim, settings);
   if (versionId !== undefined && versionId !== NULL_VERSION_ID) {
     if (!isUuid(versionId)) throw new S3Error('InvalidArgument', 'The version id is not a UUID.');
     if (!hasVersions(settings, key))
