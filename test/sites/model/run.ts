@@ -96,8 +96,8 @@ class History {
   readonly #archived = new Map<Member, string[]>();
   /** What is left to draw of each list. */
   readonly #decks = new Map<readonly unknown[], unknown[]>();
-  /** MinIO is sending settled versions again, and may not report them as replicated. */
-  #isMinioResending = false;
+  /** After a join or a resync, a version's writer may not know yet that a site has it, and then spares it. */
+  #isResending = false;
   #counter = 100;
   #rounds = 0;
 
@@ -351,7 +351,7 @@ class History {
     const [first, ...others] = this.members;
     expect(await first!.join([...others, site]), `seed ${this.seed}: the second join`).toBeUndefined();
     this.members.push(site);
-    this.#isMinioResending ||= !first!.isMts;
+    this.#isResending = true;
     for (const subject of ['folder', 'null tag']) this.#owners.set(subject, first!);
     await this.#afterJoin(site);
   }
@@ -464,7 +464,7 @@ class History {
       const peers = (await site.sites.sites()).sites?.filter(({ name }) => name !== site.name) ?? [];
       if (peers.length === 0) return undefined;
       const peer = this.#pick(peers);
-      this.#isMinioResending ||= !site.isMts;
+      this.#isResending = true;
       await site.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, Buffer.from(JSON.stringify(peer)));
       return peer.name;
     },
@@ -496,8 +496,7 @@ class History {
       const isSpared = !one.isSettled && site.gateway.isCut && !held.includes(one.versionId);
       if (one.bucket === 'share' && one.disposition !== 'deleted' && !isSpared)
         // A site that has just joined may lack a version that the others have settled on.
-        one.disposition =
-          one.isSettled && held.includes(one.versionId) && !this.#isMinioResending ? 'deleted' : 'either';
+        one.disposition = one.isSettled && held.includes(one.versionId) && !this.#isResending ? 'deleted' : 'either';
     }
     this.#log.push(`${site.name}: share removed${force ? ' by force' : ''}`);
     await (this.members.length === 1 ? site.makeBucket('share') : site.s3.createBucket('share'));
@@ -574,7 +573,7 @@ class History {
         throw new Error(['the sites did not settle', ...found.flat()].join('\n'));
       });
     this.#rounds++;
-    this.#isMinioResending = false;
+    this.#isResending = false;
     this.#owners.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
