@@ -61,6 +61,8 @@ interface Params {
   readonly arn: string;
   readonly id: string;
   readonly beforeMs: number;
+  /** No age was given, so later versions count too: a faster clock may have dated them ahead. */
+  readonly isWhole?: boolean | undefined;
 }
 
 const STATES = {
@@ -74,7 +76,14 @@ const STATES = {
 export class Resync {
   constructor(private readonly options: ResyncOptions) {
     const kind: JobKind<Params> = {
-      paramsSchema: (v) => v.openFields({ bucket: v.string(), arn: v.string(), id: v.string(), beforeMs: v.number() }),
+      paramsSchema: (v) =>
+        v.openFields({
+          bucket: v.string(),
+          arn: v.string(),
+          id: v.string(),
+          beforeMs: v.number(),
+          isWhole: v.optional(v.boolean()),
+        }),
       run: (task, { params }) => this.#run(task, params),
       finish: ({ params }, status) =>
         this.#record(params, (record) => (record?.id === params.id ? withProgress(record, status) : undefined)),
@@ -97,7 +106,9 @@ export class Resync {
         `A resync needs an enabled rule that replicates existing objects to ${arn}.`,
       );
     const nowMs = clock.now();
-    const params = { bucket, arn, id: request.id || random.uuid(), beforeMs: nowMs - (request.olderThanMs ?? 0) };
+    const { olderThanMs = 0 } = request;
+    const id = request.id || random.uuid();
+    const params = { bucket, arn, id, beforeMs: nowMs - olderThanMs, isWhole: olderThanMs === 0 };
     await this.#record(params, async () => {
       await this.#startJob(params);
       const times = { startedNs: msToNs(nowMs), updatedNs: msToNs(nowMs), beforeNs: msToNs(params.beforeMs) };
@@ -123,7 +134,7 @@ export class Resync {
 
   /** Sends what the target lacks of one key. Undefined while the target is offline. Throws aborted. */
   async sendKey(
-    { bucket, arn, beforeMs }: Omit<Params, 'id'>,
+    { bucket, arn, beforeMs = Number.MAX_SAFE_INTEGER }: { bucket: string; arn: string; beforeMs?: number | undefined },
     key: string,
     signal: AbortSignal,
   ): Promise<KeyResult | undefined> {
@@ -198,8 +209,10 @@ export class Resync {
   }
 
   /** Waits while the target is offline. A version that fails stays in the backlog. */
-  async #resyncKey({ bucket, arn, beforeMs }: Params, key: string, signal: AbortSignal): Promise<KeyResult> {
+  async #resyncKey(params: Params, key: string, signal: AbortSignal): Promise<KeyResult> {
     const { store } = this.options;
+    const { bucket, arn } = params;
+    const beforeMs = params.isWhole === true ? undefined : params.beforeMs;
     for (let failures = 0; ; await pause(OFFLINE_PAUSE_MS, signal)) {
       const result = await this.sendKey({ bucket, arn, beforeMs }, key, signal);
       // The first failures of an outage come before the target is known to be offline.

@@ -13,7 +13,7 @@ import type { ExchangeStep } from './epochs.js';
 import { sendIdentity } from './identities/send.js';
 import { FORWARDED } from './outbox.js';
 import type { Peer } from './peer.js';
-import { SKEW_MS, type SiteState } from './state.js';
+import type { SiteState } from './state.js';
 
 const CONCURRENCY = 16;
 const KEY_ATTEMPTS = 4;
@@ -116,12 +116,12 @@ async function* sendVersions(
 
 /** A version that fails stays in the backlog. The first failures of an outage come before it is known as one. */
 async function sendKey(
-  { replication, clock, signal }: SiteContext,
+  { replication, signal }: SiteContext,
   target: { bucket: string; arn: string },
   key: string,
 ): Promise<void> {
   for (let attempt = 0; attempt < KEY_ATTEMPTS; attempt++) {
-    const result = await replication.resync.sendKey({ ...target, beforeMs: clock.now() + SKEW_MS }, key, signal);
+    const result = await replication.resync.sendKey(target, key, signal);
     if (result?.remaining === undefined)
       throw new Error(`${target.bucket}/${key}: ${result?.failure?.message ?? 'see "mts replicate status"'}`);
     if (result.failure?.isRejection !== false) return;

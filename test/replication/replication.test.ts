@@ -327,6 +327,24 @@ it('a resync repopulates a target that lost its bucket, within the bandwidth lim
   expect(await b.contents(bucket)).toEqual(await a.contents(bucket));
 });
 
+it('a resync includes versions that a faster clock has dated ahead, unless it has an age limit', async () => {
+  const arn = await a.replicate(bucket, link.address);
+  await a.put(bucket, 'note', 'ahead', { 'x-minio-source-mtime': new Date(Date.now() + 600_000).toISOString() });
+  await converged();
+  await b.s3.deleteBucket(bucket, { force: true });
+  await b.makeBucket(bucket);
+  const resync = async (id: string, query: object): Promise<void> => {
+    await a.call({ method: 'PUT', bucket, query: { 'replication-reset': '', arn, 'reset-id': id, ...query } });
+    await expect
+      .poll(() => a.call({ method: 'GET', bucket, query: { 'replication-reset-status': '' } }), WAIT)
+      .toMatch(new RegExp(`(?=.*"${id}")(?=.*"Completed")`));
+  };
+  await resync('old', { 'older-than': '1s' });
+  expect(await b.contents(bucket)).toEqual([]);
+  await resync('all', {});
+  expect(await b.contents(bucket)).toEqual(await a.contents(bucket));
+});
+
 it('a plain S3 service gets each version once, in order, with its changes', async () => {
   const plain = (url = ''): Disposition => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
   const extensions: string[] = [];
