@@ -98,6 +98,8 @@ class History {
   readonly #decks = new Map<readonly unknown[], unknown[]>();
   /** After a join or a resync, a version's writer may not know yet that a site has it, and then spares it. */
   #isResending = false;
+  /** The time of each register's last change, by the clock of its site. */
+  readonly #changedMs = new Map<string, number>();
   #counter = 100;
   #rounds = 0;
 
@@ -532,7 +534,11 @@ class History {
     const register = this.#registers.get(name)!;
     const seen = await register.read(site.name);
     if (seen === value) return 'unchanged';
+    // MinIO dates a change of an object by its own clock, even if that is before the change that it replaces.
+    if (!site.isMts && /^(folder|tag|hold)\b/.test(name) && Date.now() <= (this.#changedMs.get(name) ?? 0))
+      return 'postponed';
     await put(value);
+    this.#changedMs.set(name, Math.max(this.#changedMs.get(name) ?? 0, Date.now() + site.skewMs));
     register.write(site.name, value, seen);
     return `${name}: ${seen} to ${value}`;
   }
