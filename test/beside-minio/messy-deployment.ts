@@ -6,7 +6,7 @@ import { Admin } from '../../src/client/admin/admin.js';
 import { isS3Error, md5Header, readText } from '../../src/client/index.js';
 import { generator } from '../mutations.js';
 import { UNPROXIED, type Member } from '../sites/model/member.js';
-import { oddPolicy, publicPolicy, retentionOf } from '../sites/model/run.js';
+import { oddPolicy, publicPolicy, retentionOf } from '../sites/model/documents.js';
 import { ModelUser, USER_CHANGES } from '../sites/model/users.js';
 import { keyOf } from '../sites/site.js';
 

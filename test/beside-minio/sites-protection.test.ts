@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
 import { generator } from '../mutations.js';
 import { Member, ROOT, UNPROXIED } from '../sites/model/member.js';
-import { retentionOf } from '../sites/model/run.js';
+import { retentionOf } from '../sites/model/documents.js';
 import { keyOf, WAIT } from '../sites/site.js';
 import { MINIO } from './servers.js';
 

@@ -5,7 +5,7 @@ import { Admin } from '../../src/client/admin/admin.js';
 import { compareSites } from '../../src/client/verify/site.js';
 import { Site } from '../replication/site.js';
 import { Member, shortenTimers } from '../sites/model/member.js';
-import { oddPolicy } from '../sites/model/run.js';
+import { oddPolicy } from '../sites/model/documents.js';
 import { allowing, keyOf, WAIT } from '../sites/site.js';
 import { MINIO } from './servers.js';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { runMts } from '../../test/commands/mts.js';
 import { Member, ROOT, skewClocks, UNPROXIED } from './model/member.js';
-import { publicPolicy } from './model/run.js';
+import { publicPolicy } from './model/documents.js';
 import { keyOf, WAIT } from './site.js';
 
 const LONG = { tags: ['long'] };

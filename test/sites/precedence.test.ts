@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { prevails } from '../../src/sites/buckets/precedence.js';
 import { SETTINGS } from '../../src/sites/buckets/settings.js';
 import { PeerClock } from '../../src/sites/peer-clock.js';
-import { publicPolicy, retentionOf } from './model/run.js';
+import { publicPolicy, retentionOf } from './model/documents.js';
 
 const LOCK = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>';
 const ENCRYPTION =

@@ -9,6 +9,7 @@ import { compareSites } from '../../../src/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
 import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, policyOf, type Collection } from './collections.js';
+import { EXPIRE_MARKERS, EXPIRE_NONCURRENT, oddPolicy, publicPolicy, retentionOf } from './documents.js';
 import { NONE, Register, versionViolations, type Written } from './expected.js';
 import { KMS, Member, ROOT, shortenTimers, skewClocks, skipArgon2, UNPROXIED } from './member.js';
 import { ModelUser, USER_CHANGES } from './users.js';
@@ -19,39 +20,9 @@ const SKEWS_MS = [0, 0, -20_000, 20_000];
 const STEPS_PER_ROUND = 12;
 const SETTLED = { timeout: Number(process.env['MTS_TEST_SETTLE_MS'] ?? 200_000), interval: 500 };
 
-const EXPIRE_MARKERS =
-  '<LifecycleConfiguration><Rule><ID>markers</ID><Status>Enabled</Status><Filter></Filter><Expiration>' +
-  '<ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration></Rule></LifecycleConfiguration>';
-
-const EXPIRE_NONCURRENT =
-  '<LifecycleConfiguration><Rule><ID>old</ID><Status>Enabled</Status><Filter></Filter><NoncurrentVersionExpiration>' +
-  '<NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>';
-
 /** Each is one round of a history. */
 const EVENTS = ['add', 'restore', 'rejoin', 'rejoinEmpty'] as const;
 type Event = (typeof EVENTS)[number];
-
-export const retentionOf = (days: number | string): string =>
-  '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>' +
-  `<Mode>GOVERNANCE</Mode><Days>${days}</Days></DefaultRetention></Rule></ObjectLockConfiguration>`;
-
-export function publicPolicy(bucket: string, Sid = 'public'): string {
-  const statement = { Sid, Effect: 'Allow', Principal: '*', Action: 's3:GetObject' };
-  return JSON.stringify({ Version: '2012-10-17', Statement: [{ ...statement, Resource: `arn:aws:s3:::${bucket}/*` }] });
-}
-
-/** MinIO accepts this variable; mts refuses it in a new policy. */
-export const oddPolicy = (bucket: string, more: object = {}): object => ({
-  Version: '2012-10-17',
-  Statement: [
-    {
-      Effect: 'Allow',
-      Action: ['s3:GetObject'],
-      Resource: [`arn:aws:s3:::${bucket}/\${aws:PrincipalTag/team}/*`],
-      ...more,
-    },
-  ],
-});
 
 interface HistoryOptions {
   readonly seed: number;
@@ -100,6 +71,8 @@ class History {
   #isResending = false;
   /** The time of each register's last change, by the clock of its site. */
   readonly #changedMs = new Map<string, number>();
+  /** In this round. */
+  #hadOutage = false;
   #counter = 100;
   #rounds = 0;
 
@@ -369,6 +342,7 @@ class History {
     const site = this.#pick(online);
     if (this.#random() >= 0.25) return this.#attempt(site, this.#draw(ACTIONS));
     const next = this.#pick(this.members);
+    this.#hadOutage = true;
     if (this.#random() < 0.5) {
       next.gateway.isCut = !next.gateway.isCut;
       return void this.#log.push(`${next.name} is ${next.gateway.isCut ? 'unreachable' : 'reachable'}`);
@@ -534,13 +508,20 @@ class History {
     const register = this.#registers.get(name)!;
     const seen = await register.read(site.name);
     if (seen === value) return 'unchanged';
-    // MinIO dates a change of an object by its own clock, even if that is before the change that it replaces.
-    if (!site.isMts && /^(folder|tag|hold)\b/.test(name) && Date.now() <= (this.#changedMs.get(name) ?? 0))
-      return 'postponed';
+    if (!site.isMts && this.#minioMayLose(name)) return 'postponed';
     await put(value);
     this.#changedMs.set(name, Math.max(this.#changedMs.get(name) ?? 0, Date.now() + site.skewMs));
     register.write(site.name, value, seen);
     return `${name}: ${seen} to ${value}`;
+  }
+
+  /**
+   * MinIO dates a change of an object by its own clock, even if that is before the change that it replaces. And when it
+   * has tried to send a version, which takes seconds during an outage, it restores the tags from before the attempt.
+   */
+  #minioMayLose(name: string): boolean {
+    const sinceMs = Date.now() - (this.#changedMs.get(name) ?? 0);
+    return name.startsWith('tag ') ? this.#hadOutage || sinceMs < 3000 : /^(folder|hold)\b/.test(name) && sinceMs <= 0;
   }
 
   #changeVersion(
@@ -579,7 +560,7 @@ class History {
         throw new Error(['the sites did not settle', ...found.flat()].join('\n'));
       });
     this.#rounds++;
-    this.#isResending = false;
+    this.#isResending = this.#hadOutage = false;
     this.#owners.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
