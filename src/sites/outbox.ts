@@ -22,8 +22,9 @@ export interface Subject {
 export interface Change extends Subject {
   readonly atMs: number;
   /**
-   * Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again. Of an
-   * identity: `forwarded` if another site made the change or a comparison found it, so the peer may have a later one.
+   * Of revoked temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again, and
+   * `restored` if it is MinIO and must also send its own to all sites. Of an identity: `forwarded` if another site made
+   * the change or a comparison found it, so the peer may have a later one.
    */
   readonly detail?: string | undefined;
   /** Of an identity: when it was last removed. This stays if the identity is created again. */
@@ -44,6 +45,7 @@ export interface BucketRemoval {
 }
 
 export const FORWARDED = 'forwarded';
+export const RESTORED = 'restored';
 
 export interface Entry extends Change {
   /** Differs for each write. */
@@ -104,10 +106,11 @@ function combined(before: Change | undefined, change: Change): Change {
   // A peer that missed them all has the first value or bucket.
   const shortened = <Item>(items: readonly Item[]): readonly Item[] | undefined =>
     items.length === 0 ? undefined : items.toSpliced(1, Math.max(0, items.length - HISTORY_MAX));
+  const bucketDetail = before.detail === RESTORED ? RESTORED : (change.detail ?? before.detail);
   return {
     ...change,
     atMs: Math.max(change.atMs, before.atMs),
-    detail: change.detail ?? (change.kind === 'bucket' ? before.detail : undefined),
+    detail: change.kind === 'bucket' ? bucketDetail : change.detail,
     removedMs: Math.max(change.removedMs ?? 0, before.removedMs ?? 0) || undefined,
     replaced: shortened([...new Set([...(before.replaced ?? []), ...(change.replaced ?? [])])]),
     removals: shortened(removals),

@@ -4,14 +4,13 @@ import { isS3Error, type Marker, type VersionEntry } from '../../client/index.js
 import { loadTransfer } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
-import type { BucketRemoval, Entry } from '../outbox.js';
+import { RESTORED, type BucketRemoval, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, type SiteState } from '../state.js';
 import { remoteDocument } from './compare.js';
 import { bucketOn, isLive, remoteIdentity } from './identity.js';
 import { receiveBucket } from './receive.js';
 import { NOT_INHERITED } from './removal.js';
-import { defaultArn } from './rules.js';
 import { makeOnPeer, putSetting } from './send.js';
 import { SETTINGS, sharedSettings } from './settings.js';
 
@@ -124,17 +123,7 @@ async function restoreFromMinio(context: SiteContext, state: SiteState, peer: Pe
   await makeOnPeer(context, peer, name, false);
   const [versioning] = SETTINGS;
   if (!isReplaced) await putSetting(peer, name, versioning, remoteDocument(versioning, remote));
-  await outbox.queue(state.peers, { kind: 'bucket', name, atMs: clock.now(), detail: 'resync' });
-  for (const site of state.sites.filter(({ deploymentID }) => deploymentID !== peer.site.deploymentID)) {
-    const query = { 'replication-reset': '', arn: defaultArn(name, site) };
-    try {
-      (await peer.client.s3.request({ method: 'PUT', bucket: name, query, signal: context.signal })).body.resume();
-    } catch (error) {
-      if (!isS3Error(error)) throw error;
-      log.warn(
-        `site ${peer.site.name} did not start a resync of the bucket ${name}; run "mts admin replicate resync start"`,
-        { reason: error.message },
-      );
-    }
-  }
+  const change = { kind: 'bucket', name, atMs: clock.now() } as const;
+  await outbox.queue(state.peers, { ...change, detail: 'resync' });
+  await outbox.queue([peer.site], { ...change, detail: RESTORED });
 }

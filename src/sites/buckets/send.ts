@@ -2,15 +2,17 @@
 import { bucketSiteState } from '../../bucket/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { SiteContext } from '../context.js';
-import type { Entry } from '../outbox.js';
+import { RESTORED, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { timeMs, wireTime, type SiteState } from '../state.js';
 import { compareSetting, differs, remoteDocument, type ComparedBucket } from './compare.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
 import { settingDigest, weakens } from './precedence.js';
 import { reconcileIdentity, resyncBucket } from './removal.js';
-import { linkBucket } from './rules.js';
+import { defaultArn, linkBucket } from './rules.js';
 import { canonicalSetting, encodeMember, sharedDocument, sharedSettings, wireType, type Setting } from './settings.js';
+
+const RESYNC_RETRY_MS = 10 * 60_000;
 
 export async function sendBucketChange(
   context: SiteContext,
@@ -42,8 +44,9 @@ async function sendBucket(
   context: SiteContext,
   state: SiteState,
   found: Omit<ComparedBucket, 'remote'> & { readonly remote: ComparedBucket['remote'] | undefined },
-  { detail }: Entry,
+  entry: Entry,
 ): Promise<void> {
+  const { detail } = entry;
   const { peer, name } = found;
   const { client, site } = peer;
   let { remote } = found;
@@ -66,8 +69,28 @@ async function sendBucket(
     if (compareSetting(setting, compared) === 'newer' || (isNew && differsInBytes(setting, compared)))
       await sendSetting(context, setting, compared).catch(fail);
   await client.bucketOperation(name, 'configure-replication').catch(fail);
-  if (detail === 'resync' && (isNew || failures.length === 0)) await resyncBucket(context, name, site);
+  if (detail === RESTORED && failures.length === 0) await resyncFromMinio(context, state, peer, entry);
+  if ((detail === 'resync' || detail === RESTORED) && (isNew || failures.length === 0))
+    await resyncBucket(context, name, site);
   if (failures.length > 0) throw failures[0];
+}
+
+/** Throws while MinIO may yet accept: it refuses during an earlier resync, and until it has a rule for a new site. */
+async function resyncFromMinio(context: SiteContext, { sites }: SiteState, minio: Peer, entry: Entry): Promise<void> {
+  const { clock, log, signal } = context;
+  const { name: bucket, atMs } = entry;
+  for (const site of sites.filter(({ deploymentID }) => deploymentID !== minio.site.deploymentID)) {
+    const query = { 'replication-reset': '', arn: defaultArn(bucket, site) };
+    try {
+      (await minio.client.s3.request({ method: 'PUT', bucket, query, signal })).body.resume();
+    } catch (error) {
+      if (!isS3Error(error) || clock.now() - atMs < RESYNC_RETRY_MS) throw error;
+      log.warn(
+        `site ${minio.site.name} did not start a resync of the bucket ${bucket}; run "mts admin replicate resync start"`,
+        { reason: error.message },
+      );
+    }
+  }
 }
 
 export async function makeOnPeer(

@@ -140,6 +140,20 @@ describe('a delivery', () => {
     expect(site.resync.start).toHaveBeenCalledTimes(2);
   });
 
+  it('of a bucket that MinIO has kept fails until MinIO starts a resync to every other site', async () => {
+    const site = onPeer(new Scripted('minio', ['p', 'q']).withBucket(), {});
+    const { request } = site.client.s3;
+    request.mockRejectedValueOnce(s3Error(400, 'BadRequest'));
+    expect(await send(site, 'bucket', { detail: 'restored', atMs: NOW_MS })).not.toBe('');
+    expect(await send(site, 'bucket', { detail: 'restored', atMs: NOW_MS })).toBe('');
+    const arns = request.mock.calls.map(([{ query }]) => (query as Message)['arn']);
+    expect(arns).toEqual(['self', 'self', 'q'].map((id) => `arn:minio:replication::${id}:b`));
+    expect(site.resync.start).toHaveBeenCalledOnce();
+    request.mockRejectedValueOnce(s3Error(400, 'BadRequest'));
+    expect(await send(site, 'bucket', { detail: 'restored', atMs: NOW_MS - 600_000 })).toBe('');
+    expect(site.log.warn.mock.calls.join()).toContain('did not start a resync');
+  });
+
   it.each<[Partial<BucketSiteState>, Message, string, boolean]>([
     [{ originMs: 200, replacedMs: 100 }, {}, 'p bucket-removal/b@100', false],
     [{ originMs: 200, replacedMs: 100 }, { bucketTimestamp: wireTime(101) }, '', false],
@@ -214,15 +228,11 @@ describe('a delivery', () => {
         operationsOf(site),
         settingsSent(site),
       ]).toEqual(['', operations, settings]);
-      const requests = s3.request.mock.calls.map(([{ key, query }]) => key ?? (query as Message)['arn']);
+      const requests = s3.request.mock.calls.map(([{ key }]) => key);
       const isKept = settings !== '';
-      expect(requests).toEqual(
-        isKept
-          ? [...statuses.split(' ').filter((key) => !/PENDING|400/.test(key)), 'arn:minio:replication::self:b']
-          : [],
-      );
+      expect(requests).toEqual(isKept ? statuses.split(' ').filter((key) => !/PENDING|400/.test(key)) : []);
       expect([site.siteState?.liveMs, site.queued, site.bucket?.objectLockEnabled]).toEqual(
-        isKept ? [isReplaced ? 300 : 201, `p bucket/b@${NOW_MS} resync`, false] : [undefined, '', undefined],
+        isKept ? [isReplaced ? 300 : 201, `p bucket/b@${NOW_MS} restored`, false] : [undefined, '', undefined],
       );
     },
   );

@@ -71,6 +71,8 @@ class History {
   #isResending = false;
   /** The time of each register's last change, by the clock of its site. */
   readonly #changedMs = new Map<string, number>();
+  /** The versions that were deleted in this round. The deletion of their bucket drops what is undelivered. */
+  readonly #deleted = new Set<string>();
   /** In this round. */
   #hadOutage = false;
   #counter = 100;
@@ -407,6 +409,7 @@ class History {
       if (objects.length === 0) return undefined;
       const { key, versionId } = this.#pick(objects);
       await site.s3.delete(bucket, key, { versionId });
+      this.#deleted.add(versionId);
       for (const one of this.#written)
         if (one.bucket === bucket && one.key === key && one.versionId === versionId) one.disposition = 'deleted';
       return `${bucket}/${key} ${versionId}`;
@@ -470,7 +473,8 @@ class History {
     for (const one of force ? this.#written : []) {
       // What could not reach the site is spared.
       const isSpared = !one.isSettled && site.gateway.isCut && !held.includes(one.versionId);
-      if (one.bucket === 'share' && one.disposition !== 'deleted' && !isSpared)
+      const isGone = one.disposition === 'deleted' && !(this.#isResending && this.#deleted.has(one.versionId));
+      if (one.bucket === 'share' && !isGone && !isSpared)
         // A site that has just joined may lack a version that the others have settled on.
         one.disposition = one.isSettled && held.includes(one.versionId) && !this.#isResending ? 'deleted' : 'either';
     }
@@ -562,6 +566,7 @@ class History {
     this.#rounds++;
     this.#isResending = this.#hadOutage = false;
     this.#owners.clear();
+    this.#deleted.clear();
     for (const one of this.#written) one.isSettled = true;
     for (const register of this.#registers.values()) register.settle(await register.read(this.members[0]!.name));
   }
