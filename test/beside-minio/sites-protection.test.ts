@@ -82,6 +82,30 @@ it('takes the later of two conflicting legal holds and tags', { tags: ['exhausti
     }
 });
 
+it('keeps later tags on MinIO in a resync', async () => {
+  await mts.makeBucket('tagged');
+  const [untagged, retagged] = [await mts.put('tagged', 'untagged'), await mts.put('tagged', 'retagged')];
+  await expect.poll(() => mts.isDrained('tagged'), WAIT).toBe(true);
+  await mts.tag('tagged', 'retagged', retagged, { by: 'mts' });
+  await expect.poll(() => minio.s3.tagsOf('tagged', 'retagged', retagged), WAIT).toEqual({ by: 'mts' });
+  await expect.poll(() => mts.isDrained('tagged'), WAIT).toBe(true);
+  // MinIO does not retry the change of a replica.
+  mts.gateway.refuses = /^\w+ \/tagged\/\w/;
+  await minio.tag('tagged', 'untagged', untagged, { by: 'minio' });
+  await minio.tag('tagged', 'retagged', retagged, { by: 'minio' });
+  const peer = (await mts.sites.sites()).sites?.find(({ name }) => name === 'minio');
+  await mts.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, Buffer.from(JSON.stringify(peer)));
+  const resync = async (): Promise<string> =>
+    mts.call({ method: 'GET', bucket: 'tagged', query: { 'replication-reset-status': '' } });
+  await expect.poll(resync, WAIT).toContain('Completed');
+  mts.gateway.refuses = undefined;
+  expect([
+    await minio.s3.tagsOf('tagged', 'untagged', untagged),
+    await minio.s3.tagsOf('tagged', 'retagged', retagged),
+    await mts.s3.tagsOf('tagged', 'retagged', retagged),
+  ]).toEqual([{ by: 'minio' }, { by: 'minio' }, { by: 'minio' }]);
+});
+
 it('ends with the same delete markers after random writes on both sides', { tags: ['exhaustive'] }, async () => {
   await mts.makeBucket('busy');
   const log: string[] = [];

@@ -19,7 +19,7 @@ import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio
 import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
 import { sendObject } from '../transfer/send-object.js';
 
-export interface VersionTask extends Pick<MinioUpdate, 'isLate' | 'adopt'> {
+export interface VersionTask extends Pick<MinioUpdate, 'isSite' | 'isLate' | 'adopt'> {
   readonly destination: Destination;
   readonly arn: string;
   readonly key: string;
@@ -33,8 +33,6 @@ export interface VersionTask extends Pick<MinioUpdate, 'isLate' | 'adopt'> {
    * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
    */
   readonly confirm: () => Promise<Version>;
-  /** The target is a peer site, whose own changes replicate to this server. */
-  readonly isSite: boolean;
   /** Another site has received this deletion already, and this target may have sent it the version since. */
   readonly isDeletedElsewhere: boolean;
 }

@@ -10,6 +10,7 @@ import {
   lockOf,
   tagsOf,
   unsentChanges,
+  wasChanged,
   weakensLock,
   withLock,
   type ReplicatedProperty,
@@ -28,6 +29,8 @@ const CONFLICT_POLL_MS = 500;
 export interface MinioUpdate {
   readonly destination: Destination;
   readonly object: OutgoingObject;
+  /** The target is a peer site, whose own changes replicate to this server. */
+  readonly isSite: boolean;
   /** The version as it is here now. */
   readonly reload: () => Promise<ObjectVersion>;
   /** Whether a change here has waited long enough for a client to make a later one there. */
@@ -48,7 +51,7 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   // MinIO does not show when it changed a property. It sends that time with its own change, and the later one wins here.
   const waitMs = isReplica(version) ? CONFLICT_WAIT_MS : 0;
   for (let waitedMs = 0; head && hasUnsent(head) && waitedMs < waitMs; waitedMs += CONFLICT_POLL_MS) {
-    if (outdated(version, head).length === 0) return;
+    if (outdated(update, version, head).length === 0) return;
     await pause(CONFLICT_POLL_MS, destination.signal);
     destination.signal.throwIfAborted();
     head = await inspect();
@@ -56,7 +59,7 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
   }
   if (head === undefined) return;
   const before = head;
-  const changed = outdated(version, head);
+  const changed = outdated(update, version, head);
   if (changed.length === 0) return;
   const contested = changed.filter((property) => isContested(update, version, before, property));
   if (hasUnsent(head) && changed.some((one) => !contested.includes(one) && weakens(version, before, one)))
@@ -80,15 +83,15 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
 
 /** MinIO does not retry the change of a replica. A legal hold that was set here is applied whatever is later. */
 function isContested(
-  { object, isLate }: MinioUpdate,
+  { object, isLate, isSite }: MinioUpdate,
   version: ObjectVersion,
   head: ObjectHead,
   property: ReplicatedProperty,
 ): boolean {
   const isComparable =
     property === 'tags' ? tagsOf(version) !== '' : property === 'legalHold' && weakens(version, head, property);
-  const isUnsent = unsentChanges(version).includes(property);
-  return isComparable && isUnsent && object.encryption === undefined && isLate(changeTimeNs(version, property));
+  const mayBeEarlier = unsentChanges(version).includes(property) ? isLate(changeTimeNs(version, property)) : isSite;
+  return isComparable && mayBeEarlier && object.encryption === undefined;
 }
 
 interface Conflict {
@@ -134,14 +137,14 @@ const hasUnsent = ({ headers }: ObjectHead): boolean =>
   /^(PENDING|FAILED)$/.test(String(headers['x-amz-replication-status']));
 
 /** What the replica must take over: the changes that were made here, and whatever protects it more. */
-function outdated(version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
+function outdated({ isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
   const unsent = unsentChanges(version);
   const hasEnded = (lockOf(version.metaUser).retention?.untilMs ?? Infinity) <= Date.now();
   return differences(version, head).filter((property) => {
     if (property === 'retention' && hasEnded) return false;
     if (unsent.includes(property)) return true;
-    // A resync, which has no unsent changes, also repairs tags.
-    if (property === 'tags') return unsent.length === 0;
+    // A resync, which has no unsent changes, also repairs tags. A site's are later than those that never changed here.
+    if (property === 'tags') return unsent.length === 0 && (!isSite || wasChanged(version, property));
     return !weakens(version, head, property);
   });
 }
