@@ -512,7 +512,7 @@ class History {
     const register = this.#registers.get(name)!;
     const seen = await register.read(site.name);
     if (seen === value) return 'unchanged';
-    if (!site.isMts && this.#minioMayLose(name)) return 'postponed';
+    if (!site.isMts && (await this.#minioMayLose(name, seen))) return 'postponed';
     await put(value);
     this.#changedMs.set(name, Math.max(this.#changedMs.get(name) ?? 0, Date.now() + site.skewMs));
     register.write(site.name, value, seen);
@@ -522,10 +522,14 @@ class History {
   /**
    * MinIO dates a change of an object by its own clock, even if that is before the change that it replaces. And when it
    * has tried to send a version, which takes seconds during an outage, it restores the tags from before the attempt.
+   * Reading a version that a site lacks starts such an attempt.
    */
-  #minioMayLose(name: string): boolean {
+  async #minioMayLose(name: string, seen: string): Promise<boolean> {
     const sinceMs = Date.now() - (this.#changedMs.get(name) ?? 0);
-    return name.startsWith('tag ') ? this.#hadOutage || sinceMs < 3000 : /^(folder|hold)\b/.test(name) && sinceMs <= 0;
+    if (!name.startsWith('tag ')) return /^(folder|hold)\b/.test(name) && sinceMs <= 0;
+    if (this.#hadOutage || sinceMs < 3000) return true;
+    const shown = await Promise.all(this.members.map((one) => this.#registers.get(name)!.read(one.name)));
+    return shown.some((value) => value !== seen);
   }
 
   #changeVersion(
