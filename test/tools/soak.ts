@@ -22,7 +22,7 @@ const seeded = readdirSync('test', { recursive: true, encoding: 'utf8' })
 function commandsOf(seed: number): string[] {
   const runner = (file: string): string =>
     file.includes('/beside-minio/')
-      ? "npm run test:minio -- --all --tags-filter='!calibration'"
+      ? "npm run test:minio -- --all --tags-filter='!calibration && !soak'"
       : "npx vitest run --tags-filter='!soak'";
   return [
     `npx tsx test/simulation/run.ts ${seed} 100`,
