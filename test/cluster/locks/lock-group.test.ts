@@ -294,6 +294,7 @@ describe('under random faults', () => {
         fc.array(step, { minLength: 5, maxLength: 40 }),
         fc.integer({ min: 1, max: 400 }),
         async (steps, latencyMs) => {
+          net.close();
           await started();
           let tick = 0;
           net.latencyMs = () => 1 + ((tick += 37) % latencyMs);
@@ -358,8 +359,12 @@ describe('under random faults', () => {
           }
           net.heal();
           await pass(60_000);
-          expect(THREE.map((name) => net.node(name).table.size)).toEqual([0, 0, 0]);
-          net.close();
+          const tables = THREE.map((name) => net.node(name).table);
+          for (const table of tables) expect(table.grantCounts()).toEqual({ read: 0, write: 0 });
+          // An expired grant, whose release was lost, is removed with the next renewal by any node.
+          for (const name of THREE) net.node('a').group.renewAt(name);
+          await pass(1000);
+          expect(tables.map(({ size }) => size)).toEqual([0, 0, 0]);
         },
       ),
       { numRuns: 60 },
