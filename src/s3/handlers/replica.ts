@@ -84,10 +84,10 @@ export async function refuseExisting(
     if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
     if (!isStorageError(error, 'delete-marker')) throw error;
     // A version that was deleted here must not come back before that deletion has reached the source.
-    const isDeleted =
-      origin.versionId === 'null'
-        ? await isSuperseded(context, bucket, origin, { modTimeNs: error.modTimeNs ?? 0n, metaSys: new Map() })
-        : error.replication?.ofDeletion !== undefined;
+    const isPurged = error.replication?.ofDeletion !== undefined;
+    // A deletion also covers the null version of its own time, which is how a third site dates it.
+    const deletion = { modTimeNs: (error.modTimeNs ?? 0n) + (isPurged ? 1n : 0n), metaSys: new Map() };
+    const isDeleted = origin.versionId === 'null' ? await isSuperseded(context, bucket, origin, deletion) : isPurged;
     if (claim.isReplication && !isDeleted) return;
   }
   throw versionExists();
