@@ -39,6 +39,7 @@ interface ResolvedPath {
 export function fileCalls(files: FileSystems): Record<string, Call> {
   const calls = new SimulatedCalls(files);
   const byPath = [
+    'accessSync',
     'openSync',
     'statSync',
     'lstatSync',
@@ -88,6 +89,12 @@ function isSimulated(path: unknown): boolean {
 
 class SimulatedCalls {
   constructor(private readonly files: FileSystems) {}
+
+  accessSync(path: string, mode = fs.constants.F_OK): void {
+    const location = this.#location(path);
+    this.#fileAt(location);
+    if ((mode & fs.constants.W_OK) !== 0 && location.disk.fault === 'read-only') throw failure('EROFS');
+  }
 
   openSync(path: string, flags: string | number = 'r'): number {
     const location = this.#location(path);

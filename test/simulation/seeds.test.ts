@@ -16,6 +16,7 @@ beforeAll(() => {
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
 const FIXED = [33, 83, 93, 124, 149, 170, 554, 654, 9022992];
+const FIXED_DRILLS = [3961902];
 const SEEDS = [
   ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index), ...FIXED]),
 ];
@@ -31,7 +32,7 @@ it.each(SEEDS)(
   },
 );
 
-it.each(Array.from({ length: scaled(1, 10) * DRILL_SEEDS }, (_, index) => FIRST_SEED + index))(
+it.each([...Array.from({ length: scaled(1, 10) * DRILL_SEEDS }, (_, index) => FIRST_SEED + index), ...FIXED_DRILLS])(
   'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await drill(seed)).toEqual([]),
