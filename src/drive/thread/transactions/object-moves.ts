@@ -118,10 +118,19 @@ export class ObjectMoves {
       }
     }
   }
+
+  /** Throws if another disk has taken this one's place meanwhile: it has the same transaction, and needs its files. */
+  async removeTree(path: string): Promise<void> {
+    const { removals, root } = this.tools;
+    const driveId = root.id;
+    await removals.tree(path);
+    root.checkIs(driveId);
+  }
+
   /** Undoes the half of a commit that failed between its two renames. */
   async rollBack(transaction: string, state: StagedState): Promise<void> {
     if (state.removesObject) return;
-    const { area, removals, root } = this.tools;
+    const { area, root } = this.tools;
     const used = usedDataDirs(root, state.objectDirectory);
     if (used === undefined) return;
     for (const [name, source] of state.dataDirs) {
@@ -134,7 +143,7 @@ export class ObjectMoves {
       // Uncommitted replacements for an old object's part files must not hide the originals.
       const isUsed = used.has(name) && !(name === LEGACY_DATA_DIR && hasBesideParts(state.objectDirectory));
       if (isUsed || !pathExists(moved) || pathExists(source)) continue;
-      if (source === area.path(transaction, name)) await removals.tree(moved);
+      if (source === area.path(transaction, name)) await this.removeTree(moved);
       else renameSync(moved, source);
     }
     pruneDirectories(state.objectDirectory, root.folderOf(state.volume));

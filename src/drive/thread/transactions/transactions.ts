@@ -207,38 +207,44 @@ export class Transactions {
 
   /** Removes what a visible change replaced; if that is being read, after the last reader closes. */
   async #settleVisible(transaction: string, state: StagedState): Promise<void> {
-    const { root, area, readers, removals } = this.tools;
+    const { root, area, readers } = this.tools;
     const replaced = state.replaced === undefined ? undefined : `${state.objectDirectory}/${checkName(state.replaced)}`;
     const finish = async (): Promise<void> => {
       // Check again: an undo may have restored a version that uses it.
       if (replaced !== undefined && usedDataDirs(root, state.objectDirectory)?.has(state.replaced ?? '') === false) {
         if (state.replaced === LEGACY_DATA_DIR) removeLegacyParts(state.objectDirectory);
-        else await removals.tree(replaced);
+        else await this.#moves.removeTree(replaced);
       }
-      for (const member of state.displaced) await removals.tree(area.path(transaction, member));
+      for (const member of state.displaced) await this.#moves.removeTree(area.path(transaction, member));
       // The transaction's marker files are removed last.
       if (state.replaced !== undefined) area.unlink(transaction, ['replaced']);
       if (state.removesObject) this.#moves.removeEmptyDirectories(transaction, state);
       else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);
       this.#forget(transaction);
     };
-    const later = (): void => {
-      // No caller is waiting; after a failure, listStaged finds the transaction again.
-      finish().catch(() => this.#forget(transaction));
+    const driveId = root.id;
+    const finishLater = async (): Promise<void> => {
+      try {
+        root.checkIs(driveId);
+        await finish();
+      } catch {
+        // No caller is waiting; listStaged finds the transaction again.
+        this.#forget(transaction);
+      }
     };
-    if (replaced === undefined || !readers.isOpen(replaced, later)) await finish();
+    if (replaced === undefined || !readers.isOpen(replaced, () => void finishLater())) await finish();
   }
 
   /** Removes all files of an aborted transaction from the work area. */
   async #drop(transaction: string, state: StagedState | undefined): Promise<void> {
-    const { area, writers, removals, root } = this.tools;
+    const { area, writers, root } = this.tools;
     writers.drop(transaction);
     area.unlink(transaction, [
       ...STAGED,
       ...(state === undefined ? [] : [state.metaMember, ...linkedDataDirs(area, transaction, state)]),
     ]);
     const members = area.isLive(transaction) ? area.dataDirs(transaction) : membersOf(root, transaction);
-    for (const member of members) await removals.tree(area.path(transaction, member));
+    for (const member of members) await this.#moves.removeTree(area.path(transaction, member));
     this.#forget(transaction);
   }
 
