@@ -21,7 +21,8 @@ const CACHED = ['main', ...Object.keys(COMMANDS)];
 const NATIVE = ['highwayhasher', 'lz4-napi', 'snappy'];
 
 const fileOf = (name) => join(ROOT, 'dist/bundles', `${name}.js`);
-const compile = (file, cachedData) => new Script(fs.readFileSync(file, 'utf8'), { filename: file, cachedData });
+// The bundles are ASCII, which needs no decoding.
+const compile = (file, cachedData) => new Script(fs.readFileSync(file, 'latin1'), { filename: file, cachedData });
 const loaded = new Map();
 
 /** Evaluates a bundle once. Returns its exports, or a promise of them if it has a top-level await. */

@@ -1,4 +1,5 @@
-import { mkdir } from 'node:fs/promises';
+// `fs.promises` loads on first use; `ls` shares this bundle.
+import fs from 'node:fs';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/client/index.js';
 import type { RemoteLocation } from '../src/operations/index.js';
@@ -29,7 +30,7 @@ export default class Mb extends MtsCommand<typeof Mb> {
       const target = location.text;
       try {
         if (location.kind === 'remote') await this.#makeBucket(location);
-        else await mkdir(target, { recursive: true });
+        else await fs.promises.mkdir(target, { recursive: true });
         this.say(
           { status: 'success', bucket: target, region: this.flags.region },
           `Bucket created successfully \`${target}\`.`,

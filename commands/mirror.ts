@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Encryption } from '../src/client/index.js';
 import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { monotonicMs, UsageError } from '../src/base/index.js';
 import {
   loadMirror,
   loadTransfers,
@@ -105,7 +105,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
         ? [`${what} Unable to list the ${error.side} \`${error.side === 'source' ? from : to}\`.`, error.cause]
         : [what, error];
     const listener = await this.#listener();
-    const startMs = performance.now();
+    const startMs = monotonicMs();
     try {
       await checkBackupDir(source, target, options);
       await this.#makeBuckets(source, target, options);

@@ -41,7 +41,7 @@ function mainEntry(): string {
   return `import * as library from './src/index.js';
     const modules = { ${files.map((file) => `'dist/${file}': () => import('./${file}')`).join()} };
     const run = async (argv) => (await import('./src/view/main.js')).main($root, modules, argv);
-    $exports = { library, modules, run };`;
+    $exports = { framework: () => require('@oclif/core'), library, modules, run };`;
 }
 
 async function settle(pending: Record<string, Promise<Bundle>>): Promise<(Bundle & { readonly name: string })[]> {

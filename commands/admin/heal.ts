@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
+import { monotonicMs, UsageError } from '../../src/base/index.js';
 import { isS3Error, type Admin } from '../../src/client/index.js';
 import { loadCluster } from '../../src/operations/index.js';
 import {
@@ -116,7 +116,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       scanMode: flags.scan === 'deep' ? 2 : 1,
       ...location,
     } as const;
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     const run = await runHeal(admin, path, settings, { force: flags.force, signal: this.signal }).catch(
       (error: unknown) => {
         if (isS3Error(error, 'XMinioAdminVersionMismatch'))
@@ -152,7 +152,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     }
     forget();
     live.clear();
-    const durationMs = performance.now() - startedMs;
+    const durationMs = monotonicMs() - startedMs;
     const { detail } = step.value;
     this.say(
       view.healSummaryObject(live.tally, durationMs, detail, flags['dry-run']),
@@ -194,7 +194,7 @@ class LiveHeal {
   }
 
   draw(): void {
-    const nowMs = performance.now();
+    const nowMs = monotonicMs();
     if (!this.isShown || nowMs - this.#drawnAtMs < REDRAW_MS) return;
     this.#drawnAtMs = nowMs;
     const elapsedMs = nowMs - this.startedMs;

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { parseDurationMs, plural, UsageError } from '../../src/base/index.js';
+import { monotonicMs, parseDurationMs, plural, UsageError } from '../../src/base/index.js';
 import { loadCluster, type RestartEvent } from '../../src/operations/index.js';
 import {
   argument,
@@ -75,8 +75,8 @@ export default class ClusterRestart extends AdminCommand<typeof ClusterRestart> 
   }
 
   #isDue({ event }: RestartEvent): boolean {
-    if (event === 'waiting' && performance.now() - this.#saidMs < REPEAT_MS) return false;
-    this.#saidMs = event === 'waiting' ? performance.now() : -Infinity;
+    if (event === 'waiting' && monotonicMs() - this.#saidMs < REPEAT_MS) return false;
+    this.#saidMs = event === 'waiting' ? monotonicMs() : -Infinity;
     return true;
   }
 }

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { plural, UsageError } from '../../src/base/index.js';
+import { monotonicMs, plural, UsageError } from '../../src/base/index.js';
 import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/index.js';
 import {
   argument,
@@ -83,7 +83,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
       remainder: (line) => (mayRetry() ? line : undefined),
     });
     const rescue = await openRescue(drives);
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     try {
       const buckets = source.bucket === undefined ? await bucketsOf(rescue) : [source.bucket];
       const onFailure = (path: string, error: unknown): void =>
@@ -116,7 +116,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
       progress.endPlan();
       await rescue.close();
     }
-    this.#summarize(counts, bytes.saved, (performance.now() - startedMs) / 1000);
+    this.#summarize(counts, bytes.saved, (monotonicMs() - startedMs) / 1000);
   }
 
   async #sink(text: string, withBucket: boolean, drives: readonly string[]): Promise<CopySink> {

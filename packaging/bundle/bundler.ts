@@ -97,6 +97,22 @@ const onlyDigests: esbuild.Plugin = {
   },
 };
 
+/**
+ * Takes oclif's configuration and help from the `main` bundle, because loading a code cache takes time for every function
+ * in it. No command uses flag constraints.
+ */
+const withoutHelp: esbuild.Plugin = {
+  name: 'without-help',
+  setup(build) {
+    const inFramework = (names: string): RegExp =>
+      new RegExp(`/@oclif/core/lib/(?:${names})[.]js$`.replaceAll('/', '[\\\\/]'));
+    build.onLoad({ filter: inFramework('config/index|help/index|execute|flush|main|performance') }, () => ({
+      contents: "module.exports = $bundle('main').framework();",
+    }));
+    build.onLoad({ filter: inFramework('constraints') }, () => ({ contents: 'module.exports = {};' }));
+  },
+};
+
 /** Optional parts of packages: add-ons that need a compiler or have a fallback, and development tools. */
 const OMITTED = /^(?:bufferutil|cpu-features|pg-native|typescript|utf-8-validate)$|\.node$/;
 
@@ -173,7 +189,10 @@ export async function bundleProgram(entry: string, { isMinimal = false, isSync =
   const result = await bundle(entry, {
     prefix: isSync ? '' : 'async ',
     directive: "'use strict';",
-    plugins: [...(isMinimal ? [onlyDigests, withoutUnused('src/')] : [withoutUnused('src/hash/')]), ownModules],
+    plugins: [
+      ...(isMinimal ? [onlyDigests, withoutHelp, withoutUnused('src/')] : [withoutUnused('src/hash/')]),
+      ownModules,
+    ],
   });
   if (isMinimal && result.externals.some(({ path }) => bundles.NATIVE.includes(path)))
     throw new Error('The bundle of a small command loads a native add-on; see `onlyDigests`.');

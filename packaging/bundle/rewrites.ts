@@ -50,10 +50,10 @@ export function locateFiles(text: string, compiled: string, onPackageFile: (file
 
 /** Makes the modules of oclif load each other on first use: it loads all at startup, but a command uses few. */
 export function requireLazily(text: string): string {
-  const imports = /^const (\w+_\d+) = ((?:__importDefault\()?require\("[^"]+"\)\)?);$/gm;
+  const imports = /^(?:const|var) (\w+_\d+) = ((?:__importDefault\()?require\("[^"]+"\)\)?);$/gm;
   const found = [...text.matchAll(imports)];
   const rest = without(
-    /^const \w+_\d+ = (?!__importStar).*\brequire\(.*/m,
+    /^(?:const|var) \w+_\d+ = (?!__importStar).*\brequire\(.*/m,
     text.replace(imports, ''),
     'oclif has changed',
   );

@@ -21,6 +21,12 @@ export interface Random {
   fraction(): number;
 }
 
+/** Monotonic milliseconds for the CLI, where the first use of `performance` would load nine modules of Node.js. */
+export function monotonicMs(): number {
+  const [seconds, nanoseconds] = process.hrtime();
+  return seconds * 1e3 + nanoseconds / 1e6;
+}
+
 /** The two clocks of a process differ by less than this until the wall clock is changed. */
 const DRIFT_MAX_NS = 5_000_000n;
 /** A larger step back is a correction. Mod times follow it, or they would stay in the future until a restart. */

@@ -2,7 +2,7 @@
  * Decides how long requests wait for a server that has stopped working. All requests to a server share one clock, so a
  * command waits once, however many items it has queued.
  */
-import { isInterruptedCode, isUnreachableCode } from '../base/index.js';
+import { isInterruptedCode, isUnreachableCode, monotonicMs } from '../base/index.js';
 import { ConnectionError, S3Error } from './errors.js';
 import type { RetryDecision } from './retry.js';
 
@@ -55,7 +55,7 @@ export class OutageClock {
   watch(method: string): (error: unknown) => RetryDecision | undefined {
     const { limitMs, onWait } = this.options;
     const service = this.#serviceOf(method);
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     let { answeredCount } = service;
     let firstFailureMs: number | undefined;
     return (error) => {
@@ -65,7 +65,7 @@ export class OutageClock {
       }
       const askedMs = error instanceof S3Error ? error.retryAfterMs : undefined;
       if (askedMs === undefined && this.#reads.answeredCount + this.#writes.answeredCount === 0) return undefined;
-      const nowMs = performance.now();
+      const nowMs = monotonicMs();
       // Nothing is known about a long time without requests, as in `mirror --watch`.
       if (service.failing === undefined || startedMs - service.failing.lastMs > limitMs)
         service.failing = { sinceMs: nowMs, lastMs: nowMs };

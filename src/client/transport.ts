@@ -7,7 +7,7 @@ import { isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:ne
 import { once, setMaxListeners } from 'node:events';
 import type { SecureContext } from 'node:tls';
 import type { Duplex } from 'node:stream';
-import { InFlightMap } from '../base/index.js';
+import { InFlightMap, monotonicMs } from '../base/index.js';
 import {
   addressOptions,
   bareHost,
@@ -90,10 +90,10 @@ export class Transport {
     const { customHeaders, trace } = this.#options;
     const headers = Object.assign({}, DEFAULT_HEADERS, request.headers, customHeaders);
     if (trace === undefined) return this.#exchange(request, headers);
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     trace(describeRequest(request, headers));
     const answer = await this.#exchange(request, headers);
-    trace(describeAnswer(answer, performance.now() - startedMs));
+    trace(describeAnswer(answer, monotonicMs() - startedMs));
     return answer;
   }
 

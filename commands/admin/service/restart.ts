@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
+import { monotonicMs } from '../../../src/base/index.js';
 import type { Admin, ServiceResult } from '../../../src/client/index.js';
 import { argument, AdminCommand, EXIT_HELP, Failure, restartObject, restartText } from '../../../src/view/index.js';
 
@@ -22,24 +23,24 @@ export default class AdminServiceRestart extends AdminCommand<typeof AdminServic
   async run(): Promise<void> {
     const [text = ''] = await this.given();
     const { admin, alias } = await this.target(text);
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     const uptimeBefore = (await admin.info(this.signal).catch(() => undefined))?.servers?.[0]?.uptime ?? 0;
     const result = await admin.service('restart', this.flags['dry-run']).catch((error: unknown): ServiceResult => {
       throw new Failure('Unable to restart the server.', error);
     });
     if (!this.flags['dry-run']) await this.#waitForReturn(admin, uptimeBefore, startedMs);
-    const report = { alias, result, restartMs: performance.now() - startedMs };
+    const report = { alias, result, restartMs: monotonicMs() - startedMs };
     this.say(restartObject(report), restartText(report, this.paint));
     if (result.results?.some(({ err }) => err !== undefined) === true) process.exitCode = 1;
   }
 
   /** The server is back when its uptime is lower than before, or no longer than this wait. */
   async #waitForReturn(admin: Admin, uptimeBefore: number, startedMs: number): Promise<void> {
-    while (performance.now() - startedMs < RETURN_LIMIT_MS) {
+    while (monotonicMs() - startedMs < RETURN_LIMIT_MS) {
       await sleep(POLL_MS, undefined, { signal: this.signal });
       const info = await admin.info(AbortSignal.timeout(5000)).catch(() => undefined);
       const uptime = info?.servers?.[0]?.uptime;
-      if (uptime !== undefined && (uptime < uptimeBefore || uptime <= (performance.now() - startedMs) / 1000)) return;
+      if (uptime !== undefined && (uptime < uptimeBefore || uptime <= (monotonicMs() - startedMs) / 1000)) return;
     }
     throw new Failure(
       'The server did not come back online.',

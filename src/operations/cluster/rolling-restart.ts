@@ -1,6 +1,6 @@
 /** Restarts the nodes of a cluster one at a time, each when the health model allows it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { errorMessage, UsageError } from '../../base/index.js';
+import { errorMessage, monotonicMs, UsageError } from '../../base/index.js';
 import { isS3Error, type Admin, type ServerInfo } from '../../client/index.js';
 import type { StopDecision } from '../../health/index.js';
 import { clusterState } from './cluster-state.js';
@@ -53,14 +53,14 @@ export async function* rollingRestart(
 ): AsyncGenerator<RestartEvent, void> {
   for (const node of nodes) {
     const before = yield* requestRestart(admin, node, options);
-    const startedMs = performance.now();
+    const startedMs = monotonicMs();
     yield { event: 'restarting', node };
     for await (const info of polls(admin, options)) {
-      if (performance.now() - startedMs > options.timeoutMs)
+      if (monotonicMs() - startedMs > options.timeoutMs)
         throw new UsageError(`${node} did not come back in time.`, 'Check its log. No further node was restarted.');
       if (typeof info !== 'string' && (startOf(info, node) ?? before) !== before) break;
     }
-    yield { event: 'restarted', node, durationMs: Math.round(performance.now() - startedMs) };
+    yield { event: 'restarted', node, durationMs: Math.round(monotonicMs() - startedMs) };
   }
 }
 
@@ -70,7 +70,7 @@ async function* requestRestart(
   node: string,
   options: RestartOptions,
 ): AsyncGenerator<RestartEvent, string> {
-  const deadlineMs = performance.now() + options.timeoutMs;
+  const deadlineMs = monotonicMs() + options.timeoutMs;
   /** The node's start time at a request whose response was lost. */
   let unconfirmed: string | undefined;
   for await (const info of polls(admin, options)) {
@@ -92,7 +92,7 @@ async function* requestRestart(
         reasons = [errorMessage(error)];
       }
     }
-    if (performance.now() > deadlineMs)
+    if (monotonicMs() > deadlineMs)
       throw new UsageError(
         `${node} could not be stopped safely in time: ${reasons.join('; ')}.`,
         'Run `mts cluster status`, or allow more time with --timeout.',

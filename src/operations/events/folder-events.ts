@@ -1,5 +1,6 @@
 /** The files that are created, changed or deleted below a local directory, for `watch`. */
 import { lstat, opendir } from 'node:fs/promises';
+import { monotonicMs } from '../../base/index.js';
 import { join } from '../../platform/index.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Changes } from '../mirror/changes.js';
@@ -19,14 +20,14 @@ export async function watchFiles(
 ): Promise<AsyncIterable<string>> {
   await (await opendir(root)).close();
   const changes = new Changes(() => undefined);
-  const listener = { onChange: (name: string) => changes.add(name, performance.now()), onShortage: onMissed };
+  const listener = { onChange: (name: string) => changes.add(name, monotonicMs()), onShortage: onMissed };
   const watch = await FolderWatch.open(root, { skipsDirectory: () => false }, listener);
   async function* names(): AsyncGenerator<string> {
     try {
       for (;;) {
         await sleep(POLL_MS, undefined, { signal });
         if (changes.takeGap()) onMissed(new Error('Too many files changed at once.'));
-        const due = changes.take(performance.now());
+        const due = changes.take(monotonicMs());
         const reported = new Set<string>();
         for (const name of due)
           for await (const file of filesAt(root, name, signal)) {

@@ -1,6 +1,7 @@
 /** The events of a watched source: file system events for a directory, notifications for a server that has them. */
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { monotonicMs } from '../../base/index.js';
 import { resolve } from '../../platform/index.js';
 import { isS3Error, isTransient } from '../../client/index.js';
 import { EventStream } from '../events/listen.js';
@@ -52,7 +53,7 @@ export class WatchedDirectory implements WatchedSource {
       onChange: (name) => {
         // File system events do not distinguish removals. `confirm` detects an unmounted source.
         this.hasRemovals = true;
-        this.changes.add(name, performance.now());
+        this.changes.add(name, monotonicMs());
       },
       onShortage: () => {
         if (this.needsPolling) return;
@@ -96,14 +97,14 @@ export class WatchedServer implements WatchedSource {
   ) {}
 
   async subscribe(): Promise<void> {
-    if (performance.now() < this.#nextAttemptMs) return;
+    if (monotonicMs() < this.#nextAttemptMs) return;
     const { s3, bucket, key } = this.source;
     const prefix = key === '' || key.endsWith('/') ? key : `${key}/`;
     let stream: EventStream | undefined;
     try {
       const options = { bucket, prefix, suffix: '', events: EVENTS };
       stream = await EventStream.open(s3, options, { signal: this.signal, timeoutMs: OPEN_MS_MAX });
-      if (stream === undefined) this.#nextAttemptMs = performance.now() + RESUBSCRIBE_MS;
+      if (stream === undefined) this.#nextAttemptMs = monotonicMs() + RESUBSCRIBE_MS;
     } catch (error) {
       // The comparison that follows reports the error if it is not specific to notifications.
       if (!isS3Error(error) && !isTransient(error)) throw error;
@@ -116,7 +117,7 @@ export class WatchedServer implements WatchedSource {
         if (!event.key.startsWith(prefix)) return;
         this.hasRemovals ||= event.name.includes('ObjectRemoved');
         const name = bucket === '' ? `${event.bucket}/${event.key}` : event.key.slice(prefix.length);
-        this.changes.add(name.replace(/\/$/, ''), performance.now());
+        this.changes.add(name.replace(/\/$/, ''), monotonicMs());
       })
       .catch(() => undefined)
       .then(() => {

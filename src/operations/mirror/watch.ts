@@ -2,7 +2,7 @@
  * `mirror --watch`: compares source and target completely at the start, periodically, and after every failure or gap in
  * the events. An event only causes the same comparison to run sooner, for the names that it concerns.
  */
-import { backoffMs, isErrno } from '../../base/index.js';
+import { backoffMs, isErrno, monotonicMs } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import type { TransferContext } from '../transfer/context.js';
 import { SourceChanged } from '../transfer/errors.js';
@@ -92,7 +92,7 @@ class Watch {
           if (error instanceof SourceReplaced) throw error;
           this.listener.onInterrupted(error);
           this.#failureCount += 1;
-          this.#dueMs = this.#earliestMs = performance.now() + backoffMs(this.#failureCount, OUTAGE_BACKOFF);
+          this.#dueMs = this.#earliestMs = monotonicMs() + backoffMs(this.#failureCount, OUTAGE_BACKOFF);
         });
       }
     } finally {
@@ -102,7 +102,7 @@ class Watch {
   }
 
   async #wait(): Promise<void> {
-    const waitMs = Math.min(this.#changes.waitMs, this.#dueMs - performance.now());
+    const waitMs = Math.min(this.#changes.waitMs, this.#dueMs - monotonicMs());
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resume) => {
       this.#wake = resume;
@@ -113,10 +113,10 @@ class Watch {
 
   async #step(): Promise<void> {
     this.options.signal.throwIfAborted();
-    const changed = this.#changes.take(performance.now());
+    const changed = this.#changes.take(monotonicMs());
     const names = changed.filter((name) => name !== '' && !this.#mayNeedBucket(name));
     if (this.#changes.takeGap() || names.length < changed.length) this.#dueMs = Math.min(this.#dueMs, this.#earliestMs);
-    if (performance.now() >= this.#dueMs) {
+    if (monotonicMs() >= this.#dueMs) {
       await this.listener.prepare?.();
       await this.#compareAll();
     } else if (names.length > 0) {
@@ -137,11 +137,11 @@ class Watch {
   async #compareAll(): Promise<void> {
     // Subscribe first, so that no change is missed.
     await this.#events.subscribe();
-    const startMs = performance.now();
+    const startMs = monotonicMs();
     const hadRemovals = this.#events.hasRemovals;
     const { hasFailed, doneCount } = await this.#compare(undefined);
     await this.#reported.save(true);
-    const endMs = performance.now();
+    const endMs = monotonicMs();
     if (doneCount === 0) this.#durationMs = endMs - startMs;
     // Directories behind links are not watched.
     const isPolling = this.#events.needsPolling || (this.options.followsLinks === true && this.source.kind === 'local');

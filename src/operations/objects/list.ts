@@ -2,8 +2,8 @@
  * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
  * directory or prefix, so views need not know where an entry came from.
  */
-import { lstat, opendir, realpath, stat } from 'node:fs/promises';
-import type { Stats } from 'node:fs';
+// `fs.promises` loads on first use, which a listing of S3 saves.
+import fs from 'node:fs';
 import { basename, dirname, join, resolve } from '../../platform/index.js';
 import { isErrno } from '../../base/index.js';
 import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../client/index.js';
@@ -171,7 +171,7 @@ class VersionRows {
 /** A folder's entries, a file itself, or every name that starts with the path's last element. */
 async function* listLocal(text: string, options: ListingOptions): AsyncGenerator<Listed> {
   if (options.withVersions === true || options.rewindTo !== undefined || options.incomplete === true) return;
-  const stats = await stat(text).catch(() => undefined);
+  const stats = await fs.promises.stat(text).catch(() => undefined);
   if (stats?.isDirectory() === true) yield* listFolder(resolve(text), '', options);
   else if (stats !== undefined) yield localEntry(resolve(text), basename(text), stats);
   else if (text.endsWith('/')) yield* listFolder(resolve(text), '', options);
@@ -186,7 +186,7 @@ async function* listFolder(
   enclosing: readonly string[] = [],
 ): AsyncGenerator<Listed> {
   // A symbolic link may lead back to an enclosing directory.
-  const real = await realpath(path).catch(() => path);
+  const real = await fs.promises.realpath(path).catch(() => path);
   if (enclosing.includes(real)) return;
   // A subdirectory may have been deleted since its parent was read.
   const names = await namesIn(path).catch((error: unknown) => {
@@ -198,7 +198,7 @@ async function* listFolder(
     if (!name.startsWith(startsWith)) continue;
     if (name.endsWith('/') && options.filter?.skipsDirectory(above + name) === true) continue;
     const full = join(path, name.replace(/\/$/, ''));
-    const stats = await stat(full).catch(() => undefined);
+    const stats = await fs.promises.stat(full).catch(() => undefined);
     if (stats === undefined) continue;
     const isWalked = name.endsWith('/') && options.isRecursive === true;
     if (!isWalked || options.withFolders === true) yield localEntry(full, above + name, stats);
@@ -208,21 +208,22 @@ async function* listFolder(
 }
 
 const isRealDirectory = async (path: string): Promise<boolean> =>
-  (await lstat(path).catch(() => undefined))?.isDirectory() === true;
+  (await fs.promises.lstat(path).catch(() => undefined))?.isDirectory() === true;
 
 /** Sorted as keys are: a folder sorts with its slash. */
 async function namesIn(path: string): Promise<string[]> {
   const names: string[] = [];
-  for await (const entry of await opendir(path)) {
+  for await (const entry of await fs.promises.opendir(path)) {
     const isFolder =
       entry.isDirectory() ||
-      (entry.isSymbolicLink() && ((await stat(join(path, entry.name)).catch(() => undefined))?.isDirectory() ?? false));
+      (entry.isSymbolicLink() &&
+        ((await fs.promises.stat(join(path, entry.name)).catch(() => undefined))?.isDirectory() ?? false));
     names.push(isFolder ? `${entry.name}/` : entry.name);
   }
   return names.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
 }
 
-function localEntry(path: string, name: string, stats: Stats): Listed {
+function localEntry(path: string, name: string, stats: fs.Stats): Listed {
   const { size, mtime } = stats;
   const type = stats.isDirectory() ? 'folder' : 'file';
   return {
@@ -244,7 +245,7 @@ function localEntry(path: string, name: string, stats: Stats): Listed {
  */
 export async function kindOf(location: Location, signal?: AbortSignal): Promise<'file' | 'folder' | 'nothing'> {
   if (location.kind === 'local') {
-    const stats = await stat(location.text).catch(() => undefined);
+    const stats = await fs.promises.stat(location.text).catch(() => undefined);
     return stats === undefined ? 'nothing' : stats.isDirectory() ? 'folder' : 'file';
   }
   if (location.bucket === '') return 'folder';

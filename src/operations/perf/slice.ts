@@ -1,7 +1,7 @@
 /**
  * One slice of closed-loop load: for a given time, each client sends its next request as soon as it has a response.
  */
-import { errorMessage } from '../../base/index.js';
+import { errorMessage, monotonicMs } from '../../base/index.js';
 import { Histogram } from './histogram.js';
 import { LightClient, type Payload } from './light-client.js';
 import type { PerfEndpoint } from './light-signer.js';
@@ -49,17 +49,17 @@ export async function runSlice(
   signal: AbortSignal,
 ): Promise<void> {
   const step = STEPS[op];
-  const startMs = performance.now();
+  const startMs = monotonicMs();
   const endMs = startMs + durationMs;
   await Promise.all(
     station.clients.map(async (client) => {
       const context = { client, bucket: station.bucket, pool: station.pool, payload };
       let errorsInARow = 0;
-      for (let before = performance.now(); before < endMs && !signal.aborted;) {
+      for (let before = monotonicMs(); before < endMs && !signal.aborted;) {
         try {
           const done = await step(context);
           if (done === undefined) return;
-          const after = performance.now();
+          const after = monotonicMs();
           tally.latencies.add(after - before);
           tally.bytes += done.bytes;
           tally.items += done.items;
@@ -70,12 +70,12 @@ export async function runSlice(
           tally.firstError ||= errorMessage(error);
           errorsInARow += 1;
           if (errorsInARow >= ERRORS_IN_A_ROW_MAX) return;
-          before = performance.now();
+          before = monotonicMs();
         }
       }
     }),
   );
-  tally.elapsedMs += performance.now() - startMs;
+  tally.elapsedMs += monotonicMs() - startMs;
 }
 
 /** Uploads objects until the pool holds `count`. Rejects with the first error. */

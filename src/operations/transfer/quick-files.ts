@@ -5,7 +5,7 @@
  */
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
-import { isErrno } from '../../base/index.js';
+import { isErrno, monotonicMs } from '../../base/index.js';
 import { IS_WINDOWS, rename as renameWithRetries } from '../../platform/index.js';
 
 /** Longer than a call that needs neither the disk nor the network. */
@@ -22,10 +22,10 @@ function adaptive<A extends unknown[], R>(
 ): (...args: A) => Promise<R> {
   let [calls, slowCalls, pooledUntilMs] = [0, 0, 0];
   return async (...args) => {
-    const startMs = performance.now();
+    const startMs = monotonicMs();
     if (startMs < pooledUntilMs || ++calls % DIRECT_CALLS_MAX === 0) return pooled(...args);
     const result = direct(...args);
-    const endMs = performance.now();
+    const endMs = monotonicMs();
     slowCalls = endMs - startMs > SLOW_MS ? slowCalls + 1 : Math.max(slowCalls - 0.5, 0);
     if (slowCalls >= SLOW_CALLS_MAX) [slowCalls, pooledUntilMs] = [SLOW_CALLS_MAX - 1, endMs + POOLED_MS];
     return result;

@@ -1,7 +1,7 @@
 /**
  * Runs many copies concurrently. Failures are counted and reported while the other copies continue.
  */
-import { forEachParallel, Slots } from '../../base/index.js';
+import { forEachParallel, monotonicMs, Slots } from '../../base/index.js';
 import { Concurrency } from './concurrency.js';
 import { SLOT_COUNT, type TransferContext } from './context.js';
 import { copyItem, type CopyOptions } from './copy-item.js';
@@ -102,11 +102,11 @@ export async function runTransfers(
   const concurrency = new Concurrency();
   await forEachParallel(planned, itemParallel || (() => concurrency.limit), async (item) => {
     if ((item.sizeBytes ?? Infinity) > SMALL_BYTES_MAX) return large.run(() => run(item));
-    const [startMs, throttledCount] = [performance.now(), throttledCountOf(item)];
+    const [startMs, throttledCount] = [monotonicMs(), throttledCountOf(item)];
     await run(item);
     // A directory or a refused item needs no request.
     if (item.refusal === undefined && !item.target.text.endsWith('/'))
-      concurrency.record(performance.now() - startMs, throttledCountOf(item) > throttledCount);
+      concurrency.record(monotonicMs() - startMs, throttledCountOf(item) > throttledCount);
   });
   return totals;
 }

@@ -1,5 +1,5 @@
 /** How long commands wait for a server that has become unavailable. */
-import { UsageError } from '../../base/index.js';
+import { monotonicMs, UsageError } from '../../base/index.js';
 import type { S3Options } from '../../client/index.js';
 
 const LIMIT_SECONDS_DEFAULT = 90;
@@ -17,8 +17,8 @@ export function outageOptions(notify: (text: string) => void): S3Options['outage
   if (limitMs === 0) return undefined;
   let quietUntilMs = 0;
   const onWait = (url: string, elapsedMs: number): void => {
-    if (elapsedMs < NOTICE_AFTER_MS || performance.now() < quietUntilMs) return;
-    quietUntilMs = performance.now() + limitMs - elapsedMs;
+    if (elapsedMs < NOTICE_AFTER_MS || monotonicMs() < quietUntilMs) return;
+    quietUntilMs = monotonicMs() + limitMs - elapsedMs;
     notify(`${url} is unavailable; retrying for up to ${text} s.`);
   };
   return { limitMs, onWait };

@@ -1,5 +1,5 @@
 /** Runs a command as the framework does, but without loading its configuration and the table of all commands. */
-import { Config, type Command } from '@oclif/core';
+import type { Command, Config } from '@oclif/core';
 
 interface ConcreteCommand extends Command {
   run(): Promise<unknown>;
@@ -16,13 +16,13 @@ export function requestsHelp(args: readonly string[]): boolean {
 
 /** @param root the directory of package.json */
 export async function runCommand(root: string, id: string, Found: CommandClass, args: string[]): Promise<void> {
-  const config = Object.assign(new Config({ root }), {
+  const config: Partial<Config> = {
     root,
     bin: 'mts',
     userAgent: 'mts',
     topicSeparator: ':',
     runHook: () => Promise.resolve({ successes: [], failures: [] }),
-  });
+  };
   Found.id = id;
   // `Command.run` would load the configuration, so this calls the documented lifecycle methods itself.
   class Runnable extends Found {
@@ -38,5 +38,5 @@ export async function runCommand(root: string, id: string, Found: CommandClass, 
       }
     }
   }
-  await new Runnable(args, config).execute();
+  await new Runnable(args, config as Config).execute();
 }

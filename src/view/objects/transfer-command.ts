@@ -2,7 +2,7 @@
  * The base of the commands that move data: flags, flag parsing and progress output.
  */
 import { Flags, type Command } from '@oclif/core';
-import { UsageError } from '../../base/index.js';
+import { monotonicMs, UsageError } from '../../base/index.js';
 import { RETRY_DEFAULT, type Encryption } from '../../client/index.js';
 import {
   chooseVersion,
@@ -194,7 +194,7 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     const { target } = copies;
     const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === process.stdout && !this.isDryRun;
     const listener = await this.copyListener({ verb, isSilent: isDataOnStdout, isMirror: false });
-    const startMs = performance.now();
+    const startMs = monotonicMs();
     const totals: TransferTotals = this.startProgress({
       action: options.isMove ? 'move' : 'copy',
       noun: 'file',
@@ -262,7 +262,7 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
 
   /** mc's table or JSON object. On a terminal, the summary replaces it. */
   protected printTotals({ sizeBytes, movedBytes }: TransferTotals, startMs: number): void {
-    const summary = { sizeBytes, movedBytes, elapsedMs: performance.now() - startMs };
+    const summary = { sizeBytes, movedBytes, elapsedMs: monotonicMs() - startMs };
     if (this.flags.json) this.document(transferTotalsJson(summary));
     else if (!this.isInteractive) this.print(transferTable(summary));
   }

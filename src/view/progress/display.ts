@@ -2,6 +2,7 @@
  * Keeps the progress display below everything else that the process writes to the terminal. The cursor rests at the
  * start of the display, so erasing it does not depend on how a resized terminal has wrapped its lines.
  */
+import { monotonicMs } from '../../base/index.js';
 import type { Palette } from '../output/terminal.js';
 import { progressFrame } from './frame.js';
 import { StatusMeter, type Run } from './status.js';
@@ -43,7 +44,7 @@ export class ProgressDisplay {
 
   readonly #update = (): void => {
     const { columns, rows } = process.stdout;
-    const lines = progressFrame(this.#meter.measure(performance.now()), columns || 80, rows || 24, this.paint);
+    const lines = progressFrame(this.#meter.measure(monotonicMs()), columns || 80, rows || 24, this.paint);
     const text = lines.map((line) => `\r${CSI}2K${line}`).join('\n');
     // Wrapping is off meanwhile, because the terminal may be narrower already, or measure a character differently.
     this.#frame = `${CSI}?7l${text}${CSI}J${CSI}?7h\r${lines.length > 1 ? `${CSI}${lines.length - 1}A` : ''}`;

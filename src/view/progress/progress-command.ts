@@ -1,5 +1,6 @@
 /** The base of the commands that show their progress and end with a summary. */
 import { Flags, type Command } from '@oclif/core';
+import { monotonicMs } from '../../base/index.js';
 import type { S3Options } from '../../client/index.js';
 import { saveRetryFile, TransferTotals } from '../../operations/index.js';
 import { commandText, type CommandLine } from '../cli/command-line.js';
@@ -52,12 +53,12 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     const statsMs = parseIntervalMs((this.flags as { stats?: string }).stats, '--stats') ?? 0;
     const hasDisplay = this.isInteractive && !isDryRun && options.kind !== 'log' && process.env['TERM'] !== 'dumb';
     const totals = new TransferTotals(!isDryRun && (hasDisplay || statsMs > 0));
-    const run = (this.#run = { ...options, isDryRun, totals, startMs: performance.now(), retryCount: 0 });
+    const run = (this.#run = { ...options, isDryRun, totals, startMs: monotonicMs(), retryCount: 0 });
     if (hasDisplay) this.#displayTimer = setTimeout(() => void this.#openDisplay(), DISPLAY_AFTER_MS).unref();
     if (statsMs > 0) {
       const meter = new StatusMeter(run);
       this.#statsTimer = setInterval(() => {
-        const [status, now] = [meter.measure(performance.now()), new Date()];
+        const [status, now] = [meter.measure(monotonicMs()), new Date()];
         this.note(statsObject(status, now), statsLine(status, now));
       }, statsMs).unref();
     }
@@ -71,7 +72,7 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
   #retried(error: Error): void {
     if (this.#run === undefined) return;
     this.#run.retryCount += 1;
-    this.#run.lastRetry = { atMs: performance.now(), error };
+    this.#run.lastRetry = { atMs: monotonicMs(), error };
   }
 
   protected override itemFailed(what: string, cause?: unknown): void {
@@ -127,7 +128,7 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     if (ending === 'Incomplete' && totals.itemCount + totals.skippedCount + totals.failedCount === 0) return;
     const lines = isOnScreen ? this.#hiddenErrors() : [];
     if (kind !== 'summarized' || ending === 'Interrupted')
-      lines.push(summaryText(run, ending, performance.now() - run.startMs, isOnScreen ? this.paint : NO_COLOURS));
+      lines.push(summaryText(run, ending, monotonicMs() - run.startMs, isOnScreen ? this.paint : NO_COLOURS));
     const isRetried = ending !== 'Done' && !run.isDryRun && kind !== 'log';
     const retry = isRetried ? remainder(this.commandLine) : undefined;
     const command = retry && this.#pastable(retry);

@@ -365,7 +365,7 @@ describe('a comparison', () => {
 describe('a watch of a server', () => {
   /** In virtual time. `after` resolves to the events, and a `*` for each complete comparison. */
   async function watch(scene: Scene, route: string, options: Options = {}, hasEvents = true) {
-    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] });
     const [stop, listener] = [new AbortController(), listenerOf(scene)];
     const stream = { emit: (_event: object): void => {}, end: (): void => {}, open: 0 };
     const spy = vi.spyOn(EventStream, 'open').mockImplementation(() => {

@@ -20,7 +20,7 @@ it.each([
 ])('gives the same results on a %s file system', async (_, callMs) => {
   using root = temporaryFolder('quick-files');
   let nowMs = 0;
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += callMs));
+  const clock = vi.spyOn(process, 'hrtime').mockImplementation(() => [0, (nowMs += callMs) * 1e6]);
   onTestFinished(() => clock.mockRestore());
   for (let index = 0; index < 10; index++) {
     const folder = join(String(root), 'a', String(index));
