@@ -10,7 +10,7 @@ import { getOrInsert } from '../../src/base/values.js';
 import { join, withSlashes } from '../../src/platform/paths.js';
 import { ROOT } from '../project.js';
 import { mustApply } from './applied.js';
-import { packagePatches } from './package-patches.js';
+import { packagePatches, withoutHelp } from './package-patches.js';
 import * as rewrites from './rewrites.js';
 
 /** An `import()` or `require` call that is left in a bundle. */
@@ -94,22 +94,6 @@ const onlyDigests: esbuild.Plugin = {
       resolveDir: join(ROOT, 'src/hash'),
       contents: "export * from './crc.js'; export * from './digest.js';",
     }));
-  },
-};
-
-/**
- * Takes oclif's configuration and help from the `main` bundle, because loading a code cache takes time for every function
- * in it. No command uses flag constraints.
- */
-const withoutHelp: esbuild.Plugin = {
-  name: 'without-help',
-  setup(build) {
-    const inFramework = (names: string): RegExp =>
-      new RegExp(`/@oclif/core/lib/(?:${names})[.]js$`.replaceAll('/', '[\\\\/]'));
-    build.onLoad({ filter: inFramework('config/index|help/index|execute|flush|main|performance') }, () => ({
-      contents: "module.exports = $bundle('main').framework();",
-    }));
-    build.onLoad({ filter: inFramework('constraints') }, () => ({ contents: 'module.exports = {};' }));
   },
 };
 

@@ -22,8 +22,22 @@ exports.loadWithDataFromManifest = ({ relativePath }) => load(relativePath.join(
 
 const useBundleRequire: Rewrite = (text) => replaceExactly(text, 'createRequire(import.meta.url)', '$require');
 
-/** By the path in node_modules, in which `*` matches anything. The first match applies. */
-const PATCHES: Readonly<Record<string, Rewrite>> = {
+/** Rewrites files by their path in node_modules, in which `*` matches anything. The first match applies. */
+function patching(name: string, rewrites: Readonly<Record<string, Rewrite>>): Plugin {
+  const patches = Object.entries(rewrites).map(([path, rewrite]) => ({
+    filter: new RegExp(`/${path}$`.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll('/', '[\\\\/]')),
+    rewrite: mustApply(rewrite, path),
+  }));
+  return {
+    name,
+    setup(build) {
+      for (const { filter, rewrite } of patches)
+        build.onLoad({ filter }, async ({ path }) => ({ contents: rewrite(await readFile(path, 'utf8')) }));
+    },
+  };
+}
+
+export const packagePatches: Plugin = patching('package-patches', {
   '@oclif/core/lib/module-loader.js': loadFromBundle,
   '@oclif/core/lib/*.js': requireLazily,
   // The AWS CLI ignores the case of the setting names in its files.
@@ -33,17 +47,21 @@ const PATCHES: Readonly<Record<string, Rewrite>> = {
   'ink/build/reconciler.js': (text) => replaceExactly(text, 'isDev()', 'false'),
   '@platformatic/kafka/dist/protocol/compression.js': useBundleRequire,
   '@platformatic/kafka/dist/protocol/crc32c.js': useBundleRequire,
-};
+});
 
-const patches = Object.entries(PATCHES).map(([path, rewrite]) => ({
-  filter: new RegExp(`/${path}$`.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll('/', '[\\\\/]')),
-  rewrite: mustApply(rewrite, path),
-}));
+const fromMainBundle: Rewrite = () => "module.exports = $bundle('main').framework();";
 
-export const packagePatches: Plugin = {
-  name: 'package-patches',
-  setup(build) {
-    for (const { filter, rewrite } of patches)
-      build.onLoad({ filter }, async ({ path }) => ({ contents: rewrite(await readFile(path, 'utf8')) }));
-  },
-};
+/**
+ * For the bundles of single commands, because loading a code cache takes time for every function in it. It relies on
+ * `requireLazily`: the `main` bundle loads only when one of these modules is used.
+ */
+export const withoutHelp: Plugin = patching('without-help', {
+  '@oclif/core/lib/config/index.js': fromMainBundle,
+  '@oclif/core/lib/execute.js': fromMainBundle,
+  '@oclif/core/lib/flush.js': fromMainBundle,
+  '@oclif/core/lib/help/index.js': fromMainBundle,
+  '@oclif/core/lib/main.js': fromMainBundle,
+  '@oclif/core/lib/performance.js': fromMainBundle,
+  // oclif loads it at once, and no command has flag constraints.
+  '@oclif/core/lib/constraints.js': () => 'module.exports = {};',
+});

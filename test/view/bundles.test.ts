@@ -29,6 +29,14 @@ it('runs a command from its bundle, also with global flags first and a single da
   await expect(mts('--config-dir', 'ls', 'alias', 'list')).rejects.toThrow(/bundles\/main\.js/);
 });
 
+it.each(['cp', 'mirror', 'mb'])('takes the help of %s from the main bundle if arguments are missing', async (name) => {
+  await expect(promisify(execFile)(process.execPath, [join(ROOT, 'bin/run.js'), name])).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(`$ mts ${name} `) as string,
+    stderr: '',
+  });
+});
+
 it('runs a command whose code cache is missing or from another version of V8', async () => {
   using folder = temporaryFolder('bundles');
   const mts = install(String(folder));
