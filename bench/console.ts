@@ -18,7 +18,10 @@ const SLOWER = 4;
 const [drive = ''] = process.argv.slice(2);
 if (drive === '') throw new Error('usage: console.ts DRIVE');
 
-const [browser, server] = await Promise.all([openBrowser(), ServerProcess.start([drive], { MINIO_CI_CD: '1' })]);
+const [browser, server] = await Promise.all([
+  openBrowser({ isComplete: true }),
+  ServerProcess.start([drive], { MINIO_CI_CD: '1' }),
+]);
 
 /** The server's CPU time; the kernel counts in hundredths of a second. */
 function serverMs(): number {

@@ -11,6 +11,8 @@ need curl curl
 need python3 python3
 need ip iproute2
 need chromium chromium
+# Optional; Ubuntu has no such package.
+if grep -qs '^ID=debian' /etc/os-release; then need chromium-headless-shell chromium-headless-shell; fi
 need systemd-analyze systemd
 # In /usr/sbin, which is not on every user's path.
 [ -x /usr/sbin/sshd ] || missing+=(openssh-server)

@@ -26,8 +26,11 @@ interface Barrier {
 /** Without what Chromium asks its makers for. */
 const ALONE = ['--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
-export function openBrowser(): Promise<Browser> {
-  const locations = (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, 'chromium'));
+/** Prefers Chromium's headless shell, which needs half the CPU time. Only the complete browser has a PDF viewer. */
+export function openBrowser({ isComplete = false } = {}): Promise<Browser> {
+  const programs = isComplete ? ['chromium'] : ['chromium-headless-shell', 'chromium'];
+  const folders = (process.env['PATH'] ?? '').split(delimiter);
+  const locations = programs.flatMap((program) => folders.map((folder) => join(folder, program)));
   const executablePath = locations.find((path) => {
     try {
       accessSync(path);

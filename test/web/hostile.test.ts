@@ -35,7 +35,7 @@ let browser: Browser;
 let page: Page;
 
 beforeAll(async () => {
-  [server, browser] = await Promise.all([startServer({ drives: 4 }), openBrowser()]);
+  [server, browser] = await Promise.all([startServer({ drives: 4 }), openBrowser({ isComplete: true })]);
   const root = new Visitor(server.url);
   await root.logIn(server.accessKey, server.secretKey);
   const put = async (path: string, body: string, headers: Record<string, string> = {}): Promise<void> => {
