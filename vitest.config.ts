@@ -109,6 +109,7 @@ export default defineConfig({
               test: {
                 name: 'beside-minio',
                 include: [besideMinio],
+                isolate: false,
                 maxWorkers: maxWorkers - 1,
                 sequence: { groupOrder: 3 },
               },

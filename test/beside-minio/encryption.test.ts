@@ -14,7 +14,7 @@ import {
   S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { one as certificate } from '../net/test-certificates.js';
 import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
@@ -125,7 +125,8 @@ it.skipIf(KES === undefined)(
 
 async function takeTurns(keys: Readonly<Record<string, string>>): Promise<void> {
   // The certificate is not made for the address.
-  process.env['NODE_TLS_REJECT_UNAUTHORIZED'] = '0';
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
+  onTestFinished(() => void vi.unstubAllEnvs());
   using folder = temporaryFolder('sealed');
   const root = folder.toString();
   const certificates = join(root, 'certificates');
