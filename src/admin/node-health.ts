@@ -21,7 +21,8 @@ export interface NodeHealthOptions {
   readonly deployment: Deployment;
   /** Drives of all nodes, as this one sees them. */
   readonly statuses: () => readonly DriveStatus[];
-  readonly store: Pick<Store, 'healing' | 'pools'>;
+  readonly store: Pick<Store, 'healing' | 'pools' | 'skippedDrives'>;
+  readonly workers?: { skippedDrives(): Promise<readonly string[] | undefined> } | undefined;
   /** undefined for a single-node server. */
   readonly cluster: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
 }
@@ -55,9 +56,13 @@ export class NodeHealth {
     const { self, statuses, store, cluster } = this.options;
     const { healing } = store;
     const own = statuses().filter(({ drive }) => drive?.isLocal !== false);
-    const [drives, journal] = await Promise.all([
+    // In this order, a write that lacks a drive is always seen: before it begins, while it runs, or in the journal.
+    const unusedBefore = this.#unusedDrives();
+    const pending = this.#uploads();
+    const [drives, uploads, journal] = await Promise.all([
       Promise.all(own.map(driveReport)),
-      withDriveTimeout(healing.journal()),
+      pending,
+      pending.then(() => withDriveTimeout(healing.journal())),
     ]);
     const hasJournal = journal !== undefined && journal !== 'late';
     const ids = new Set(drives.map(({ id }) => id));
@@ -78,10 +83,9 @@ export class NodeHealth {
       ...(this.#isStopping && { isStopping: true }),
       ...(cluster !== undefined && {
         connections: Object.fromEntries(cluster.peers.map(({ node, state }) => [node, state.kind === 'connected'])),
-        unusedDrives: statuses().flatMap(({ drive, isOnline, isHealing }) =>
-          drive?.isLocal === false && (!isOnline || isHealing) ? drive.endpoint : [],
-        ),
+        unusedDrives: [...new Set([...unusedBefore, ...this.#unusedDrives()])],
       }),
+      ...uploads,
     };
   }
 
@@ -146,6 +150,25 @@ export class NodeHealth {
     return { nodes: reports.map((report) => nodeFacts(report, reports.length)), sets };
   }
 
+  #unusedDrives(): string[] {
+    return this.options
+      .statuses()
+      .flatMap(({ drive, isOnline, isHealing }) =>
+        drive?.isLocal === false && (!isOnline || isHealing) ? drive.endpoint : [],
+      );
+  }
+
+  async #uploads(): Promise<Pick<HealthReport, 'skippedDrives' | 'hasUnknownUploads'>> {
+    const { store, workers, cluster } = this.options;
+    if (cluster === undefined) return {};
+    const own = store.skippedDrives();
+    const ofWorkers = workers === undefined ? [] : await workers.skippedDrives();
+    return {
+      skippedDrives: [...new Set([...own, ...(ofWorkers ?? [])])],
+      ...(ofWorkers === undefined && { hasUnknownUploads: true }),
+    };
+  }
+
   #sets(driveAt: (set: ErasureSet, slot: number) => DriveFacts): SetFacts[] {
     const { deployment, store } = this.options;
     const inUse = new Set((store.pools.inUse?.() ?? deployment).pools.map(({ index }) => index));
@@ -174,13 +197,15 @@ export class NodeHealth {
 const ABSENT: DriveFacts = { endpoint: '', node: '', isOnline: false };
 
 function nodeFacts(report: HealthReport, nodeCount: number): NodeFacts {
-  const { endpoint, state, isStopping, reason, connections, unusedDrives } = report;
+  const { endpoint, state, isStopping, reason, connections, unusedDrives, skippedDrives, hasUnknownUploads } = report;
   const lacksConnections = connections === undefined && nodeCount > 1;
   return {
     name: endpoint,
     isOnline: state === 'online' && isStopping !== true,
     unreachableNodes: Object.entries(connections ?? {}).flatMap(([node, isUp]) => (isUp ? [] : node)),
     unusedDrives,
+    skippedDrives,
+    hasUnknownUploads,
     unreported: reason !== '' ? 'missed writes' : lacksConnections ? 'connections' : undefined,
   };
 }

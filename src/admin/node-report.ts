@@ -131,6 +131,10 @@ export interface HealthReport {
   readonly connections?: Readonly<Record<string, boolean>>;
   /** Endpoints of the other nodes' drives that it takes for offline or rebuilding. */
   readonly unusedDrives?: readonly string[];
+  /** Endpoints of the drives that its running uploads are written without. */
+  readonly skippedDrives?: readonly string[];
+  /** A request worker did not report its uploads. */
+  readonly hasUnknownUploads?: true;
 }
 
 export interface NodeReport extends HealthReport {

@@ -39,6 +39,10 @@ export interface NodeFacts {
   readonly unreachableNodes?: readonly string[] | undefined;
   /** Endpoints of other nodes' drives that it takes for offline or rebuilding. */
   readonly unusedDrives?: readonly string[] | undefined;
+  /** Endpoints of the drives that its running uploads are written without. */
+  readonly skippedDrives?: readonly string[] | undefined;
+  /** `skippedDrives` may be incomplete. */
+  readonly hasUnknownUploads?: boolean | undefined;
   /** What it did not report, such as `missed writes`. */
   readonly unreported?: string | undefined;
 }

@@ -82,12 +82,25 @@ function quorumObstacles(
       isFit(drive) ? [] : down.has(drive.node) ? offline(drive.node) : unfit(drive),
     );
   return others.flatMap((viewer) => {
-    const unused = viewer.isOnline ? fit.filter((drive) => !isUsedBy(viewer, drive)) : [];
-    if (fit.length - unused.length >= quorum) return [];
-    return unused.map((drive) =>
-      link(viewer, cannotReach(viewer, drive.node) ? drive.node : `drive ${drive.endpoint}`),
-    );
+    if (!viewer.isOnline) return [];
+    const used = fit.filter((drive) => isUsedBy(viewer, drive));
+    if (used.length >= quorum) return need === 'write' ? uploadObstacles(viewer, used, quorum) : [];
+    return fit
+      .filter((drive) => !used.includes(drive))
+      .map((drive) => link(viewer, cannotReach(viewer, drive.node) ? drive.node : `drive ${drive.endpoint}`));
   });
+}
+
+/** An upload that began while a drive was offline continues without it, so it needs a quorum of the other drives. */
+function uploadObstacles(viewer: NodeFacts, drives: readonly DriveFacts[], quorum: number): Obstacle[] {
+  const { name, skippedDrives = [], hasUnknownUploads } = viewer;
+  if (hasUnknownUploads === true) return [{ kind: 'unknown', reason: `${name} did not report its running uploads` }];
+  const skipped = drives.filter(({ endpoint }) => skippedDrives.includes(endpoint));
+  if (drives.length - skipped.length >= quorum) return [];
+  return skipped.map(({ endpoint }) => ({
+    kind: 'missed-writes',
+    reason: `drive ${endpoint} is missing an upload that ${name} is still receiving`,
+  }));
 }
 
 /** The nodes of a set in the first pool vote on the locks of its keys, whichever pool stores them. */

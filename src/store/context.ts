@@ -23,6 +23,7 @@ import {
 import type { Drive, DriveInfo } from '../drive/index.js';
 import type { LockTime } from './lock-time.js';
 import type { DriveQueues } from './write/drive-queues.js';
+import type { RunningUploads } from './write/running-uploads.js';
 import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
 import type { Latency } from './read/latency.js';
 import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../format/index.js';
@@ -61,6 +62,7 @@ export interface StoreContext {
   readonly random: Random;
   readonly log: Log;
   readonly driveQueues: DriveQueues;
+  readonly uploads: RunningUploads;
   /** Of metadata reads. */
   readonly metaLatency: Latency;
   /** Of shard reads. */

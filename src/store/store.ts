@@ -39,6 +39,7 @@ import { importVersion, type ImportOptions } from './transfer/import-version.js'
 import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
 import { DriveQueues } from './write/drive-queues.js';
+import { RunningUploads } from './write/running-uploads.js';
 import { keyVersions } from './write/key-versions.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 
@@ -108,6 +109,8 @@ export interface Store extends ObjectStore {
   importBucket(bucket: string, settings: BucketSettings): Promise<void>;
   /** Stores a version with its ID, time, parts and metadata, and verifies the copy. */
   importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
+  /** The endpoints of the drives that an upload in this process is being written without. */
+  skippedDrives(): string[];
   /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
   idle(): Promise<void>;
 }
@@ -230,6 +233,7 @@ export function createStore(options: StoreOptions): Store {
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
+    skippedDrives: () => context.uploads.skippedDrives(),
     async idle() {
       for (const pool of deployment.pools) for (const set of pool.sets) await context.driveQueues.idle(set.drives);
     },
@@ -270,6 +274,7 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
   return {
     ...options,
     driveQueues: new DriveQueues(),
+    uploads: new RunningUploads(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     notices: options.notices ?? notices,

@@ -48,11 +48,25 @@ describe('stopping a node', () => {
   it.each<[string, ClusterFacts]>([
     ['n1 cannot reach n2', cluster([2, 2, 2], 3, { nodes: { n1: { unreachableNodes: ['n2'] } } })],
     ['n1 cannot reach drive n2/d0', cluster([2, 2, 2], 3, { nodes: { n1: { unusedDrives: ['n2/d0'] } } })],
+    [
+      'drive n2/d0 is missing an upload that n1 is still receiving',
+      cluster([2, 2, 2], 3, { nodes: { n1: { skippedDrives: ['n0/d0', 'n2/d0'] } } }),
+    ],
+    ['n1 did not report its running uploads', cluster([2, 2, 2], 3, { nodes: { n1: { hasUnknownUploads: true } } })],
     ['n1 did not report its journal', cluster([2, 2, 2], 3, { nodes: { n1: { unreported: 'its journal' } } })],
     ['drive n1/d0 is read-only', cluster([2, 2, 2], 3, { drives: { 'n1/d0': { refusesWrites: 'read-only' } } })],
     ['locks need 2 of the 2 nodes of pool 1, set 1', cluster([1, 3], 2)],
     ['pool 1, set 1 needs 3 of its 4 drives for writes, and only 0 are on other nodes', cluster([4], 2)],
   ])('is refused if %s', (reason, facts) => expect(reasons(facts, 'n0')).toEqual([reason]));
+
+  it('is allowed if running uploads keep a quorum, lack only its own drives, or are its own', () => {
+    const skipping = (counts: number[], node: string, ...skippedDrives: string[]): ClusterFacts =>
+      cluster(counts, 4, { nodes: { [node]: { skippedDrives } } });
+    expect(reasons(skipping([2, 2, 2, 2], 'n1', 'n2/d0'), 'n0')).toEqual([]);
+    expect(reasons(skipping([4, 4, 4, 4], 'n1', 'n0/d0', 'n0/d1'), 'n0')).toEqual([]);
+    expect(reasons(skipping([4, 4, 4, 4], 'n0', 'n2/d0'), 'n0')).toEqual([]);
+    expect(decideStop(skipping([4, 4, 4, 4], 'n1', 'n2/d0'), 'n0', 'read').canStop).toBe(true);
+  });
 
   it.each([
     [['n0', 'n2', 'n3', 'n4'], []],

@@ -8,6 +8,7 @@ import type { Drive, LocalDrive } from '../../src/drive/index.js';
 import type { StoreContext } from '../../src/store/context.js';
 import { LockTime } from '../../src/store/lock-time.js';
 import { DriveQueues } from '../../src/store/write/drive-queues.js';
+import { RunningUploads } from '../../src/store/write/running-uploads.js';
 import { openObject } from '../../src/store/read/get.js';
 import { Latency } from '../../src/store/read/latency.js';
 import { putObject } from '../../src/store/write/put.js';
@@ -55,6 +56,7 @@ export function contextOver(deployment: Deployment, log: Partial<Log> = {}): Sto
     random: systemRandom,
     log: { info: () => {}, warn: () => {}, error: () => {}, ...log },
     driveQueues: new DriveQueues(),
+    uploads: new RunningUploads(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     leavingPools: () => Promise.resolve(new Map()),

@@ -148,6 +148,8 @@ function server(context: AdminContext, request: AdminRequest, report: NodeReport
       ...(report.state === 'online' && { started: wireTime(report.startedMs) }),
       ...(report.isStopping === true && { stopping: true }),
       ...((report.unusedDrives ?? []).length > 0 && { unusedDrives: report.unusedDrives }),
+      ...((report.skippedDrives ?? []).length > 0 && { skippedDrives: report.skippedDrives }),
+      ...(report.hasUnknownUploads === true && { unknownUploads: true }),
       ...(report.clockOffsetMs !== undefined && { clockOffset: Math.round(report.clockOffsetMs * 1e6) }),
       ...(report.roundTripMs !== undefined && { roundTrip: Math.round(report.roundTripMs * 1e6) }),
       ...(report.reason !== '' && { reason: report.reason }),

@@ -110,6 +110,10 @@ export interface WireServer {
     readonly stopping?: boolean;
     /** Other nodes' drives that it takes for offline or rebuilding. */
     readonly unusedDrives?: readonly string[];
+    /** Drives that its running uploads are written without. */
+    readonly skippedDrives?: readonly string[];
+    /** A request worker did not report its uploads. */
+    readonly unknownUploads?: boolean;
     readonly clockOffset?: number;
     readonly roundTrip?: number;
     readonly reason?: string;

@@ -132,6 +132,8 @@ function nodeFacts({ endpoint, state, network, mts }: WireServer, servers: reado
     isOnline: state === 'online' && mts?.stopping !== true,
     unreachableNodes: others.filter((other) => (network?.[other] ?? 'online') !== 'online'),
     unusedDrives: mts?.unusedDrives,
+    skippedDrives: mts?.skippedDrives,
+    hasUnknownUploads: mts?.unknownUploads,
     unreported: lacksJournal ? 'missed writes' : lacksConnections ? 'connections' : undefined,
   };
 }

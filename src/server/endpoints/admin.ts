@@ -55,7 +55,7 @@ interface AdminOptions extends Pick<
   readonly sites: AdminContext['sites'];
   readonly settings: SettingsDocument;
   readonly traffic: Traffic;
-  readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles'> | undefined;
+  readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles' | 'skippedDrives'> | undefined;
   readonly gate: FreezeGate;
   /** undefined for a single-node server. */
   readonly cluster?:
@@ -86,7 +86,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
   const startedMs = clock.now();
   const { cluster } = options;
   const { deployment, statuses } = opened;
-  const health = new NodeHealth({ self: endpoint, deployment, statuses, store, cluster });
+  const health = new NodeHealth({ self: endpoint, deployment, statuses, store, cluster, workers: options.workers });
   const conditionValues = {
     health: () => health.report(),
     version,

@@ -71,6 +71,8 @@ export interface WorkerCalls {
   freeze(isFrozen: boolean): void;
   /** Sends only trace events of these kinds from now on. */
   trace(kinds: readonly TraceKind[]): void;
+  /** The endpoints of the drives that its running uploads are written without. */
+  skippedDrives(): readonly string[];
   report(): Promise<WorkerReport>;
   cpuProfile(durationMs: number): Promise<string>;
   /** Waits up to `limitMs` for requests in flight, then exits. */

@@ -288,6 +288,10 @@ export class RequestWorker implements WorkerCalls {
     return (await loadCpuProfile()).cpuProfile(durationMs);
   }
 
+  skippedDrives(): readonly string[] {
+    return this.#store?.skippedDrives() ?? [];
+  }
+
   async report(): Promise<WorkerReport> {
     return {
       traffic: this.#traffic.report(this.#gate.waiting),

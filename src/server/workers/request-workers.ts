@@ -1,6 +1,6 @@
 /** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
 import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
-import { assert, errorMessage, pause, scheduleByTimers, type Log, type Tracer } from '../../base/index.js';
+import { assert, errorMessage, pause, scheduleByTimers, withLimit, type Log, type Tracer } from '../../base/index.js';
 import { PeriodicTask } from '../../jobs/index.js';
 import type { Certificate, Listener } from '../../net/index.js';
 import type { FreezeGate } from '../endpoints/gate.js';
@@ -137,6 +137,15 @@ export class RequestWorkers implements Listener {
   /** Resolves when all responsive workers have reloaded the stored settings. */
   refreshSettings(): Promise<void> {
     return this.#callAll('refreshSettings');
+  }
+
+  /** The drives that the workers' running uploads are written without; undefined if a worker did not respond. */
+  async skippedDrives(): Promise<string[] | undefined> {
+    const { serving } = this.#supervisor;
+    const lists: (readonly string[])[] = [];
+    const calls = serving.map(async (link) => lists.push(await link.call('skippedDrives')));
+    await withLimit(Promise.allSettled(calls), RESPONSE_TIMEOUT_MS);
+    return lists.length === serving.length ? lists.flat() : undefined;
   }
 
   /** Omits workers that start or exit during profiling. */

@@ -68,6 +68,11 @@ export class Supervisor<Link extends SupervisedLink> {
     );
   }
 
+  /** The workers that can have requests. */
+  get serving(): Link[] {
+    return [...this.#workers.values()].flatMap(({ link, state }) => (state === 'ready' ? [link] : []));
+  }
+
   /** Of the event loop of each worker. A worker that is starting counts as busy. */
   get utilizations(): number[] {
     return [...this.#workers.values()].map(({ state, utilization }) => (state === 'starting' ? 1 : utilization));

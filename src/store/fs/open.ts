@@ -76,6 +76,7 @@ export function openFsStore(root: string, reason: string): Store {
     },
     forgetBucket: () => undefined,
     reported: { changed: () => undefined, damaged: () => undefined, healNow: () => Promise.resolve() },
+    skippedDrives: () => [],
     idle: () => Promise.resolve(),
   };
 }

@@ -45,6 +45,7 @@ export async function writePart(
     dataDir,
     partNumber,
   });
+  context.uploads.add(writers, set);
   let isDone = false;
   try {
     const { size, digests } = await writeStripes(reader, body, erasure, writers);
@@ -82,6 +83,7 @@ export async function writePart(
     );
     return partInfo(meta);
   } finally {
+    context.uploads.delete(writers);
     if (!isDone) await writers.abort();
   }
 }

@@ -20,6 +20,7 @@ import { outcomeOf } from '../outcomes.js';
 import { Latency } from '../read/latency.js';
 import { systemObjects } from '../system-objects.js';
 import { DriveQueues } from '../write/drive-queues.js';
+import { RunningUploads } from '../write/running-uploads.js';
 
 export const POOL_LIST_PATH = 'pool.bin';
 export const REBALANCE_PATH = 'rebalance.bin';
@@ -33,6 +34,7 @@ export async function readPoolList(
     ...tools,
     locker: new LocalLocker(),
     driveQueues: new DriveQueues(),
+    uploads: new RunningUploads(),
     metaLatency: new Latency(),
     dataLatency: new Latency(),
     notices: { damaged: () => undefined, healNow: () => Promise.resolve() },

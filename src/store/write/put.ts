@@ -112,6 +112,7 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
     dataDir,
     partNumber: 1,
   });
+  context.uploads.add(writers, set);
   let isStaging = false;
   try {
     const { size, digests } = await writeStripes(reader, body, shape.erasure, writers);
@@ -123,6 +124,7 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
     };
     return await commit(put, { size, dataDir, transaction, bodyMetadata, failures: writers.failures, onStaging });
   } finally {
+    context.uploads.delete(writers);
     // From the staging on, the transaction cleans up after itself.
     if (!isStaging) await writers.abort();
   }

@@ -3,6 +3,7 @@
  * oracle: when the response arrives, the object must survive the loss of another drive.
  * @module-tag long
  */
+import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +19,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { scaled } from '../../soak.js';
-import { ACCESS_KEY, SECRET_KEY, workersOf, writesPartFile } from '../server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, workersOf, writesPartFile } from '../server-process.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 import { get, makeBucket } from './s3.js';
 
@@ -49,6 +50,16 @@ const clientOf = ({ url }: TestNode): S3Client =>
     requestChecksumCalculation: 'WHEN_REQUIRED',
     credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
   });
+
+/** Without line breaks. */
+function statusOf({ url }: TestNode): Promise<string> {
+  const env = { ...process.env, MC_HOST_local: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
+  return new Promise((resolve) =>
+    execFile(process.execPath, [MTS, 'cluster', 'status', 'local'], { env }, (_, stdout) =>
+      resolve(stdout.replace(/\s+/g, ' ')),
+    ),
+  );
+}
 
 function hasShard(drive: string, key: string): boolean {
   const folder = join(drive, Bucket, key);
@@ -93,4 +104,37 @@ it('a write has a spare shard when it is acknowledged, although a worker of anot
       });
     }
   }
+});
+
+it('a node cannot be stopped while an upload that began without another node needs its drives', async () => {
+  await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
+  const [restarted, next, entry] = cluster.nodes as [TestNode, TestNode, TestNode];
+  await entry.seesOthers();
+  await makeBucket(entry, Bucket);
+  for (const [key, write] of Object.entries(WRITES)) {
+    await restarted.seesOthers();
+    await restarted.end('SIGTERM');
+    const [bytes, body] = [randomBytes(4 * MIB), new PassThrough()];
+    const written = write(clientOf(entry), key, body, bytes.length);
+    body.write(bytes.subarray(0, 3 * MIB));
+    await until('a worker writes shards', () => workersOf(entry).some(writesPartFile));
+    await restarted.start();
+    // A node finishes its own uploads before it stops, and this one does not need the restarted node.
+    for (const node of [entry, restarted]) await node.seesOthers();
+    expect(await next.health('cluster?maintenance=true'), key).toBe(412);
+    await expect.poll(() => statusOf(entry)).toMatch(/is missing an upload that \S+ is still receiving/);
+
+    body.end(bytes.subarray(3 * MIB));
+    await written;
+    await next.seesOthers();
+    expect(restarted.drives.filter((drive) => hasShard(drive, key))).toHaveLength(2);
+  }
+
+  // The uploads of an unresponsive worker are unknown.
+  const [worker] = workersOf(entry) as [number];
+  process.kill(worker, 'SIGSTOP');
+  const status = await next.health('cluster?maintenance=true');
+  process.kill(worker, 'SIGCONT');
+  expect(status).not.toBe(200);
+  await next.seesOthers();
 });
