@@ -67,8 +67,10 @@ it('starts workers under load and retires them afterwards without failing a requ
   writeFileSync(marker, '');
   let isOver = false;
   const clients = nodes.map(clientOf);
+  // A loop tends to keep its connection, and so its worker. Each must therefore write some objects with part files.
   const load = Array.from({ length: 16 }, async (_, index) => {
-    while (!isOver) await writeAndRead(clients[index % 2]!, `load-${index}`, index % 8 < 2 ? 1_000_000 : 1000);
+    for (let round = index; !isOver; round++)
+      await writeAndRead(clients[index % 2]!, `load-${index}`, round % 4 === 0 ? 1_000_000 : 1000);
   });
   const writers = new Set<number>();
   const haveAllWritten = (): boolean => {
