@@ -34,6 +34,7 @@ it.each<[string, object, object, boolean, Partial<Comparison>?]>([
   ['buckets that separate statements grant', allow(GET, 'a/* b/*'), [allow(GET, 'a/*'), allow(GET, 'b/*')], true],
   ['an object action on a bucket name, which grants nothing', allow(GET, 'c'), allow(GET, 'a/*'), true],
   ['a bucket action on a prefix, which grants nothing', allow(LIST, 'c/x/*'), allow(GET, 'a/*'), true],
+  ['an action whose other spelling MinIO ignores', allow(GET, 'a/*'), allow(`s3:getobject ${LIST}`, 'a/*'), false],
   ['a listing through the objects of a bucket', allow(LIST, 'a/*'), allow(GET, 'a/*'), false],
   ['a listing of a bucket whose objects are held', allow(LIST, 'a'), allow('s3:*', 'a/*'), true],
   ['the deletion of a bucket whose objects are held', allow('s3:DeleteBucket', 'a'), allow('s3:*', 'a/*'), false],

@@ -40,6 +40,13 @@ it.each([
   expect(budget.spent).toBeLessThan(7_000_000);
 });
 
+it('refuses even the cheapest decision once a request has exceeded its budget', () => {
+  const budget = new EvaluationBudget();
+  const exceed = (): number => budget.run([], 0, (left) => (left.steps = -1));
+  expect(exceed).toThrow('policy evaluation limit');
+  expect(() => decideMany([ALLOW], budget)).toThrow('policy evaluation limit');
+});
+
 it('decides and analyzes a policy for 2,000 buckets within the budget', () => {
   const Resource = many(2000, (index) => [`arn:aws:s3:::b${index}`, `arn:aws:s3:::b${index}/*`]).flat();
   const document = validatePolicy({ Statement: [{ ...ALLOW, Resource }] });

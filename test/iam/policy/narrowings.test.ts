@@ -137,3 +137,16 @@ it('reports a statement with an admin action whose single S3 action reached all 
   const [found] = narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/*')] });
   expect(found?.text).toContain('it applies only to the buckets that it names');
 });
+
+it('does not report the buckets of a statement with an admin action if one of its resources is all of them', () => {
+  expect(narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/* *')] })).toEqual([]);
+});
+
+it.each([
+  ['s3:max-keys', 0],
+  ['s3:prefix', 1],
+])('takes a Null condition on %s into account for a Deny on an absent s3:max-keys', (key, count) => {
+  const Condition = { NumericNotEquals: { 's3:max-keys': ['10'] }, Null: { [key]: ['false'] } };
+  const found = narrowingsOf({ Statement: [deny('s3:ListBucket', 'a', { Condition })] });
+  expect(found.filter(({ text }) => text.includes('NumericNotEquals on s3:max-keys'))).toHaveLength(count);
+});
