@@ -77,6 +77,12 @@ describe('the version that drives agree on', () => {
       'found 1000 on 0,1,2,3',
     ],
     ['a version nobody has', [[a], [a], [a], [a]], uuid(9), 'absent'],
+    [
+      'too few have the version, beside another one',
+      [[markerEntry(uuid(2), 3000n), a], [markerEntry(uuid(2), 3000n), newer], 'absent', 'unknown'],
+      'null',
+      'unknown',
+    ],
   ];
   it.each(cases)('%s', (_, says, versionId, expected) => {
     const decision = decideVersion(says, versionId);

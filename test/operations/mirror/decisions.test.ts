@@ -20,6 +20,7 @@ import { ContentComparison } from '../../../src/operations/mirror/same-content.j
 import { DryRun } from '../../../src/operations/transfer/dry-run.js';
 import type { Location } from '../../../src/operations/transfer/location.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
+import { ExactNames } from '../../../src/platform/index.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from '../transfer/scene.js';
 
@@ -105,6 +106,8 @@ it.each<[string, string, Options, string | RegExp, string?]>([
   ['s/a=2 t/a>../out out', 's t', OVERWRITE, /^!t\/a\(.*outside the target/, 'out s/a=2'],
   ['s/a=2 t/a>in t/in', 's t', OVERWRITE, '+t/a', 's/a=2 t/in=2'],
   ['s/a t/a>none t/b>none', 's t', BOTH, /^!t\/a\(.*Nothing is written.* \?t\/b$/],
+  ['s/e= x/b/e/', 's x/b', REMOVE, '+x/b/e -x/b/e/'],
+  ['x/b/d/=1 y/b/d/=2', 'x/b y/b', {}, '~y/b/d/:content'],
   ['x/b/a//b x/b/c', 'x/b t', {}, /^!t\/a\/b\(.*empty path element.* \+t\/c$/],
   ['s/f s/b/a y/old/k', 's y', { ...REMOVE, excludeBuckets: ['old'] }, /^!y\/f\/\(.*as a bucket.* \+y\/b\/a$/],
   ['x/b/a x/skip/a y/old/k', 'x y', { ...REMOVE, excludeBuckets: ['skip'] }, '+y/b/a -y/old/k'],
@@ -187,6 +190,24 @@ it.each([
     isRemoved,
     error === REFUSED && !isSkippingErrors,
   ]);
+});
+
+it('goes on with other buckets if one is missing', async () => {
+  const scene = new Scene('x/a/k x/b/k y/b/z');
+  expect(await mirror(scene, 'x y', REMOVE)).toMatch(/^!y\/a\/k\(NoSuchBucket\) .*\+y\/b\/k -y\/b\/z$/);
+});
+
+it.each([
+  ['darwin', 't', /^!t\/a\(.*another spelling.* \+t\/a \+t\/b$/],
+  ['darwin', 'x/b', '+x/b/a +x/b/b'],
+  ['linux', 't', '+t/a +t/b'],
+])('on %s, copies to %s a name that exists in another case: %s', async (platform, target, expected) => {
+  const scene = new Scene('s/a s/b t/');
+  const system = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform);
+  const conflicts = vi.spyOn(ExactNames.prototype, 'conflictIn');
+  conflicts.mockImplementation((name) => (name === 'a' ? 'A' : undefined));
+  onTestFinished(() => [system, conflicts].forEach((spy) => spy.mockRestore()));
+  expect(await mirror(scene, `s ${target}`)).toMatch(matching(expected));
 });
 
 it.each<[string, (scene: Scene) => unknown, string | RegExp]>([
@@ -317,6 +338,12 @@ describe('a comparison', () => {
     }
   });
 
+  it('reads no object whose size differs', async () => {
+    const scene = new Scene('x/b/k y/b/k=22');
+    const get = vi.spyOn(scene.x, 'get');
+    expect([await compare(scene, 'x/b y/b', { isDownloading: true }), get.mock.calls]).toEqual(['k:2', []]);
+  });
+
   it('computes the ETag of a file in the parts of the object', async () => {
     const scene = new Scene('s/k=12345 x/b/single=12345 s/single=12345');
     const id = await scene.x.createUpload('b', 'k');
@@ -337,7 +364,7 @@ describe('a comparison', () => {
   ])('that fails with %s (strict: %s) gives %s', async (error, isStrict, expected) => {
     const scene = new Scene('s/a x/b/a=2');
     vi.spyOn(scene.x, 'get').mockRejectedValue(error);
-    expect(await compare(scene, 's x/b', { isStrict })).toMatch(matching(expected));
+    expect(await compare(scene, 's x/b', isStrict ? { isStrict } : {})).toMatch(matching(expected));
   });
 
   it('caches pairs until a complete run has not seen them', async () => {
@@ -450,6 +477,22 @@ describe('a watch of a server', () => {
     expect([first, await after(30_000)]).toEqual(['+y/b/a -y/b/z', '*']);
   });
 
+  it('reports a conflict again if it has been resolved in between', async () => {
+    const scene = new Scene('x/b/a y/b/a=2');
+    const { after } = await watch(scene, 'x/b y/b');
+    const events: string[] = [];
+    for (const content of ['2', '1', '2']) events.push((scene.add(`y/b/a=${content}`), await after(30_000)));
+    expect(events).toEqual(['*', '*', '*~y/b/a:content']);
+  });
+
+  it('empties the target in a complete comparison after the event of a removal', async () => {
+    const scene = new Scene('x/b/a');
+    const { after, stream } = await watch(scene, 'x/b y/b', REMOVE);
+    scene.x.objects.clear();
+    stream.emit({ ...scene.x.at('b/'), name: 's3:ObjectRemoved:Delete' });
+    expect(await after(1000)).toBe('*-y/b/a');
+  });
+
   it('retries soon after failures, and reports a vanished source only the second time', async () => {
     const scene = new Scene('x/b/a');
     const get = vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(404, 'NoSuchKey'));
@@ -524,6 +567,17 @@ it('reads nothing that an earlier run has copied, and a dry run caches nothing',
   const reads: number[] = [];
   for (const options of runs) reads.push(await readsWith(options));
   expect(reads).toEqual([0, 1, 1, 0]);
+});
+
+it('keeps the cached pairs that a failed run has not reached', async () => {
+  const scene = new Scene();
+  scene.x.set('b/k', '1', { etag: 'opaque' });
+  const options = { memoryDir: scene.config };
+  await mirror(scene, 'x/b y/b', options);
+  vi.spyOn(scene.x, 'listObjects').mockRejectedValueOnce(s3Error(403, 'Denied'));
+  const get = vi.spyOn(scene.y, 'get');
+  const events = [await mirror(scene, 'x/b y/b', options), await mirror(scene, 'x/b y/b', options)];
+  expect([events, get.mock.calls]).toEqual([[expect.stringContaining('Denied'), ''], []]);
 });
 
 it.each([

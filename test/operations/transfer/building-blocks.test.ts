@@ -44,7 +44,7 @@ import {
 import { FileSource, isSettled } from '../../../src/operations/transfer/source/file-source.js';
 import { streamSource } from '../../../src/operations/transfer/source/other-sources.js';
 import type { Source } from '../../../src/operations/transfer/source/source.js';
-import { storedDigests } from '../../../src/operations/transfer/source/stored-digests.js';
+import { describeDigest, storedDigests } from '../../../src/operations/transfer/source/stored-digests.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
 import { transfer } from '../../../src/operations/transfer/transfer.js';
 import { Verification } from '../../../src/operations/transfer/verification.js';
@@ -365,6 +365,19 @@ describe('a stored digest', () => {
         .map(({ name, partCount }) => `${name} ${partCount}`)
         .join(', '),
     ).toBe(expected);
+  });
+
+  it('is described as the server states it', () => {
+    const digests = [...storedDigests(`${MD5}-2`, { 'x-amz-checksum-crc32': 'AAAAAQ==' }), ...storedDigests(MD5, {})];
+    expect(digests.map(describeDigest)).toEqual(['CRC32 checksum AAAAAQ==-2', `ETag ${MD5}-2`, `ETag ${MD5}`]);
+  });
+
+  it('of parts follows only from the same parts', () => {
+    const rangesAt = (...firsts: number[]) => firsts.map((first) => ({ number: 1, first, last: first }));
+    const source = { digests: storedDigests(`${MD5}-2`, {}) } as unknown as Source;
+    const verification = new Verification(source, rangesAt(0, 2), false);
+    const others = [rangesAt(0, 2), rangesAt(0, 3), rangesAt(0), rangesAt(0, 2, 3)];
+    expect(others.map((ranges) => verification.followsFrom(ranges))).toEqual([true, false, false, false]);
   });
 
   it.each<[object, string, string]>([

@@ -224,6 +224,37 @@ describe('a download', () => {
     },
   );
 
+  it.each([
+    [s3Error(404, 'NoSuchVersion'), 'g=new'],
+    [s3Error(503, 'Busy'), ''],
+  ])('whose replaced version then fails with %s leaves "%s"', async (error, expected) => {
+    const scene = new Scene();
+    scene.x.isVersioned = true;
+    scene.x.set('b/k', LARGE);
+    const { get } = scene.x;
+    vi.spyOn(scene.x, 'get').mockImplementation((bucket, key, options) => {
+      if (options?.range?.first === PART) scene.x.set('b/k', 'new');
+      return options?.versionId === undefined ? get(bucket, key, options) : Promise.reject(error);
+    });
+    expect(await run(scene, 'x/b/k', 'g', {}, RANGES)).toBe(expected === '' ? 'Busy' : 'copied');
+    expect(scene.state.replace(/\S+part\.mts\S+ | ?x\/b\/k=new/g, '')).toBe(expected);
+  });
+
+  it('of a range stops reading a whole object at the end of that range', async () => {
+    const scene = new Scene('x/b/k=12345');
+    alterGets(scene.x, () => ({ ...bodyOf('12', '34', new Error('read on')), firstByte: 0, bodyBytes: 5 }));
+    const source = await ObjectSource.current(scene.x.at('b/k'), 'HEAD', scene.context());
+    expect(await scene.list(source.open({ first: 1, last: 2 }), String)).toBe('2 3');
+  });
+
+  it('marks its temporary file if a later run can resume it', async () => {
+    const scene = new Scene(`x/b/k=${LARGE}`);
+    const marks = new Set<string | undefined>();
+    const onBytes = (): unknown => marks.add(/(r?)\.part\.mts/.exec(readdirSync(scene.root).join())?.[1]);
+    for (const context of [RANGES, {}]) await run(scene, 'x/b/k', 'g', { onBytes }, context);
+    expect([...marks]).toEqual(['r', '']);
+  });
+
   it('from a server that ignores ranges starts again in one request', async () => {
     const scene = new Scene(`x/b/k=${LARGE}`);
     const get = alterGets(scene.x, () => ({ ...bodyOf(LARGE), firstByte: 0, bodyBytes: LARGE.length }));

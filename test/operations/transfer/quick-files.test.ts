@@ -37,3 +37,25 @@ it.each([
     await expect(open(before, 'r')).rejects.toMatchObject({ code: 'ENOENT', path: before });
   }
 });
+
+it('moves calls to the thread pool for a second after four slow ones, and every 500th in any case', async () => {
+  vi.resetModules();
+  const { lstatOf } = await import('../../../src/operations/transfer/quick-files.js');
+  let [nowMs, callMs] = [0, 0];
+  const clock = vi.spyOn(process, 'hrtime').mockImplementation(() => [0, (nowMs += callMs) * 1e6]);
+  onTestFinished(() => clock.mockRestore());
+  /** `d` for each direct call and `p` for each one in the pool, which cannot end before the event loop turns. */
+  async function calls(count: number, durationMs: number): Promise<string> {
+    let places = '';
+    for (callMs = durationMs; places.length < count;) {
+      const call = lstatOf('/');
+      places += (await Promise.race([call, Promise.resolve('p')])) === 'p' ? 'p' : 'd';
+      await call;
+    }
+    return places;
+  }
+  expect(await calls(501, 0.25)).toBe(`${'d'.repeat(499)}pd`);
+  expect([await calls(3, 1), await calls(2, 0), await calls(4, 1)]).toEqual(['ddd', 'dd', 'ddpp']);
+  nowMs += 1000;
+  expect([await calls(1, 0), await calls(3, 1)]).toEqual(['d', 'ddp']);
+});

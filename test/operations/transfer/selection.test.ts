@@ -15,7 +15,7 @@ import {
   type RemovalOptions,
   type RunOptions,
 } from '../../../src/operations/transfer/index.js';
-import { exists, hasPrefix } from '../../../src/operations/transfer/location.js';
+import { exists, hasPrefix, relativeName } from '../../../src/operations/transfer/location.js';
 import { temporaryPath } from '../../../src/operations/transfer/sink/temporary-files.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
 import { LinkTrail, walkFiles, walkObjectsInOrder, walkPath, walkTree } from '../../../src/operations/transfer/walk.js';
@@ -111,6 +111,12 @@ describe('rm', () => {
     for (const isDryRun of [true, false])
       expect(await remove(scene, name, { ...options, isIncomplete: true, isDryRun })).toBe(expected);
     expect(scene.x.uploads.size).toBe(4 - expected.split(' ').filter(Boolean).length);
+  });
+
+  it.each(['x/b/a', 'f'])('reports the size of %s', async (name) => {
+    const scene = new Scene(`${name}=123`);
+    const results = removeLocation(scene.at(name), { signal } as RemovalOptions);
+    expect(await scene.list(results, ({ sizeBytes }) => String(sizeBytes))).toBe('3');
   });
 
   it('removes an SSE-C object, whose HEAD fails, unless a version is named', async () => {
@@ -235,6 +241,19 @@ it.each([
   ['a\0', 1, 'element "a'],
 ])('takes the key %j of %i bytes for a file name, unless: %s', (key, size, reason) => {
   expect(refusalOf(key, size)?.message).toEqual(reason && expect.stringContaining(reason));
+});
+
+it.each([
+  ['', '', 'b/d/e'],
+  ['b', '', 'd/e'],
+  ['b', 'd', 'e'],
+  ['b', 'd/', 'e'],
+  ['b', 'd/e', 'e'],
+  ['b', 'd/', '/e', 'd//e'],
+  ['b', '', '/e', '/e'],
+  ['b', 'd', 'de', 'de'],
+])('matches filters for the bucket "%s" and the key "%s" against %s', (bucket, key, expected, found = 'd/e') => {
+  expect(relativeName({ bucket, key }, 'b', found)).toBe(expected);
 });
 
 it('takes a failed request for an answer only if it proves one', async () => {
