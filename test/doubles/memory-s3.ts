@@ -25,7 +25,7 @@ export const s3Error = (status: number, Code: string): S3Error => new S3Error(st
 
 /** Has what a transfer uses of an HTTP response. */
 export const responseBody = (chunks: Iterable<Buffer> | AsyncIterable<Buffer>, headers = {}): ObjectBody['body'] =>
-  Object.assign(Readable.from(chunks), { headers }) as unknown as ObjectBody['body'];
+  Object.assign(Readable.from(chunks), { headers, socket: {} }) as unknown as ObjectBody['body'];
 
 export interface Stored {
   readonly data: Buffer;

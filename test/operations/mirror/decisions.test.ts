@@ -1,5 +1,6 @@
 /** What a mirror copies, removes, keeps and reports, and when `--watch` compares again. */
-import { existsSync, linkSync, renameSync, utimesSync } from 'node:fs';
+import { getEventListeners } from 'node:events';
+import fs, { existsSync, linkSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { ConnectionError } from '../../../src/client/index.js';
@@ -17,11 +18,14 @@ import { KnownPairs } from '../../../src/operations/mirror/known-pairs.js';
 import { listFolder, listNames, type MirrorEntry } from '../../../src/operations/mirror/listing.js';
 import { estimateCopies } from '../../../src/operations/mirror/plan.js';
 import { ContentComparison } from '../../../src/operations/mirror/same-content.js';
+import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
 import { DryRun } from '../../../src/operations/transfer/dry-run.js';
 import type { Location } from '../../../src/operations/transfer/location.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
+import { LinkTrail } from '../../../src/operations/transfer/walk.js';
 import { ExactNames } from '../../../src/platform/index.js';
-import { s3Error } from '../../doubles/memory-s3.js';
+import { onBuiltin } from '../../doubles/builtin-spy.js';
+import { responseBody, s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from '../transfer/scene.js';
 
 type Options = Partial<MirrorRunOptions> & { readonly isDryRun?: boolean; readonly backup?: string };
@@ -108,6 +112,16 @@ it.each<[string, string, Options, string | RegExp, string?]>([
   ['s/a t/a>none t/b>none', 's t', BOTH, /^!t\/a\(.*Nothing is written.* \?t\/b$/],
   ['s/e= x/b/e/', 's x/b', REMOVE, '+x/b/e -x/b/e/'],
   ['x/b/d/=1 y/b/d/=2', 'x/b y/b', {}, '~y/b/d/:content'],
+  ['s/a/b t/a', 's t', { ...REMOVE, exclude: ['a/*'] }, '-t/a'],
+  ['s/a s/m>none t/a t/m', 's t', REMOVE, '?s/m'],
+  ['s/a s/m>none s/to>../u u/', 's t', { exclude: ['m', 'to'] }, '+t/a'],
+  ['s/old/a s/b/a y/old/k', 's y', { ...REMOVE, excludeBuckets: ['old'] }, '+y/b/a'],
+  ['x/b/a x/old/a t/old/k', 'x t', { ...REMOVE, excludeBuckets: ['old'] }, '+t/b/ +t/b/a'],
+  ['x/b/a x/empty/k', 'x t', { exclude: ['empty/k'] }, '+t/b/ +t/b/a +t/empty/'],
+  ['s/a x/b/a x/b/c//d', 's x/b', REMOVE, '-x/b/c//d'],
+  ['s/a s/d/e x/b/a x/b/d x/b/d/e', 's x/b', REMOVE, '-x/b/d'],
+  ['x/b/a t/b/a t/gone/k', 'x t', REMOVE, '-t/gone/ -t/gone/k'],
+  ['s/a t/a t/e= t/broken>a', 's t', { ...REMOVE, backup: 'k' }, '-t/broken -t/e', 'k/e s/a t/a'],
   ['x/b/a//b x/b/c', 'x/b t', {}, /^!t\/a\/b\(.*empty path element.* \+t\/c$/],
   ['s/f s/b/a y/old/k', 's y', { ...REMOVE, excludeBuckets: ['old'] }, /^!y\/f\/\(.*as a bucket.* \+y\/b\/a$/],
   ['x/b/a x/skip/a y/old/k', 'x y', { ...REMOVE, excludeBuckets: ['skip'] }, '+y/b/a -y/old/k'],
@@ -192,6 +206,69 @@ it.each([
   ]);
 });
 
+it.each([
+  [s3Error(403, 'InvalidAccessKeyId'), false],
+  [Object.assign(new Error('full'), { code: 'ENOSPC' }), false],
+  [REFUSED, false],
+  [s3Error(403, 'AccessDenied'), true],
+])('after one copy has failed with %s, removes: %s', async (error, isRemoved) => {
+  const scene = new Scene('s/a x/b/z');
+  vi.spyOn(scene.x, 'put').mockRejectedValue(error);
+  expect((await mirror(scene, 's x/b', REMOVE)).includes('-x/b/z')).toBe(isRemoved);
+});
+
+it('counts a conflict as skipped, and removes more than one request takes', async () => {
+  const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}`).join(' ');
+  const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
+  const deleteMany = vi.spyOn(scene.y, 'deleteMany');
+  await mirror(scene, 'x/b y/b', REMOVE, totals);
+  expect([totals.skippedCount, deleteMany.mock.calls.map(([, { length }]) => length), scene.y.contents]).toEqual([
+    1,
+    [1000, 1],
+    ['b/a=22'],
+  ]);
+});
+
+it.each([
+  ['z', /exists but was not listed/],
+  ['d/', /exists but was not listed/],
+  ['z/', '-x/b/d/ -x/b/z'],
+])('looks for each name in a local source again, where %s has appeared', async (name, expected) => {
+  const scene = new Scene('s/a x/b/d/ x/b/z');
+  const { put } = scene.x;
+  vi.spyOn(scene.x, 'put').mockImplementation((...call) => (scene.add(`s/${name}`), put(...call)));
+  expect((await mirror(scene, 's x/b', REMOVE)).replace(/ ?\+x\/b\/a ?/, '')).toMatch(matching(expected));
+});
+
+it.each([
+  ['EACCES', '!t/z(EACCES)'],
+  ['ENOENT', ''],
+])('after the removal of a file has failed with %s, reports "%s"', async (code, expected) => {
+  const scene = new Scene('s/a t/a t/z');
+  onBuiltin(vi.spyOn(fs.promises, 'unlink')).mockRejectedValue(Object.assign(new Error(code), { code }));
+  expect(await mirror(scene, 's t', REMOVE)).toBe(expected);
+});
+
+it('removes nothing if a directory of the source cannot be read, and ends its backups if the server is gone', async () => {
+  const scene = new Scene('s/a s/d/ x/b/a x/b/y x/b/z x/k/z');
+  const enter = vi
+    .spyOn(LinkTrail.prototype, 'enter')
+    .mockRejectedValue(Object.assign(new Error('EIO'), { code: 'EIO' }));
+  onTestFinished(() => enter.mockRestore());
+  expect(await mirror(scene, 's x/b', { ...REMOVE, followsLinks: true })).toMatch(
+    /^!x\/b\(The listing is incomplete.* \?s\/d\/$/,
+  );
+  const excluded = { ...REMOVE, followsLinks: true, backup: 'x/k', exclude: ['d'] };
+  vi.spyOn(scene.x, 'copy').mockRejectedValue(REFUSED);
+  expect(await mirror(scene, 's x/b', excluded)).toMatch(/^!x\/b\(refused[^!]*$/);
+});
+
+it.each(['head', 'deleteMany'] as const)('reports no failed removal if it is interrupted during %s', async (call) => {
+  const [scene, stop] = [new Scene('x/b/a y/b/a y/b/z'), new AbortController()];
+  vi.spyOn(call === 'head' ? scene.x : scene.y, call).mockImplementation(() => (stop.abort(), Promise.reject(REFUSED)));
+  expect(await mirror(scene, 'x/b y/b', { ...REMOVE, signal: stop.signal })).toMatch(/^\(.*aborted.*\)$/);
+});
+
 it('goes on with other buckets if one is missing', async () => {
   const scene = new Scene('x/a/k x/b/k y/b/z');
   expect(await mirror(scene, 'x y', REMOVE)).toMatch(/^!y\/a\/k\(NoSuchBucket\) .*\+y\/b\/k -y\/b\/z$/);
@@ -268,6 +345,66 @@ it.each<[string, Options, string, number]>([
   ]);
 });
 
+describe('a bucket that is created like its source', () => {
+  const LOCK = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>%</ObjectLockConfiguration>';
+  const RULE = '<Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule>';
+  const NO_POLICY = s3Error(404, 'NoSuchBucketPolicy');
+  const [UNSUPPORTED, DENIED] = [s3Error(501, 'NotImplemented'), s3Error(403, 'Denied')];
+
+  it.each([
+    [LOCK.replace('%', RULE), '{}', undefined, 'locked object-lock policy'],
+    [LOCK.replace('%', ''), NO_POLICY, undefined, 'locked'],
+    [UNSUPPORTED, UNSUPPORTED, undefined, 'plain'],
+    [UNSUPPORTED, '{}', DENIED, 'plain policy deleted !Denied'],
+    [DENIED, '{}', undefined, '!Denied'],
+  ])('gets its object lock and policy, or does not stay (%#)', async (lock, policy, failure, expected) => {
+    const [scene, calls] = [new Scene('x/c/a'), [] as string[]];
+    const record = (call: string): Promise<unknown> => Promise.resolve(calls.push(call));
+    const answer = (text: string | Error): Promise<object> =>
+      text instanceof Error ? Promise.reject(text) : Promise.resolve({ body: responseBody([Buffer.from(text)]) });
+    Object.assign(scene.x, { request: ({ query }: { query: object }) => answer('policy' in query ? policy : lock) });
+    Object.assign(scene.y, {
+      createBucket: (_: string, { withLock }: { withLock: boolean }) => record(withLock ? 'locked' : 'plain'),
+      deleteBucket: () => record('deleted'),
+      request: ({ query }: { query: object }) => record(Object.keys(query)[0]!).then(() => answer(failure ?? '')),
+    });
+    const options = optionsOf(scene, {});
+    const preserving = { ...options, transfer: { ...options.transfer, isPreserving: true } };
+    for await (const { error } of mirrorBuckets(scene.at('x'), scene.y.at(''), preserving, ''))
+      if (error instanceof Error) calls.push(`!${error.message}`);
+    expect(calls.join(' ')).toBe(expected);
+  });
+
+  it('is known to the rest of a dry run', async () => {
+    const scene = new Scene('x/c/a');
+    const options = optionsOf(scene, { isDryRun: true });
+    await scene.list(mirrorBuckets(scene.at('x'), scene.y.at(''), options, ''), String);
+    await expect(options.transfer.dryRun!.checkTarget(scene.at('y/c/a'))).resolves.toBeUndefined();
+  });
+});
+
+it('lists a changed object from its HEAD, and neither an excluded bucket nor the pages of an excluded prefix', async () => {
+  const scene = new Scene('x/b/a x/b/skip/1 x/b/skip/2 x/b/skip/3 x/c/a');
+  const { listObjects } = scene.x;
+  const list = vi
+    .spyOn(scene.x, 'listObjects')
+    .mockImplementation((bucket, options) => listObjects(bucket, { ...options, maxKeys: 1 }));
+  const filter = { skipsDirectory: (name: string) => ['c/', 'b/skip/', 'a/'].includes(name) };
+  scene.x.set('b/a', '1', { storageClass: '' });
+  const describeEntry = ({ name, storageClass }: MirrorEntry): string => `${name}:${storageClass}`;
+  expect([await scene.list(listNames(scene.at('x/b'), ['a'], signal, filter), describeEntry), list.mock.calls]).toEqual(
+    ['a:STANDARD', []],
+  );
+  expect(await scene.list(listFolder(scene.at('x'), signal, filter), ({ name }) => name)).toBe('b/ b/a b/skip/1');
+  const head = await scene.x.head('c', 'a');
+  for (const missing of [{ etag: '' }, { sizeBytes: undefined }, { modifiedAt: undefined }]) {
+    vi.spyOn(scene.x, 'head').mockResolvedValueOnce({ ...head, ...missing });
+    expect(await scene.list(listNames(scene.at('x/b'), ['a'], signal, filter), describeEntry)).toBe('a:');
+  }
+  vi.spyOn(scene.x, 'head').mockRejectedValue(REFUSED);
+  expect(await scene.list(listNames(scene.at('x/b'), ['a'], signal, filter), describeEntry)).toMatch(/^!refused/);
+});
+
 it('estimates the copies after a name by their sizes', async () => {
   const scene = new Scene('s/a s/b s/c=2 s/d=22 t/c t/d t/e');
   const items = estimateCopies(scene.at('s'), scene.at('t'), optionsOf(scene, BOTH), 'a');
@@ -338,10 +475,92 @@ describe('a comparison', () => {
     }
   });
 
+  it('takes a name that is not UTF-8 for a difference, and reports an unreadable directory once', async () => {
+    const scene = new Scene('s/d/ t/d/a t/d/b u/');
+    for (const side of ['s/', 'u/']) writeFileSync(Buffer.concat([Buffer.from(scene.path(side)), Buffer.of(0xff)]), '');
+    expect([await compare(scene, 'u t/none'), await compare(scene, 't/none u')]).toEqual(['\uFFFDff:5', '\uFFFDff:6']);
+    expect(await compare(scene, 's u')).toContain('reported');
+    const enter = vi
+      .spyOn(LinkTrail.prototype, 'enter')
+      .mockRejectedValueOnce(Object.assign(new Error('EIO'), { code: 'EIO' }));
+    onTestFinished(() => enter.mockRestore());
+    const onUnreadable = vi.fn();
+    const options = {
+      followsLinks: true,
+      filter: { selects: (name: string) => /[ab]$/.test(name), skipsDirectory: () => false },
+    };
+    const differences = compareFolders(
+      scene.at('s'),
+      scene.at('x/b'),
+      scene.config,
+      scene.context(),
+      onUnreadable,
+      options,
+    );
+    scene.add('x/b/d/a x/b/d/b');
+    expect([await scene.list(differences, String), onUnreadable.mock.calls.length]).toEqual(['', 1]);
+  });
+
+  it.each([
+    [131_072, '', 1],
+    [131_073, '', 0],
+    [131_073, '-2', 1],
+  ])(
+    'reads objects of %i bytes whose MD5 ETags differ, with the suffix "%s", %i times',
+    async (size, suffix, count) => {
+      const scene = new Scene();
+      scene.x.set('b/k', Buffer.alloc(size), { etag: '0'.repeat(32) });
+      scene.y.set('b/k', Buffer.alloc(size), { etag: '1'.repeat(32) + suffix });
+      const get = vi.spyOn(scene.y, 'get');
+      expect([await compare(scene, 'x/b y/b'), get.mock.calls.length]).toEqual([count === 0 ? 'k:7' : '', count]);
+    },
+  );
+
+  it.each(['opaque', `${'0'.repeat(32)}-9`])(
+    'reads an object whose ETag %s does not follow from the file',
+    async (etag) => {
+      const scene = new Scene('s/k');
+      scene.x.set('b/k', '1', { etag });
+      expect(await compare(scene, 's x/b')).toBe('');
+    },
+  );
+
+  it.each<[string, (scene: Scene) => unknown]>([
+    ['is replaced', (scene) => (fs.rmSync(scene.path('s/k')), scene.add('s/k'), utimesSync(scene.path('s/k'), 1, 1))],
+    ['is removed', (scene) => fs.rmSync(scene.path('s/k'))],
+    ['becomes a directory', (scene) => (fs.rmSync(scene.path('s/k')), scene.add('s/k/'))],
+    ['has a counterpart that is replaced', ({ x }) => x.set('b/k', '1', { etag: 'other' })],
+  ])('proves nothing about a file that %s after the listing, and caches nothing', async (_, change) => {
+    const [scene, known] = [new Scene('s/k'), KnownPairs.inMemory()];
+    scene.x.set('b/k', '1', { etag: 'opaque' });
+    const [source, target] = [scene.at('s'), scene.at('x/b')];
+    const [from, to] = await Promise.all(
+      [source, target].map(async (side) => (await listFolder(side, signal).next()).value as MirrorEntry),
+    );
+    change(scene);
+    const add = vi.spyOn(known, 'add');
+    const isEqual = await new ContentComparison(source, target, known, scene.context()).areEqual(from!, to!);
+    expect([isEqual, add.mock.calls]).toEqual([false, []]);
+  });
+
+  it('writes its cache only if that has changed, and keeps the pairs that a filter has hidden', async () => {
+    const scene = new Scene('x/b/a x/b/c');
+    for (const key of ['a', 'c']) scene.y.set(`b/${key}`, '1', { etag: 'opaque' });
+    const [write, get] = [onBuiltin(vi.spyOn(fs.promises, 'writeFile')), vi.spyOn(scene.y, 'get')];
+    const counts: string[] = [];
+    for (const step of ['first', 'same', 'filter', 'same', 'change', 'same']) {
+      if (step === 'change') scene.y.set('b/a', '1', { etag: 'other' });
+      await compare(scene, 'x/b y/b', step === 'filter' ? { filter: new NameFilter({ exclude: ['c'] }) } : {});
+      counts.push(`${get.mock.calls.splice(0).length}/${write.mock.calls.splice(0).length}`);
+    }
+    expect(counts).toEqual(['2/1', '0/0', '0/0', '0/0', '1/1', '0/0']);
+  });
+
   it('reads no object whose size differs', async () => {
     const scene = new Scene('x/b/k y/b/k=22');
     const get = vi.spyOn(scene.x, 'get');
-    expect([await compare(scene, 'x/b y/b', { isDownloading: true }), get.mock.calls]).toEqual(['k:2', []]);
+    for (const isDownloading of [false, true])
+      expect([await compare(scene, 'x/b y/b', { isDownloading }), get.mock.calls]).toEqual(['k:2', []]);
   });
 
   it('computes the ETag of a file in the parts of the object', async () => {
@@ -493,6 +712,72 @@ describe('a watch of a server', () => {
     expect(await after(1000)).toBe('*-y/b/a');
   });
 
+  it.each([
+    ['copy', (scene: Scene) => vi.spyOn(scene.y, 'put').mockRejectedValueOnce(s3Error(403, 'Denied')), '1', '*+y/b/c'],
+    [
+      'removal',
+      (scene: Scene) => vi.spyOn(scene.y, 'deleteMany').mockRejectedValueOnce(s3Error(403, 'Denied')),
+      undefined,
+      '*-y/b/c',
+    ],
+  ])('compares everything soon after the %s of a changed name has failed', async (_, fail, content, expected) => {
+    const scene = new Scene(content === undefined ? 'x/b/a x/b/c' : 'x/b/a');
+    const { after, change } = await watch(scene, 'x/b y/b', REMOVE);
+    fail(scene);
+    expect([await change('b/c', content), await after(700)]).toEqual([expect.stringContaining('Denied'), expected]);
+  });
+
+  it('waits longer after each listing that fails', async () => {
+    const scene = new Scene('x/b/a');
+    const { after } = await watch(scene, 'x/b y/b');
+    const list = vi.spyOn(scene.y, 'listObjects').mockRejectedValue(s3Error(403, 'Denied'));
+    await after(30_000);
+    await after(20_000);
+    expect(list.mock.calls.length).toBeGreaterThan(3);
+    expect(list.mock.calls.length).toBeLessThan(10);
+  });
+
+  it('compares a slow source less often', async () => {
+    const scene = new Scene('x/b/a y/b/a');
+    const { listObjects } = scene.x;
+    vi.spyOn(scene.x, 'listObjects').mockImplementationOnce(
+      (...call) => (vi.advanceTimersByTime(3000), listObjects(...call)),
+    );
+    const { after } = await watch(scene, 'x/b y/b');
+    expect([await after(59_999), await after(1)]).toEqual(['', '*']);
+  });
+
+  it('reports a name that the target cannot have once, without a retry', async () => {
+    const { first, after } = await watch(new Scene('x/b/a//b'), 'x/b t');
+    expect([first, await after(29_999), await after(1)]).toEqual([
+      expect.stringContaining('empty path element'),
+      '',
+      '*',
+    ]);
+  });
+
+  it('keeps the target of a source that is empty at first, or whose removals are not recent', async () => {
+    const scene = new Scene('y/b/a');
+    const { first, after, change, stream } = await watch(scene, 'x/b y/b', REMOVE);
+    const isRefused = expect.stringContaining('is empty') as string;
+    expect([first, await change('b/other'), await after(10_000)]).toEqual([isRefused, '', isRefused]);
+    scene.add('x/b/a');
+    await after(60_000);
+    scene.x.objects.clear();
+    stream.emit({ ...scene.x.at('b/other'), name: 's3:ObjectRemoved:Delete' });
+    stream.end();
+    expect([await after(60_000), scene.y.contents]).toEqual([isRefused, ['b/a=1']]);
+  });
+
+  it('does not remove a changed name that the source has again', async () => {
+    const scene = new Scene('x/b/a x/b/c');
+    const { change } = await watch(scene, 'x/b y/b', REMOVE);
+    vi.spyOn(scene.x, 'head')
+      .mockRejectedValueOnce(s3Error(404, 'NoSuchKey'))
+      .mockResolvedValueOnce({} as never);
+    expect([await change('b/c'), scene.y.contents]).toEqual(['', ['b/a=1', 'b/c=1']]);
+  });
+
   it('retries soon after failures, and reports a vanished source only the second time', async () => {
     const scene = new Scene('x/b/a');
     const get = vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(404, 'NoSuchKey'));
@@ -505,20 +790,72 @@ describe('a watch of a server', () => {
   });
 });
 
-it('overwrites its own copy of a file that was written during the watch, and not that of an older file', async () => {
-  const [scene, stop] = [new Scene('s/old'), new AbortController()];
-  const listener = listenerOf(scene);
-  const options = optionsOf(scene, { signal: stop.signal });
-  const ended = watchMirror(scene.at('s'), scene.at('x/b'), options, scene.context(), listener).catch(() => {});
-  onTestFinished(() => (stop.abort(), ended));
-  let events = '';
-  const until = (event: string): Promise<void> => expect.poll(() => (events += ` ${listener.take()}`)).toContain(event);
-  await expect.poll(() => scene.x.contents).toEqual(['b/old=1']);
-  scene.add('s/new');
-  await expect.poll(() => scene.x.contents).toContain('b/new=1');
-  scene.add('s/new=2 s/old=2');
-  await until('~x/b/old');
-  await expect.poll(() => scene.x.contents).toEqual(['b/new=2', 'b/old=1']);
+describe('a watch of a directory', () => {
+  /** In virtual time, with the events that `change` reports. */
+  async function watch(scene: Scene, options: Options = {}) {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] });
+    const [stop, listener, totals] = [new AbortController(), listenerOf(scene), new TransferTotals()];
+    const open = vi.spyOn(FolderWatch, 'open').mockResolvedValue({ close: () => {} } as FolderWatch);
+    const all = optionsOf(scene, { ...options, signal: stop.signal });
+    let hasEnded = false;
+    const ended = watchMirror(scene.at('s'), scene.at('x/b'), all, scene.context(), listener, totals)
+      .catch((error: unknown) => stop.signal.aborted || listener.onInterrupted(error))
+      .finally(() => (hasEnded = true));
+    onTestFinished(async () => {
+      stop.abort();
+      await ended;
+      const timerCount = vi.getTimerCount();
+      vi.useRealTimers();
+      open.mockRestore();
+      expect([timerCount, getEventListeners(stop.signal, 'abort'), listener.take()]).toEqual([0, [], '']);
+    });
+    const after = async (ms: number): Promise<string> => {
+      await vi.advanceTimersByTimeAsync(ms);
+      while (vi.getTimerCount() === 0 && !hasEnded) await new Promise(setImmediate);
+      return listener.take();
+    };
+    const change = (name: string, content?: string): Promise<string> => {
+      if (content === undefined) fs.rmSync(scene.path(`s/${name}`), { force: true });
+      else scene.add(`s/${name}=${content}`);
+      open.mock.lastCall![2].onChange(name);
+      return after(300);
+    };
+    return { first: await after(0), after, change, totals };
+  }
+
+  it('overwrites its own copies and the beginnings of files, and nothing else', async () => {
+    const scene = new Scene('s/old s/log=12 x/b/log');
+    const { first, change } = await watch(scene);
+    expect([first, await change('new', '1'), await change('new', '2'), await change('old', '2')]).toEqual([
+      '+x/b/log +x/b/old',
+      '+x/b/new',
+      '+x/b/new',
+      '~x/b/old:content',
+    ]);
+  });
+
+  it.each([
+    [true, '+x/b/silent'],
+    [false, ''],
+  ])(
+    'polls only if it follows links (%s), and reports and counts a skipped entry once',
+    async (followsLinks, expected) => {
+      const scene = new Scene('s/broken>none');
+      const { first, after, totals } = await watch(scene, { followsLinks });
+      scene.add('s/silent');
+      expect([first, await after(5000)]).toEqual(['?s/broken', expected]);
+      fs.rmSync(scene.path('s/silent'));
+      expect([await after(25_000), totals.skippedCount]).toEqual(['', 1]);
+    },
+  );
+
+  it('removes nothing for an event of a directory that was replaced', async () => {
+    const scene = new Scene('s/a');
+    const { change } = await watch(scene, REMOVE);
+    renameSync(scene.path('s'), scene.path('old'));
+    scene.add('s/');
+    expect([await change('a'), scene.x.contents]).toEqual([expect.stringContaining('unmounted'), ['b/a=1']]);
+  });
 });
 
 it('ends the watch of a directory that was replaced', async () => {
@@ -591,5 +928,9 @@ it.each([
     [source, target].map(async (side) => (await listFolder(side, signal).next()).value as MirrorEntry),
   );
   const comparison = new ContentComparison(source, target, KnownPairs.inMemory(), scene.context());
-  expect(await comparison.isPrefix(from!, to!)).toBe(isPrefix);
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3000);
+  onTestFinished(() => now.mockRestore());
+  const get = vi.spyOn(scene.x, 'get');
+  expect([await comparison.isPrefix(from!, to!), await comparison.isPrefix(from!, to!)]).toEqual([isPrefix, isPrefix]);
+  expect(get.mock.calls).toHaveLength(content === '123' ? 0 : 1 + +isPrefix);
 });

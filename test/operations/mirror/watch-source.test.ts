@@ -1,8 +1,12 @@
 import fs from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { ConnectionError } from '../../../src/client/index.js';
+import { EventStream } from '../../../src/operations/events/listen.js';
 import { Changes } from '../../../src/operations/mirror/changes.js';
-import { WatchedDirectory } from '../../../src/operations/mirror/watch-source.js';
+import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
+import { WatchedDirectory, WatchedServer } from '../../../src/operations/mirror/watch-source.js';
 import { onBuiltin } from '../../doubles/builtin-spy.js';
+import { s3Error } from '../../doubles/memory-s3.js';
 import { Scene } from '../transfer/scene.js';
 
 function watched(entries: string) {
@@ -40,4 +44,33 @@ it('expects removals only after an event, and closes the watches that it replace
   await expect.poll(() => changes.isBusy('d/a')).toBe(true);
   source.close();
   expect([source.hasRemovals, counts()]).toEqual([true, [1, 1, 1, 1]]);
+});
+
+it('closes a watch that fails, and reports a shortage once', async () => {
+  const { scene, watch } = watched('s/d/');
+  const listener = { onChange: () => {}, onShortage: vi.fn() };
+  const watching = await FolderWatch.open(scene.path('s'), { skipsDirectory: () => false }, listener);
+  const watchers = watch.mock.results.map(({ value }) => value as fs.FSWatcher).reverse();
+  const closes = watchers.map((watcher) => vi.spyOn(watcher, 'close'));
+  for (const watcher of watchers) watcher.emit('error', Object.assign(new Error(), { code: 'ENOSPC' }));
+  const counts = (): number[] => [...closes, listener.onShortage].map(({ mock }) => mock.calls.length);
+  expect(counts()).toEqual([1, 1, 1]);
+  watching.close();
+  expect(counts()).toEqual([1, 1, 1]);
+});
+
+it.each([
+  [s3Error(403, 'Denied'), true],
+  [new ConnectionError('reset', 'ECONNRESET', undefined), true],
+  [new Error('bug'), false],
+])('after the subscription to a server has failed with %s, polls it: %s', async (error, isPolled) => {
+  const open = vi.spyOn(EventStream, 'open').mockRejectedValue(error);
+  onTestFinished(() => open.mockRestore());
+  const source = new WatchedServer(new Scene().x.at('b'), new Changes(() => {}), new AbortController().signal);
+  const outcome = await source.subscribe().catch(String);
+  expect([outcome, source.needsPolling, source.hasRemovals]).toEqual([
+    isPolled ? undefined : 'Error: bug',
+    isPolled,
+    false,
+  ]);
 });

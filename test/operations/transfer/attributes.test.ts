@@ -55,3 +55,10 @@ describe('--tags', () => {
     expect(() => parseTags([text])).toThrow(reason);
   });
 });
+
+it('skips empty attributes, and accepts tags up to each limit', () => {
+  expect(parseAttributes([';a=1;;b=2'])).toEqual(parseAttributes(['a=1;b=2']));
+  expect(() => parseAttributes(['=1'])).toThrow('has no value');
+  const tags = [`${'k'.repeat(128)}=${'v'.repeat(256)}`, ...Array.from({ length: 9 }, (_, index) => `${index}=1`)];
+  expect(parseTags([tags.join('&')])?.split('&')).toHaveLength(10);
+});

@@ -14,18 +14,21 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs';
-
+import { open } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { ReadBuffer } from '../../../src/inbound/index.js';
 import { Blocks } from '../../../src/operations/transfer/blocks.js';
 import { BodyDigest, digestOfBytes } from '../../../src/operations/transfer/body-digest.js';
 import { parseChecksum } from '../../../src/operations/transfer/checksum.js';
 import { childLocation } from '../../../src/operations/transfer/location.js';
 import { applyFileAttributes, fileAttributes, parseFileAttributes } from '../../../src/operations/transfer/metadata.js';
 import { RangeReader } from '../../../src/operations/transfer/range-reader.js';
+import { parseRateLimit } from '../../../src/operations/transfer/rate-limit.js';
 import { readAhead } from '../../../src/operations/transfer/read-ahead.js';
 import { BlockWriter } from '../../../src/operations/transfer/sink/block-writer.js';
 import { bufferedParts } from '../../../src/operations/transfer/sink/buffered-parts.js';
@@ -36,18 +39,20 @@ import { ObjectSink } from '../../../src/operations/transfer/sink/object-sink.js
 import { newTag, ownerState, releaseTag } from '../../../src/operations/transfer/sink/owner.js';
 import { SessionStore } from '../../../src/operations/transfer/sink/sessions.js';
 import {
+  isTemporary,
   removeLeftovers,
   removeTemporaries,
   temporaryOwner,
   temporaryPath,
 } from '../../../src/operations/transfer/sink/temporary-files.js';
+import { fileChunks } from '../../../src/operations/transfer/source/file-chunks.js';
 import { FileSource, isSettled } from '../../../src/operations/transfer/source/file-source.js';
 import { streamSource } from '../../../src/operations/transfer/source/other-sources.js';
 import type { Source } from '../../../src/operations/transfer/source/source.js';
 import { describeDigest, storedDigests } from '../../../src/operations/transfer/source/stored-digests.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
 import { transfer } from '../../../src/operations/transfer/transfer.js';
-import { Verification } from '../../../src/operations/transfer/verification.js';
+import { commonSegments, Verification } from '../../../src/operations/transfer/verification.js';
 import { copy } from './copy.js';
 import { Scene } from './scene.js';
 
@@ -168,6 +173,11 @@ describe('temporary files', () => {
       'running',
       undefined,
       undefined,
+    ]);
+    expect(['.part.mts', 'notes.part.mts', basename(temporaryPath('/f'))].map(isTemporary)).toEqual([
+      false,
+      false,
+      true,
     ]);
     expect([temporaryPath('/f'), temporaryPath('/f', true)].map((path) => path.endsWith('r.part.mts'))).toEqual([
       false,
@@ -335,6 +345,22 @@ describe('a reader of a range', () => {
     expect(await reader.segments()).toMatchObject([{ hex: await digestOfBytes('crc32', Buffer.from('abcd')) }]);
   });
 
+  it('verifies a read once, and is not fast with a rate limit', async () => {
+    const beforeEnd = vi.fn(() => Promise.resolve());
+    const { reader } = readerOf(twoChunks, { beforeEnd, limit: parseRateLimit('1GiB/s', '') });
+    await expect(reader.md5()).rejects.toThrow('before it had received all');
+    expect([await textOf(reader.chunks()), await reader.md5(), reader.isFast]).toEqual(['abcd', undefined, false]);
+    expect(beforeEnd).toHaveBeenCalledOnce();
+    reader.close();
+    await expect(reader.segments()).rejects.toThrow('before it had received all');
+  });
+
+  it('does not take an interrupted stream for a complete one', async () => {
+    const stop = new AbortController();
+    const ending = (): Readable => Readable.from([]).on('end', () => stop.abort());
+    await expect(readerOf(ending, { signal: stop.signal }).reader.blocks(vi.fn(), true)).rejects.toThrow('aborted');
+  });
+
   it('withholds the last chunk if the verification fails, and keeps the reason from the request', async () => {
     const beforeEnd = vi.fn(() => Promise.reject(new Error('mismatch')));
     const { reader } = readerOf(twoChunks, { beforeEnd });
@@ -490,6 +516,68 @@ it('ends a failed download only when no block is being written any more', async 
   const write = (): Promise<void> => setImmediate().then(() => void events.push('written'));
   await reader.blocks(write, true).catch(() => events.push('failed'));
   expect(events).toEqual(['written', 'failed']);
+});
+
+it.each([
+  ['md5', 8 * MIB - 1, false, false],
+  ['md5', 8 * MIB, false, true],
+  ['md5', 8 * MIB, true, false],
+  ['md5', 128 * MIB, true, false],
+  ['md5', 128 * MIB + 1, true, true],
+  ['sha256', 8 * MIB, true, true],
+  ['crc32', 8 * MIB, false, false],
+] as const)('computes the %s of %i bytes (in blocks: %s) in a thread: %s', (name, size, takesBlocks, isThreaded) => {
+  const ranges = [{ first: 0, last: size - 1 }];
+  const digest = takesBlocks ? new BodyDigest(name, ranges, true) : new BodyDigest(name, ranges);
+  digest.close();
+  expect(digest.isThreaded).toBe(isThreaded);
+});
+
+it.each([
+  [false, 4, true],
+  [true, 4, false],
+  [false, 200 * MIB, false],
+])(
+  'passes on the buffer of a socket (aligned: %s, range of %i bytes) without a copy: %s',
+  async (isAligned, size, isSame) => {
+    const buffer = ReadBuffer.tryTake()!;
+    onTestFinished(() => buffer.release());
+    async function* open(): AsyncGenerator<Uint8Array> {
+      yield await Promise.resolve(buffer.bytes.subarray(0, size));
+      throw new Error('reset');
+    }
+    const [range, { signal }] = [{ first: 0, last: size - 1 }, new AbortController()];
+    const options = { digestName: 'md5', segments: [range], limit: undefined, signal, onBytes: () => {} } as const;
+    const reader = new RangeReader({ open } as unknown as Source, range, options);
+    const store = vi.fn((_block: Uint8Array) => Promise.resolve());
+    await expect(reader.blocks(store, isAligned)).rejects.toThrow('reset');
+    reader.close();
+    expect(store.mock.calls.some(([block]) => block.buffer === buffer.bytes.buffer)).toBe(isSame);
+  },
+);
+
+it('reuses the memory of a block that was dropped, and of a file that was read', async () => {
+  const offsets: number[] = [];
+  for (const end of ['finish', 'drop', 'finish'] as const) {
+    const blocks = new Blocks((block) => Promise.resolve(offsets.push(block.byteOffset)));
+    await blocks.add(Buffer.from('a'));
+    await blocks[end]();
+    await blocks.finish();
+  }
+  expect(offsets).toEqual([offsets[0], offsets[0]]);
+  await using file = await open(new Scene('f').path('f'));
+  const memory = new Set<ArrayBufferLike>();
+  for (let count = 0; count < 2; count++)
+    for await (const { buffer } of fileChunks(file.fd, { first: 0, last: 9 })) memory.add(buffer);
+  expect(memory.size).toBe(1);
+});
+
+it('confirms both sources of a comparison, with the digests of what was equal', async () => {
+  const sourceOf = () => ({ open: () => Readable.from([Buffer.from('a')]), confirm: vi.fn() });
+  const [a, b] = [sourceOf(), sourceOf()];
+  const segments = await commonSegments(a as unknown as Source, b as unknown as Source, [{ first: 0, last: 0 }]);
+  expect(segments).toEqual([{ first: 0, last: 0, name: 'md5', hex: hash('md5', 'a') }]);
+  expect([a.confirm.mock.calls, b.confirm.mock.calls]).toEqual([[[segments]], [[segments]]]);
 });
 
 it('digests adjacent ranges that end inside a chunk', async () => {

@@ -1,15 +1,19 @@
 /** Single copies and moves of objects, with servers that misbehave as a test says. */
-import { randomBytes } from 'node:crypto';
-import { chmodSync, readdirSync, readFileSync, statSync, utimesSync } from 'node:fs';
+import { hash, randomBytes } from 'node:crypto';
+import { appendFileSync, chmodSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs';
+import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, it, vi } from 'vitest';
 
-import { ConnectionError, type ObjectBody } from '../../../src/client/index.js';
+import { compositeEtag, ConnectionError, type ObjectBody } from '../../../src/client/index.js';
 import type { TransferContext } from '../../../src/operations/transfer/context.js';
 import { copyToStream, parseRateLimit, type ReadChoice } from '../../../src/operations/transfer/index.js';
+import { ObjectSink } from '../../../src/operations/transfer/sink/object-sink.js';
 import { ServerCopy } from '../../../src/operations/transfer/sink/server-copy.js';
 import { findParts } from '../../../src/operations/transfer/source/object-parts.js';
 import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
 import { currentState } from '../../../src/operations/transfer/source/object-state.js';
+import { streamSource } from '../../../src/operations/transfer/source/other-sources.js';
+import { transfer } from '../../../src/operations/transfer/transfer.js';
 import { responseBody, s3Error, type MemoryS3 } from '../../doubles/memory-s3.js';
 import { copy } from './copy.js';
 import { matching, Scene } from './scene.js';
@@ -118,19 +122,51 @@ describe('a move', () => {
     expect(scene.x.contents).toHaveLength(Number(isKept));
   });
 
-  it('keeps a file that has changed after the copy, and a source whose copy went to a device', async () => {
-    const scene = new Scene('f null>/dev/null');
+  it('keeps a file that has changed after the copy, and a source whose copy went to a pipe', async () => {
+    const scene = new Scene('f');
+    const piped = scene.pipe('pipe');
     expect(await run(scene, 'f', 'g', { ...MOVE, onBytes: () => scene.add('f=22') })).toContain(
       'changed while it was copied',
     );
     expect(await run(scene, 'f', 'g', { ...MOVE, onBytes: () => utimesSync(scene.path('f'), 1, 1) })).toContain(
       'changed while it was copied',
     );
-    expect([await run(scene, 'f', 'null'), await run(scene, 'f', 'null', MOVE)]).toEqual([
+    expect([await run(scene, 'f', 'pipe'), await run(scene, 'f', 'pipe', MOVE)]).toEqual([
       'copied',
       expect.stringContaining('not a regular file'),
     ]);
-    expect(scene.state).toBe('f=22 g=22');
+    expect([scene.state, piped()]).toEqual(['f=22 g=22', '2222']);
+  });
+
+  it('keeps its source if it is interrupted after the copy, and accepts a file that is gone by then', async () => {
+    const [scene, stop] = [new Scene('f g'), new AbortController()];
+    expect(await run(scene, 'f', 'x/b/f', { ...MOVE, onBytes: () => stop.abort() }, { signal: stop.signal })).toContain(
+      'aborted',
+    );
+    expect(await run(scene, 'g', 'x/b/g', { ...MOVE, onBytes: () => rmSync(scene.path('g')) })).toBe('copied');
+    expect(scene.state).toBe('f x/b/f x/b/g');
+  });
+
+  it('keeps a file that was rewritten with its old size and time', async () => {
+    const scene = new Scene('f');
+    const stamp = (): void => utimesSync(scene.path('f'), 1, 1);
+    stamp();
+    const onBytes = (): void => (scene.add('f=2'), stamp());
+    expect([await run(scene, 'f', 'g', { ...MOVE, onBytes }), scene.state]).toEqual([
+      expect.stringContaining('changed while'),
+      'f=2 g',
+    ]);
+  });
+
+  it('keeps an object without a digest that differs between two reads over HTTP', async () => {
+    const scene = new Scene();
+    Object.assign(scene.x.alias, { url: 'http://x.invalid' });
+    scene.x.set('b/k', '1', { etag: 'opaque' });
+    alterGets(scene.x, (_, count) => bodyOf(String(count)));
+    expect([await run(scene, 'x/b/k', 'g', MOVE), scene.state]).toEqual([
+      expect.stringContaining('differs between'),
+      'x/b/k',
+    ]);
   });
 
   it('is refused if two URLs lead to the same object', async () => {
@@ -172,6 +208,12 @@ describe('a download', () => {
         count === 1
           ? bodyOf(LARGE.slice(0, 9), RESET)
           : { ...bodyOf(LARGE.slice(0, 5), LARGE.slice(5)), firstByte: 0, bodyBytes: LARGE.length },
+      'copied',
+      '- 9',
+    ],
+    [
+      'is cut without a stated length',
+      (_, count) => count === 1 && { ...bodyOf(LARGE.slice(0, 9), RESET), bodyBytes: undefined },
       'copied',
       '- 9',
     ],
@@ -277,9 +319,84 @@ describe('a download', () => {
     failing.mockRestore();
     if (isReplaced) choices.planned = { ...choices.planned, etag: scene.x.set('b/k', LARGE, { etag: 'other' }).etag };
     const get = vi.spyOn(scene.x, 'get');
-    await run(scene, 'x/b/k', 'g', choices, RANGES);
-    expect(get.mock.calls.map(([, , options]) => options?.range?.first)).toEqual(offsets);
+    let bytes = 0;
+    await run(scene, 'x/b/k', 'g', { ...choices, onBytes: (count) => (bytes += count) }, RANGES);
+    expect([get.mock.calls.map(([, , options]) => options?.range?.first), bytes]).toEqual([offsets, LARGE.length]);
     expect([stateOf(scene), sessionsOf(scene)]).toEqual(['g=LARGE x/b/k=LARGE', []]);
+  });
+
+  it('keeps its temporary file after a failure only if that has a complete range, also of an earlier run', async () => {
+    const scene = new Scene(`x/b/k=${LARGE}`);
+    const counts: number[] = [];
+    for (const failingByte of [0, PART, PART]) {
+      const failing = alterGets(scene.x, ({ firstByte }) => firstByte === failingByte && bodyOf(RESET));
+      await run(scene, 'x/b/k', 'g', {}, RANGES);
+      failing.mockRestore();
+      counts.push(readdirSync(scene.root).length);
+    }
+    expect(counts).toEqual([0, 1, 1]);
+    rmSync(scene.path(readdirSync(scene.root)[0]!));
+    expect([await run(scene, 'x/b/k', 'g', {}, RANGES), stateOf(scene)]).toEqual(['copied', 'g=LARGE x/b/k=LARGE']);
+  });
+
+  it('of a chosen version names that in each request and in errors', async () => {
+    const scene = new Scene();
+    scene.x.isVersioned = true;
+    scene.add('x/b/k=old x/b/k=new');
+    const planned = { versionId: 'v1', etag: hash('md5', 'old'), sizeBytes: 3 };
+    expect([await run(scene, 'x/b/k', 'g', { planned }), scene.state]).toEqual(['copied', 'g=old x/b/k=new']);
+    alterGets(scene.x, () => bodyOf('too long'));
+    expect(await run(scene, 'x/b/k', 'g', { planned })).toContain('/b/k?versionId=v1`');
+    expect(await run(scene, 'x/b/k', 'g')).toContain('/b/k`');
+  });
+
+  it.each([{ sizeBytes: 1 }, { etag: hash('md5', '1') }])(
+    'reads the current state if the plan has only %j',
+    async (planned) => {
+      const scene = new Scene('x/b/k=22');
+      const get = vi.spyOn(scene.x, 'get');
+      expect([await run(scene, 'x/b/k', 'g', { planned }), get.mock.calls.length]).toEqual(['copied', 1]);
+    },
+  );
+
+  it('of a directory needs no request, and creates its parents', async () => {
+    const scene = new Scene();
+    expect(await run(scene, 'x/none/d/', 'a/b/', { planned: { sizeBytes: 0 } })).toBe('copied');
+    expect(readdirSync(scene.path('a'))).toEqual(['b']);
+  });
+
+  it.each([
+    [s3Error(400, 'InvalidArgument'), 'copied'],
+    [s3Error(503, 'Busy'), 'Busy'],
+  ])('of a multipart object whose parts cannot be read (%s) is %s', async (error, expected) => {
+    const scene = new Scene();
+    scene.x.set('b/k', '12345', { parts: [3, 2], etag: 'opaque-2' });
+    vi.spyOn(scene.x, 'head').mockRejectedValue(error);
+    expect(await run(scene, 'x/b/k', 'g')).toBe(expected);
+  });
+
+  it('to a pipe is not split, and is written once after an attempt that had no output', async () => {
+    const scene = new Scene('x/b/k=12345');
+    const piped = scene.pipe('pipe');
+    const get = alterGets(scene.x, (_, count) => count <= 2 && bodyOf('wrong length'));
+    const context = { partSizeBytes: 2, downloadLimit: parseRateLimit('1GiB/s', '') };
+    expect([await run(scene, 'x/b/k', 'pipe', {}, context), piped()]).toEqual(['copied', '12345']);
+    expect(get.mock.calls.filter(([, , options]) => options?.range !== undefined)).toEqual([]);
+  });
+
+  it('is skipped if it was selected by age and the server states no time', async () => {
+    const scene = new Scene('x/b/k');
+    alterGets(scene.x, () => ({ modifiedAt: undefined }));
+    vi.spyOn(scene.x, 'listObjects').mockResolvedValue({ entries: [] } as never);
+    expect(await run(scene, 'x/b/k', 'g', { planned: { ages: { beforeMs: 1e9 } } })).toBe('skipped');
+  });
+
+  it('starts no further range once it is interrupted', async () => {
+    const [scene, stop] = [new Scene(`x/b/k=${LARGE}`), new AbortController()];
+    const get = alterGets(scene.x, (_, count) => void (count === 2 && stop.abort()));
+    const onBytes = vi.fn();
+    expect(await run(scene, 'x/b/k', 'g', { onBytes }, { ...RANGES, signal: stop.signal })).toContain('aborted');
+    expect([get.mock.calls.length, onBytes.mock.calls]).toEqual([2, []]);
   });
 
   it.each([
@@ -373,6 +490,96 @@ describe('an upload', () => {
       .mockImplementation(async (...call) => ({ ...(await put(...call)), etag: '0'.repeat(32) }));
     for (const key of ['k', 'l']) expect(await run(scene, 'f', `x/b/${key}`, { keepsExisting: true })).toBe('copied');
     expect(sent.mock.calls.map(([, , , options]) => 'content-md5' in options!.headers!)).toEqual([false, true, true]);
+  });
+
+  it.each([
+    ['in one request', 'f', { isMultipartDisabled: true }],
+    ['on the server', 'x/b/other', {}],
+  ])('%s aborts the upload that an earlier run has left', async (_, from, context) => {
+    const scene = new Scene(`f=${LARGE} x/b/other`);
+    failPart(scene, 3);
+    await run(scene, 'f', 'x/b/k', {}, RANGES);
+    expect(scene.x.uploads.size).toBe(1);
+    expect([await run(scene, from, 'x/b/k', {}, context), scene.x.uploads.size]).toEqual(['copied', 0]);
+  });
+
+  it.each([
+    [false, false, 'md5'],
+    [true, false, 'crc32'],
+    [false, true, 'crc32'],
+  ])('with verified chunks (%s) or buffered parts (%s) computes %s', async (hasVerifiedChunks, isBuffered, name) => {
+    const scene = new Scene(`f=${LARGE}`);
+    scene.y.hasVerifiedChunks = hasVerifiedChunks;
+    scene.x.set('b/k', LARGE, { etag: '' });
+    const context = scene.context(isBuffered ? RANGES : { partSizeBytes: LARGE.length });
+    const put = vi.spyOn(scene.y, 'put');
+    const evidence = await copy(scene.at(isBuffered ? 'x/b/k' : 'f'), scene.at('y/b/k'), context);
+    expect([evidence?.segments.map((each) => each.name), put.mock.calls.length]).toEqual([[name], +!isBuffered]);
+  });
+
+  it('checks the size of buffered parts if the ETag is of no use', async () => {
+    const scene = new Scene(`x/b/k=${LARGE}`);
+    const { completeUpload } = scene.y;
+    vi.spyOn(scene.y, 'completeUpload').mockImplementation(async (...call) => ({
+      ...(await completeUpload(...call)),
+      etag: 'opaque',
+    }));
+    expect(await run(scene, 'x/b/k', 'y/b/k', {}, RANGES)).toBe('copied');
+  });
+
+  it.each([
+    ['f', 'put'],
+    ['x/b/other', 'copy'],
+  ] as const)('from %s is skipped only for a condition that it has sent', async (from, call) => {
+    const scene = new Scene(`f=${LARGE} x/b/other x/b/k`);
+    expect([await run(scene, from, 'x/b/k', { keepsExisting: true }), scene.x.contents[0]]).toEqual([
+      'skipped',
+      'b/k=1',
+    ]);
+    const spy = vi.spyOn(scene.x, call).mockRejectedValue(s3Error(403, 'Denied'));
+    expect([await run(scene, from, 'x/b/l', { keepsExisting: true }), spy.mock.calls.length]).toEqual(['Denied', 1]);
+  });
+
+  it('of a file that is rewritten meanwhile sends the new content', async () => {
+    const scene = new Scene(`f=${LARGE}`);
+    const other = `x${LARGE.slice(1)}`;
+    const onBytes = vi.fn().mockImplementationOnce(() => scene.add(`f=${other}`));
+    await run(scene, 'f', 'x/b/k', { onBytes }, RANGES);
+    expect(scene.x.contents[0]?.slice(0, 6)).toBe(`b/k=${other.slice(0, 2)}`);
+  });
+
+  it('reports a failed part of a stream that has become idle, and closes that', async () => {
+    const [scene, input] = [new Scene(), new PassThrough()];
+    const context = scene.context({ partSizeBytes: 2 });
+    failPart(scene, 1, s3Error(403, 'Denied'));
+    input.write('ab');
+    const sink = new ObjectSink(scene.x.at('b/k'), { headers: {} }, context);
+    await expect(transfer(streamSource('s', input), sink, context)).rejects.toThrow('Denied');
+    input.write('cd');
+    await vi.waitUntil(() => input.destroyed, { interval: 1 });
+  });
+
+  it.each([
+    [undefined, 'x.invalid', false, 5001],
+    [undefined, 'x.invalid', true, 5002],
+    [undefined, 'a.r2.cloudflarestorage.com', false, 5002],
+    [5002, 'x.invalid', false, 5002],
+  ])('of %s bytes to %s (fixed parts: %s) has %i parts', async (sizeBytes, host, hasFixedParts, count) => {
+    const scene = new Scene();
+    const context = scene.context({ partSizeBytes: 1 });
+    const numbers: number[] = [];
+    Object.assign(scene.x, {
+      alias: { url: `https://${host}` },
+      uploadPart: (...call: unknown[]) =>
+        Promise.resolve({ etag: hash('md5', String(numbers.push(call[3] as number))) }),
+      completeUpload: () => Promise.reject(s3Error(403, 'Denied')),
+    });
+    const source = { ...streamSource('s', Readable.from([Buffer.alloc(5002)])), sizeBytes };
+    const sink = new ObjectSink(scene.x.at('b/k'), { headers: {}, hasFixedParts }, context);
+    await expect(transfer(source, sink, { ...context, uploadLimit: parseRateLimit('1GiB/s', '') })).rejects.toThrow(
+      'Denied',
+    );
+    expect(numbers.at(-1)).toBe(count);
   });
 
   it('of a source that must be read in order is sent in buffered parts', async () => {
@@ -542,6 +749,34 @@ it.each<[string, ReadChoice, string | RegExp]>([
   expect(text).toMatch(matching(expected));
 });
 
+it.each<[ReadChoice, string | RegExp]>([
+  [{ offset: 2 }, '345'],
+  [{ tail: 2 }, /--tail requires the size/],
+])('streams an object of unknown size with %j', async (choice, expected) => {
+  const scene = new Scene('x/b/k=12345');
+  vi.spyOn(scene.x, 'head').mockResolvedValue({ ...(await scene.x.head('b', 'k')), sizeBytes: undefined });
+  vi.spyOn(scene.x, 'listObjects').mockRejectedValue(s3Error(403, 'Denied'));
+  let text = '';
+  const write = (chunk: Uint8Array): Promise<void> => Promise.resolve(void (text += String(chunk)));
+  await copyToStream(scene.at('x/b/k'), choice, write, scene.context()).catch((error: Error) => (text = error.message));
+  expect(text).toMatch(matching(expected));
+});
+
+it('streams a growing file as it was, and verifies a range that is the whole object', async () => {
+  const scene = new Scene(`f=${'a'.repeat(2 ** 21)} x/b/k=12`);
+  let bytes = 0;
+  const append = ({ length }: Uint8Array): Promise<void> => {
+    if (bytes === 0) appendFileSync(scene.path('f'), 'b');
+    return Promise.resolve(void (bytes += length));
+  };
+  await copyToStream(scene.at('f'), {}, append, scene.context());
+  expect(bytes).toBe(2 ** 21);
+  alterGets(scene.x, ({ bodyBytes }, count) => bodyOf(String(count).repeat(bodyBytes!)));
+  await expect(copyToStream(scene.at('x/b/k'), { offset: 0 }, append, scene.context())).rejects.toThrow(
+    'does not match',
+  );
+});
+
 it('does not start a stream again once it has output', async () => {
   const scene = new Scene(`x/b/k=${LARGE}`);
   const get = alterGets(scene.x, () => bodyOf('a'));
@@ -559,7 +794,7 @@ it.each([
   const scene = new Scene(`${from}=${LARGE.slice(0, 70_000)}`);
   const limit = parseRateLimit('1GiB/s', '')!;
   const take = vi.spyOn(limit, 'take');
-  await run(scene, from, to, {}, { [name]: limit });
+  expect(await run(scene, from, to, {}, { [name]: limit })).toBe('copied');
   expect(take.mock.calls.map(([count]) => count)).toEqual([65_536, 4464]);
   expect([parseRateLimit('', ''), parseRateLimit('0', '')]).toEqual([undefined, undefined]);
 });
@@ -620,6 +855,39 @@ it('asks a server that rejects requests for checksums only once', async () => {
     undefined,
     undefined,
   ]);
+});
+
+it('does not take another failure for a refused request for checksums', async () => {
+  const scene = new Scene('x/b/k');
+  vi.spyOn(scene.x, 'get').mockRejectedValueOnce(s3Error(403, 'Denied'));
+  expect(await run(scene, 'x/b/k', 'g')).toBe('Denied');
+});
+
+it.each([
+  [0, 'copied'],
+  [1, 'skipped'],
+])('a file that was selected by age and is now %i s newer is %s', async (seconds, expected) => {
+  const scene = new Scene('f');
+  utimesSync(scene.path('f'), 1, 10 + seconds);
+  expect(await run(scene, 'f', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(expected);
+});
+
+it.each([
+  ['f g', RANGES, 1, 'crc32'],
+  ['x/b/parts g', {}, 2, 'md5'],
+  ['x/b/parts g', { partSizeBytes: 2 ** 20 }, 2, 'md5'],
+])('copies %s with %j in %i segments of %s', async (route, context, count, name) => {
+  const scene = new Scene(`f=${LARGE}`);
+  const parts = [Buffer.alloc(2 ** 20 + 1), Buffer.alloc(1)];
+  const etag = compositeEtag(parts.map((part) => hash('md5', part)));
+  scene.x.set('b/parts', Buffer.concat(parts), { etag, parts: parts.map(({ length }) => length) });
+  const [from = '', to = ''] = route.split(' ');
+  const get = vi.spyOn(scene.x, 'get');
+  const evidence = await copy(scene.at(from), scene.at(to), scene.context(context));
+  expect(evidence?.segments.map((each) => each.name)).toEqual(Array(count).fill(name));
+  expect(get.mock.calls.flatMap(([, , options]) => options?.range?.first ?? [])).toEqual(
+    from !== 'f' && 'partSizeBytes' in context ? [0, 2 ** 20 + 1] : [],
+  );
 });
 
 it('starts again after BadDigest, and keeps an upload for the next run if it cannot be listed or aborted', async () => {

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { monotonicMs } from '../../../src/base/index.js';
 import {
   close,
   datasync,
   fstat,
   lstatIfPresent,
+  lstatOf,
   mkdirAll,
   open,
   readAt,
@@ -30,7 +32,8 @@ it.each([
     await write(fd, Buffer.from('content'));
     await datasync(fd);
     await rename(before, after);
-    expect([await lstatIfPresent(before), (await stat(after)).size]).toEqual([undefined, 7n]);
+    expect([await lstatIfPresent(before), (await lstatIfPresent(after))?.size]).toEqual([undefined, 7n]);
+    expect((await stat(after)).size).toBe(7n);
     expect([String(await readAt(fd, 0, 4)), String(await readAt(fd, 3, 100))]).toEqual(['cont', 'tent']);
     expect((await fstat(fd)).size).toBe(7n);
     await close(fd);
@@ -39,9 +42,7 @@ it.each([
 });
 
 it('moves calls to the thread pool for a second after four slow ones, and every 500th in any case', async () => {
-  vi.resetModules();
-  const { lstatOf } = await import('../../../src/operations/transfer/quick-files.js');
-  let [nowMs, callMs] = [0, 0];
+  let [nowMs, callMs] = [Math.ceil(monotonicMs()) + 2000, 0];
   const clock = vi.spyOn(process, 'hrtime').mockImplementation(() => [0, (nowMs += callMs) * 1e6]);
   onTestFinished(() => clock.mockRestore());
   /** `d` for each direct call and `p` for each one in the pool, which cannot end before the event loop turns. */
@@ -54,6 +55,8 @@ it('moves calls to the thread pool for a second after four slow ones, and every 
     }
     return places;
   }
+  // Other tests of this process have made calls too.
+  while ((await calls(1, 0)) !== 'p');
   expect(await calls(501, 0.25)).toBe(`${'d'.repeat(499)}pd`);
   expect([await calls(3, 1), await calls(2, 0), await calls(4, 1)]).toEqual(['ddd', 'dd', 'ddpp']);
   nowMs += 1000;

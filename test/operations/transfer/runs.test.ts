@@ -3,7 +3,13 @@ import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 
-import { CopyRun, runTransfers, type DryRun, type RunOptions } from '../../../src/operations/transfer/index.js';
+import {
+  CopyRun,
+  runTransfers,
+  type CopyItem,
+  type DryRun,
+  type RunOptions,
+} from '../../../src/operations/transfer/index.js';
 import { SMALL_BYTES_MAX } from '../../../src/operations/transfer/parts.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
 import { Scene } from './scene.js';
@@ -45,6 +51,24 @@ it.each(['x', 'y'] as const)('starts fewer items at once while server %s throttl
   const scene = new Scene();
   const counts = await inFlight(scene, 1, KEEP, () => scene[name].throttledCount++);
   expect(Math.max(...counts.slice(-20))).toBeLessThanOrEqual(16);
+});
+
+it('lists a second time only for a real run whose plan is far ahead', async () => {
+  const [scene, totals] = [new Scene('f'), Object.assign(new TransferTotals(true), { isCounted: true })];
+  const planAfter = vi.fn();
+  const seen: boolean[] = [];
+  async function* items(): AsyncGenerator<CopyItem> {
+    seen.push(totals.isCounted);
+    yield await Promise.resolve({
+      source: scene.at('f'),
+      target: scene.at('g'),
+      sizeBytes: 1,
+      modifiedMs: 1,
+      etag: '',
+    });
+  }
+  await runTransfers(items(), { ...COPY, planAfter }, scene.context(), QUIET, totals);
+  expect([seen, totals.isCounted, planAfter.mock.calls]).toEqual([[false], true, []]);
 });
 
 it('counts the items beyond those that it has planned, from all sources', async () => {

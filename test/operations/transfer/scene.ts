@@ -1,5 +1,10 @@
 /** A directory and two servers in memory, for one test, after which none of their files or responses may be open. */
+import { execFileSync } from 'node:child_process';
 import {
+  closeSync,
+  constants,
+  openSync,
+  readSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -25,12 +30,14 @@ export class Scene {
   readonly y = new MemoryS3('y');
   readonly config = mkdtempSync(join(tmpdir(), 'mts-test-scene-'));
   readonly root = join(this.config, 'files');
+  readonly #pipes: number[] = [];
 
   /** @param entries see `add` */
   constructor(entries = '') {
     mkdirSync(this.root);
     onTestFinished(async () => {
       await setImmediate();
+      for (const fd of this.#pipes) closeSync(fd);
       const leaks = this.#leaks();
       rmSync(this.config, { recursive: true });
       expect(leaks).toEqual([]);
@@ -51,6 +58,17 @@ export class Scene {
       if (entry.includes('>')) symlinkSync(value, location.text);
       else if (!name.endsWith('/')) writeFileSync(location.text, value);
     }
+  }
+
+  /**
+   * Creates a named pipe with a reader, and returns a function that takes what was written. A device of the machine is no
+   * target for a test: a bug that takes it for a file would replace it.
+   */
+  pipe(name: string): () => string {
+    execFileSync('mkfifo', [this.path(name)]);
+    const [fd, bytes] = [openSync(this.path(name), constants.O_RDWR | constants.O_NONBLOCK), Buffer.alloc(65_536)];
+    this.#pipes.push(fd);
+    return () => bytes.toString('utf8', 0, readSync(fd, bytes));
   }
 
   at(name: string): Location {

@@ -18,6 +18,7 @@ import {
 import { exists, hasPrefix, relativeName } from '../../../src/operations/transfer/location.js';
 import { temporaryPath } from '../../../src/operations/transfer/sink/temporary-files.js';
 import { TransferTotals } from '../../../src/operations/transfer/totals.js';
+import { deleteVerified } from '../../../src/operations/transfer/verified-delete.js';
 import { LinkTrail, walkFiles, walkObjectsInOrder, walkPath, walkTree } from '../../../src/operations/transfer/walk.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from './scene.js';
@@ -167,6 +168,16 @@ describe('rm', () => {
     expect(list.mock.calls.map(([, options]) => options?.startAfter ?? '').join()).toBe(',,,,1999,2999');
   });
 
+  it('reads at most two pages again, and none if it needs no comparison', async () => {
+    const scene = new Scene('x/b/a');
+    const [seen] = (await scene.x.listObjects('b')).entries;
+    const page = { entries: Array<unknown>(1000).fill({ key: 'other' }), next: {} } as never;
+    const list = vi.spyOn(scene.x, 'listObjects').mockImplementation(() => Promise.resolve(page));
+    for (const item of [{ key: 'a' }, { key: 'a', seen }])
+      await deleteVerified(scene.x.at('b'), [item], { startAfter: undefined, hasVersions: false }, {});
+    expect(list.mock.calls.length).toBeLessThanOrEqual(3);
+  });
+
   it('keeps a file that was rewritten during the walk', async () => {
     const scene = new Scene('d/a');
     utimesSync(scene.path('d/a'), 1, 1);
@@ -184,6 +195,9 @@ it.each<[string, string, Partial<CopyPlanOptions>, string | RegExp]>([
   ['f f', 'g', {}, /^!With multiple sources/],
   ['f f', 'g/', {}, 'f>g/f f>g/f'],
   ['d/a x/b/a', 'g/', { isMove: true }, /^!.*would both be moved/],
+  ['y/k/ y/m/', 'g', { ...ALL, isMove: true }, 'y/k/e/>g/e/ y/m/e/>g/e/'],
+  ['n/ o/', 'g', { ...ALL, isMove: true }, /^!.*would both be moved/],
+  ['l/ l/', 'g', { ...ALL, isMove: true }, 'l/to/>g/to/! l/to/>g/to/!'],
   ['d/a f', 'g/', { isMove: true }, 'd/a>g/a f>g/f'],
   ['f', 'g', excluding('f'), ''],
   ['f/none', 'g', {}, /^!.*not found/],
@@ -219,7 +233,7 @@ it.each<[string, string, Partial<CopyPlanOptions>, string | RegExp]>([
   ['x', 'y', { ...ALL, ...excluding('b/*') }, 'x/c/e>y/c/e'],
   ['x/c', 'g', { ...ALL, versionId: '1' }, /^!A version ID/],
 ])('plans %s to %s with %j as %s', async (sources, target, options, expected) => {
-  const scene = new Scene(`${FILES} l/to>../d/e ${OBJECTS} y/b/p/.. y/b/k y/b/kk`);
+  const scene = new Scene(`${FILES} y/k/e/ y/m/e/ n/e= o/e= l/to>../d/e ${OBJECTS} y/b/p/.. y/b/k y/b/kk`);
   const plan = planCopies(
     sources.split(' ').map((name) => scene.at(name)),
     scene.at(target),
@@ -287,6 +301,31 @@ it.each([
   );
 });
 
+it('lists no excluded bucket, and refuses a source that is a pipe or whose age is unknown', async () => {
+  const scene = new Scene(OBJECTS);
+  scene.pipe('pipe');
+  const plan = (name: string, options: object): Promise<string> =>
+    scene.list(
+      planCopies([scene.at(name)], scene.at('g'), { isRecursive: false, signal, ...options }),
+      ({ source, refusal }) => refusal?.message ?? source.text,
+    );
+  const list = vi.spyOn(scene.x, 'listObjects');
+  const filter = { skipsDirectory: (name: string) => name === 'b/', selects: () => true };
+  expect([await plan('x', { ...ALL, filter }), await plan('pipe', {})]).toEqual([
+    'x/c/e',
+    expect.stringContaining('neither a file'),
+  ]);
+  list.mockResolvedValue({ entries: [] } as never);
+  vi.spyOn(scene.x, 'head').mockResolvedValue({ ...(await scene.x.head('c', 'e')), modifiedAt: undefined });
+  expect(await plan('x/c/e', { beforeMs: 1e9 })).toMatch(/age|time/);
+});
+
+it('enters no excluded directory', async () => {
+  const scene = new Scene('d/a/b d/c');
+  const entries = walkTree(scene.path('d'), signal, { skipsDirectory: (name) => name === 'a/' });
+  expect(await scene.list(entries, ({ name }) => name)).toBe('c');
+});
+
 it('skips the pages of an excluded prefix if the server supports start-after, and refuses keys out of order', async () => {
   const scene = new Scene('x/b/a/1 x/b/a/2 x/b/a/3 x/b/c');
   const { listObjects } = scene.x;
@@ -350,6 +389,61 @@ describe('a run', () => {
     expect(await run(new Scene(`d/a d/e/b f ${OBJECTS}`), sources, 'y/none')).toMatchObject({ left, names });
   });
 
+  it.each([
+    ['f', false, false],
+    ['f d/a', false, true],
+    ['x/b/a', false, false],
+  ])('of %s without --recursive names no files, and is a bulk run: %s %s', async (sources, isRecursive, isBulk) => {
+    const scene = new Scene(`d/a f ${OBJECTS}`);
+    const copies = new CopyRun(
+      sources.split(' ').map((name) => scene.at(name)),
+      scene.at('y/none/'),
+      { isRecursive, signal },
+    );
+    const options = { metadata: {}, isPreserving: false, isMove: false };
+    await copies.run(options, scene.context(), { onStart: vi.fn(), onFailed: vi.fn() }, new TransferTotals());
+    expect([copies.isBulk, copies.remainingNames]).toEqual([isBulk, undefined]);
+  });
+
+  it('names no files if one cannot be named, or if they are below several sources', async () => {
+    const scene = new Scene('x/b/a x/b/e/ g/a h/a');
+    for (const sources of ['x/b/', 'g/ h/']) expect((await run(scene, sources, 'y/none')).names).toBeUndefined();
+  });
+
+  it('starts no copy whose target is kept, and counts one whose target appears as skipped', async () => {
+    const scene = new Scene('d/a d/b g/a=2');
+    const prepare = (): Promise<void> => Promise.resolve(scene.add('g/b=2'));
+    expect(await run(scene, 'd/', 'g', { keepsExisting: true, prepare })).toMatchObject({
+      startCount: 1,
+      skippedCount: 2,
+      failures: [],
+    });
+  });
+
+  it.each(['resolves', 'rejects'])(
+    'that is interrupted while a step %s reports no failure and starts nothing',
+    async (outcome) => {
+      const [scene, stop] = [new Scene('d/a d/b'), new AbortController()];
+      const prepare = vi.fn(
+        () => (stop.abort(), outcome === 'rejects' ? Promise.reject(new Error('')) : Promise.resolve()),
+      );
+      const listener = { onStart: vi.fn(), onFailed: vi.fn() };
+      const options = {
+        metadata: {},
+        isPreserving: false,
+        isMove: false,
+        prepare,
+        itemParallel: 1,
+        dryRun: new DryRun(signal),
+      };
+      const items = planCopies([scene.at('d/')], scene.at('g'), { ...ALL, signal });
+      await expect(runTransfers(items, options, scene.context({ signal: stop.signal }), listener)).rejects.toThrow(
+        'aborted',
+      );
+      expect([prepare.mock.calls.length, listener.onFailed.mock.calls]).toEqual([1, []]);
+    },
+  );
+
   it('ends after three items in a row that could not connect', async () => {
     const scene = new Scene('d/1 d/2 d/3 d/4 d/5 d/6 d/7');
     const prepare = vi.fn((item: { source: { text: string } }) =>
@@ -412,7 +506,7 @@ describe('totals that are shown', () => {
       for (const count of [10, 4 * sizeBytes]) seen.push((onBytes(count), totals.movedBytes));
       return Promise.resolve(onBytes);
     });
-    late(10);
+    late(-10);
     expect([seen, totals.movedBytes, totals.active.size, totals.activate('f', sizeBytes - 1)]).toEqual([
       [5, sizeBytes],
       0,

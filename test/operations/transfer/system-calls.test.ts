@@ -1,20 +1,164 @@
 /** What transfers ask of the operating system: syncs, permissions, direct I/O and standard input. */
 import fs from 'node:fs';
 import { Readable } from 'node:stream';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { Backup } from '../../../src/operations/mirror/backup.js';
 import { copyFromInput, copyToStream, DryRun } from '../../../src/operations/transfer/index.js';
+import { applyFileAttributes } from '../../../src/operations/transfer/metadata.js';
 import { realDirectory } from '../../../src/operations/transfer/real-path.js';
 import { BlockWriter } from '../../../src/operations/transfer/sink/block-writer.js';
 import { publish } from '../../../src/operations/transfer/sink/local-target.js';
+import { FileSource, stateOf } from '../../../src/operations/transfer/source/file-source.js';
 import { StreamSink } from '../../../src/operations/transfer/sink/stream-sink.js';
 import { onBuiltin } from '../../doubles/builtin-spy.js';
 import { copy } from './copy.js';
-import { Scene } from './scene.js';
+import { matching, Scene } from './scene.js';
 
 const MIB = 2 ** 20;
 const { signal } = new AbortController();
+
+type Binding = Record<'fdatasync' | 'rename' | 'writeBuffer', (...args: unknown[]) => unknown>;
+
+/** Sees every form of a call, also those that a module has taken from `node:fs` when it was loaded. */
+function spyOnCall(name: keyof Binding, before: (...args: unknown[]) => unknown): void {
+  const binding = (process as unknown as { binding(name: 'fs'): Binding }).binding('fs');
+  const real = binding[name];
+  binding[name] = (...args) => (before(...args), real(...args));
+  onTestFinished(() => void (binding[name] = real));
+}
+
+const failure = (code: string): Error => Object.assign(new Error(code), { code });
+
+it.each([
+  ['a small object', 1, {}, false, 'sync rename'],
+  ['a large object', 200_000, {}, false, 'sync rename'],
+  ['an object in ranges', 200_000, { partSizeBytes: 150_000, partParallel: 1 }, false, /^(sync ){2,3}rename$/],
+  ['an object whose temporary file is removed', 200_000, {}, true, 'sync sync rename'],
+])('syncs %s before it gets its name', async (_, size, context, isRemoved, expected) => {
+  const [scene, calls] = [new Scene(`x/b/k=${'a'.repeat(size)}`), [] as string[]];
+  spyOnCall('fdatasync', () => calls.push('sync'));
+  spyOnCall('rename', () => calls.push('rename'));
+  const onBytes = (): void => {
+    for (const name of isRemoved ? fs.readdirSync(scene.root) : []) fs.rmSync(scene.path(name));
+  };
+  const evidence = await copy(scene.at('x/b/k'), scene.at('g'), scene.context(context), { onBytes });
+  expect(calls.join(' ')).toMatch(matching(expected));
+  expect(evidence?.targetState).toBe(stateOf(fs.statSync(scene.path('g'), { bigint: true })));
+});
+
+it('runs one early sync at a time, and reports its failure in the last one', async () => {
+  const ends: ((error: Error | null) => void)[] = [];
+  onBuiltin(vi.spyOn(fs, 'fdatasync')).mockImplementation((_, done) => void ends.push(done));
+  const writer = new BlockWriter(-1);
+  for (const error of [null, failure('EIO')]) {
+    writer.writeBack();
+    writer.writeBack();
+    expect(ends).toHaveLength(1);
+    ends.pop()!(error);
+    await setImmediate();
+  }
+  await expect(Promise.race([writer.sync(), setImmediate()])).rejects.toThrow('EIO');
+});
+
+it.each([
+  ['EPERM', true],
+  ['EIO', false],
+])('overwrites the file of another owner in place if chown fails with %s: %s', async (code, isWritten) => {
+  const scene = new Scene('new=2 old');
+  const [path, before] = [scene.path('old'), fs.statSync(scene.path('old'))];
+  let syncCount = 0;
+  onBuiltin(vi.spyOn(fs.promises, 'chown')).mockRejectedValue(failure(code));
+  spyOnCall('fdatasync', () => syncCount++);
+  const present = Object.assign(fs.statSync(path), { uid: before.uid + 1 });
+  const outcome = await publish(scene.path('new'), { kind: 'file', path, present }, {}).catch(String);
+  expect([outcome, scene.state, syncCount, fs.statSync(path).ino]).toEqual(
+    isWritten ? [undefined, 'old=2', 1, before.ino] : [`Error: ${code}`, 'new=2 old', 0, before.ino],
+  );
+});
+
+it('replaces a file by a new one with its mode', async () => {
+  const scene = new Scene('f=2 g');
+  fs.chmodSync(scene.path('g'), 0o751);
+  fs.linkSync(scene.path('g'), scene.path('link'));
+  await copy(scene.at('f'), scene.at('g'), scene.context());
+  expect([scene.state, fs.statSync(scene.path('g')).mode & 0o777]).toEqual(['f=2 g=2 link', 0o751]);
+});
+
+it.each([
+  [undefined, 'g', 'copied', 'f=2 g=2 old'],
+  ['EPERM', 'g', 'copied', 'f=2 g=2 old'],
+  ['EPERM', 'old', 'skipped', 'f=2 old'],
+  ['EEXIST', 'g', 'skipped', 'f=2 old'],
+])('keeps existing files if link fails with %s: %s is %s', async (code, target, expected, state) => {
+  const scene = new Scene('f=2 old');
+  if (code !== undefined) onBuiltin(vi.spyOn(fs.promises, 'link')).mockRejectedValue(failure(code));
+  const evidence = await copy(scene.at('f'), scene.at(target), scene.context(), { keepsExisting: true });
+  expect([evidence ? 'copied' : 'skipped', scene.state]).toEqual([expected, state]);
+});
+
+it('restores the other attributes of a file if it may not be given away', async () => {
+  const path = new Scene('f').path('f');
+  const chown = onBuiltin(vi.spyOn(fs.promises, 'chown')).mockRejectedValueOnce(failure('EPERM'));
+  await applyFileAttributes(path, 'gid:1234/uid:1234/mode:33216');
+  expect(fs.statSync(path).mode).toBe(33_216);
+  chown.mockRejectedValue(failure('EIO'));
+  await expect(applyFileAttributes(path, 'gid:1234/uid:1234')).rejects.toThrow('EIO');
+});
+
+it.each([
+  ['EXDEV', 'k/a'],
+  ['EIO', 't/a'],
+])('after a rename to the backup directory has failed with %s, leaves %s with its time', async (code, expected) => {
+  const scene = new Scene('t/a');
+  fs.utimesSync(scene.path('t/a'), 5, 5);
+  onBuiltin(vi.spyOn(fs.promises, 'rename')).mockRejectedValueOnce(failure(code));
+  const backup = new Backup(scene.at('t'), scene.at('k'), scene.context(), undefined, () => {});
+  await backup.keep('a', 'move').catch(() => {});
+  expect([scene.state, fs.statSync(scene.path(expected)).mtimeMs]).toEqual([expected, 5000]);
+});
+
+it('waits for the reader of a pipe until it is interrupted, and not for a device that is missing', async () => {
+  const [scene, stop] = [new Scene('f'), new AbortController()];
+  scene.pipe('pipe');
+  const open = onBuiltin(vi.spyOn(fs.promises, 'open')).mockRejectedValue(failure('ENXIO'));
+  await expect(StreamSink.open(scene.path('f'), signal)).rejects.toThrow('ENXIO');
+  const waiting = StreamSink.open(scene.path('pipe'), stop.signal);
+  await vi.waitUntil(() => open.mock.calls.length > 1, { interval: 1 });
+  await setTimeout(10);
+  stop.abort();
+  await expect(waiting).rejects.toThrow('aborted');
+  expect(open.mock.calls.length).toBeLessThan(5);
+  open.mockRejectedValue(failure('EACCES'));
+  await expect(StreamSink.open(scene.path('pipe'), signal)).rejects.toThrow('EACCES');
+  await expect(StreamSink.open(scene.path('pipe'), stop.signal)).rejects.toThrow('aborted');
+});
+
+it('writes to its own standard error without opening it again', async () => {
+  const write = vi.spyOn(process.stderr, 'write').mockImplementation((_, done) => ((done as () => void)(), true));
+  onTestFinished(() => write.mockRestore());
+  const open = onBuiltin(vi.spyOn(fs.promises, 'open')).mockRejectedValue(failure('EACCES'));
+  await (await StreamSink.open('/dev/fd/2', signal)).store(Buffer.from('text'));
+  expect([String(write.mock.calls[0]?.[0]), open.mock.calls]).toEqual(['text', []]);
+});
+
+it('closes what is not a regular file, and reads a settled file again only if its state has changed', async () => {
+  const scene = new Scene('f');
+  await expect(FileSource.open(scene.root)).rejects.toThrow('not a regular file');
+  const now = vi.spyOn(Date, 'now');
+  onTestFinished(() => now.mockRestore());
+  async function isReadAgain(ageMs: number, change?: () => void): Promise<boolean> {
+    now.mockReturnValue(fs.statSync(scene.path('f')).ctimeMs + ageMs);
+    const source = await FileSource.open(scene.path('f'));
+    change?.();
+    const outcome = await source.confirm([{ first: 0, last: 0, name: 'md5', hex: 'other' }]).catch(String);
+    await source.close();
+    return outcome !== undefined;
+  }
+  const touch = (): void => fs.utimesSync(scene.path('f'), 1, 1);
+  expect([await isReadAgain(0), await isReadAgain(3000), await isReadAgain(3000, touch)]).toEqual([true, false, true]);
+});
 
 /** Each directory that is synced, with the files at that moment. */
 function recordSyncs(scene: Scene): string[] {
@@ -55,9 +199,10 @@ it.each([
   ['s/a', 't/a', true, 't s'],
   ['x/b/k', 't/a', true, 't'],
   ['s/a', 'x/b/l', true, 's'],
-  ['s/a', 'null', false, ''],
+  ['s/a', 'pipe', false, ''],
 ])('a dry run from %s to %s (move: %s) needs to write in "%s"', async (from, to, isMove, expected) => {
-  const scene = new Scene('s/a t/a null>/dev/null x/b/k');
+  const scene = new Scene('s/a t/a x/b/k');
+  scene.pipe('pipe');
   const access = onBuiltin(vi.spyOn(fs, 'accessSync'));
   const item = { source: scene.at(from), target: scene.at(to), etag: '', sizeBytes: 1, modifiedMs: 1 };
   await new DryRun(signal).checkCopy(item, isMove);
@@ -97,11 +242,36 @@ it.runIf(process.platform === 'linux').each([
   await writer.openDirect(path, size);
   expect(writer.isDirect).toBe(isWanted && isSupported);
   const aligned = new Uint8Array(new WebAssembly.Memory({ initial: 1 }).buffer).fill(97);
+  const direct: boolean[] = [];
+  let code: string | undefined;
+  spyOnCall('writeBuffer', (fd) => {
+    direct.push(fd !== file.fd);
+    if (fd !== file.fd && code !== undefined) throw failure(code);
+  });
   await writer.write(aligned, 0);
+  await writer.write(aligned, 1);
   await writer.write(Buffer.from('end'), aligned.length);
-  expect(writer.isDirect).toBe(isWanted && isSupported);
+  expect(direct.splice(0)).toEqual([isWanted && isSupported, false, false]);
+  if (writer.isDirect) {
+    code = 'ENOSPC';
+    await expect(writer.write(aligned, 0)).rejects.toThrow(code);
+    code = 'EINVAL';
+    for (let count = 0; count < 2; count++) await writer.write(aligned, 0);
+    expect([direct, writer.isDirect]).toEqual([[true, true, false, false], false]);
+  }
   await writer.close();
   expect(fs.readFileSync(path, 'utf8')).toBe(`${'a'.repeat(aligned.length)}end`);
+});
+
+it.each([
+  [{}, 1],
+  [{ partSizeBytes: 150_000 }, 0],
+])('considers direct I/O only for a download in one request (%j), and closes its writer', async (context, count) => {
+  const scene = new Scene(`x/b/k=${'a'.repeat(200_000)}`);
+  const spies = [vi.spyOn(BlockWriter.prototype, 'openDirect'), vi.spyOn(BlockWriter.prototype, 'close')];
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  await copy(scene.at('x/b/k'), scene.at('g'), scene.context(context));
+  expect(spies.map(({ mock }) => mock.calls.length)).toEqual([count, 1]);
 });
 
 it('does not publish a second spelling on a case-insensitive volume', async () => {
@@ -144,16 +314,17 @@ it('passes standard input on, whatever range was chosen', async () => {
   expect(chunks).toEqual(['piped']);
 });
 
-it('opens a device once, closes it, and does not start again after output', async () => {
-  const scene = new Scene(`null>/dev/null f=${'a'.repeat(MIB)}`);
+it('opens a pipe once, closes it, and does not start again after output', async () => {
+  const scene = new Scene(`f=${'a'.repeat(MIB)}`);
+  scene.pipe('pipe');
   const [events, open] = [[] as string[], vi.spyOn(StreamSink, 'open')];
   onTestFinished(() => open.mockRestore());
   const record = (event: string) => (): Promise<void> => Promise.resolve(void events.push(event));
   open.mockImplementation(() => record('open')().then(() => new StreamSink(record('write'), record('close'))));
   stubInput('pipe');
-  await copyFromInput(scene.at('null'), { headers: {} }, scene.context());
+  await copyFromInput(scene.at('pipe'), { headers: {} }, scene.context());
   expect(events.splice(0)).toEqual(['open', 'write', 'close']);
-  const changing = copy(scene.at('f'), scene.at('null'), scene.context(), { onBytes: () => scene.add('f=2') });
+  const changing = copy(scene.at('f'), scene.at('pipe'), scene.context(), { onBytes: () => scene.add('f=2') });
   await expect(changing).rejects.toThrow('changed');
   expect([events[0], events.filter((event) => event !== 'write')]).toEqual(['open', ['open', 'close']]);
 });
