@@ -16,7 +16,7 @@ const seeds = 'test/simulation/seeds.test.ts';
 const virtualTime = [
   'test/cluster/locks/lock-group.test.ts',
   'test/net/peer/wire/channel.test.ts',
-  'test/operations/mirror/decisions.test.ts',
+  'test/operations/mirror/watch.test.ts',
   'test/s3/access-log/buffer.test.ts',
   'test/server/housekeeping.test.ts',
 ];

@@ -50,7 +50,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
   transfer: {
     sources: /^src\/operations\/(?:transfer|mirror)\//,
     quick:
-      'operations/transfer/building-blocks operations/transfer/objects operations/transfer/selection operations/mirror/decisions',
+      'operations/transfer/building-blocks operations/transfer/objects operations/transfer/downloads operations/transfer/uploads operations/transfer/selection operations/mirror/decisions operations/mirror/comparison operations/mirror/watch.test',
     slow: 'operations/transfer/ operations/mirror/',
     processes: 'commands/cp commands/rm commands/mirror commands/verified-removal commands/safe-backups e2e/transfers/',
   },

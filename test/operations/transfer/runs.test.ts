@@ -23,7 +23,11 @@ async function inFlight(scene: Scene, sizeBytes: number, options: object, each =
   const [counts, running] = [[] as number[], new Set()];
   const checkCopy = async (item: unknown): Promise<void> => {
     counts.push(running.add(item).size);
-    while (counts.length !== (await Promise.all([counts.length, setImmediate(), each()]))[0]);
+    // Until no further item begins.
+    for (let seen = 0; seen < counts.length; await setImmediate()) {
+      seen = counts.length;
+      each();
+    }
     running.delete(item);
   };
   const items = Array.from({ length: 100 }, (_, index) => ({

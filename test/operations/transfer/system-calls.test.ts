@@ -136,7 +136,9 @@ it('waits for the reader of a pipe until it is interrupted, and not for a device
 });
 
 it('writes to its own standard error without opening it again', async () => {
-  const write = vi.spyOn(process.stderr, 'write').mockImplementation((_, done) => ((done as () => void)(), true));
+  const write = vi
+    .spyOn(process.stderr, 'write')
+    .mockImplementation((_, done) => ((done as unknown as () => void)(), true));
   onTestFinished(() => write.mockRestore());
   const open = onBuiltin(vi.spyOn(fs.promises, 'open')).mockRejectedValue(failure('EACCES'));
   await (await StreamSink.open('/dev/fd/2', signal)).store(Buffer.from('text'));
@@ -241,7 +243,7 @@ it.runIf(process.platform === 'linux').each([
   const writer = new BlockWriter(file.fd);
   await writer.openDirect(path, size);
   expect(writer.isDirect).toBe(isWanted && isSupported);
-  const aligned = new Uint8Array(new WebAssembly.Memory({ initial: 1 }).buffer).fill(97);
+  const aligned = new Uint8Array(new WebAssembly.Memory({ initial: 1, maximum: 1, shared: true }).buffer).fill(97);
   const direct: boolean[] = [];
   let code: string | undefined;
   spyOnCall('writeBuffer', (fd) => {
