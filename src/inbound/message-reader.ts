@@ -7,6 +7,7 @@
 import type { IncomingMessage } from 'node:http';
 import { freeMemory } from '../base/index.js';
 import { LargeBody } from './large-body.js';
+import { ReadBuffer } from './read-buffers.js';
 
 /** The socket is paused while this many bytes are queued. */
 const QUEUED_BYTES_MAX = 256 * 1024;
@@ -51,12 +52,12 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     const value = this.#queue.shift();
     if (value !== undefined) {
       this.#queuedBytes -= value.length;
-      if (this.#queue.length === 0 && this.#message.isPaused()) this.#message.resume();
       this.#given = value;
       return Promise.resolve({ done: false, value });
     }
     if (this.#failure) return Promise.reject(this.#failure);
     if (this.#hasEnded) return Promise.resolve({ done: true, value: undefined });
+    if (this.#message.isPaused()) this.#message.resume();
     return new Promise((resolve, reject) => {
       this.#waiter = { resolve, reject };
     });
@@ -88,6 +89,8 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
 
   readonly #onData = (chunk: Buffer): void => {
     this.#large?.emitted(chunk);
+    // The paused message reads one more chunk ahead. A queue on top of that would exhaust the pool.
+    if (ReadBuffer.holds(chunk)) this.#message.pause();
     const waiter = this.#waiter;
     if (waiter) {
       this.#waiter = undefined;

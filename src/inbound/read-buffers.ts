@@ -2,8 +2,8 @@
 import { assert, IdleRelease } from '../base/index.js';
 
 const BUFFER_BYTES = 1024 * 1024;
-/** Three for each of a download's eight ranges: one is being filled, one waits and one is being written. */
-const BUFFERS_MAX = 24;
+/** Four for each of a download's eight ranges: the socket's next, a queued one, the reader's, and one being written. */
+const BUFFERS_MAX = 32;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Transport } from '../../src/client/index.js';
 import { MessageReader, ReadBuffer } from '../../src/inbound/index.js';
 
@@ -90,15 +90,16 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
   return [...(await socket.toArray()).join('').matchAll(/<(.*?)>/g)].map(([, result]) => result!);
 }
 
-/** The pool has all its buffers back. */
-async function expectFullPool(): Promise<void> {
-  const countFree = (): number => {
-    const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake());
-    for (const buffer of taken) buffer?.release();
-    return taken.filter(Boolean).length;
-  };
-  await expect.poll(countFree).toBe(24);
+const POOL_SIZE = 32;
+
+function countFree(): number {
+  const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake());
+  for (const buffer of taken) buffer?.release();
+  return taken.filter(Boolean).length;
 }
+
+/** The pool has all its buffers back. */
+const expectFullPool = (): Promise<void> => expect.poll(countFree).toBe(POOL_SIZE);
 
 it('pipelined requests arrive intact, whatever the pace of their readers', async () => {
   pooledChunks = 0;
@@ -136,6 +137,21 @@ it('responses arrive intact, and their connections are reused', async () => {
     { numRuns: 15 },
   );
   expect(pooledChunks).toBeGreaterThan(0);
+  await expectFullPool();
+});
+
+it('a reader that is behind holds at most three buffers, so that eight ranges that retain one each fit into the pool', async () => {
+  const [transport, freeCount] = [new Transport(), countFree()];
+  onTestFinished(() => transport.close());
+  const path = pathOf({ offset: 0, size: 8 * MIB, pace: 'slow', share: 1 });
+  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
+  const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
+  const heldCounts: number[] = [];
+  for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
+    await sleep(20);
+    if (ReadBuffer.holds(chunk)) heldCounts.push(freeCount - countFree());
+  }
+  expect(Math.max(...heldCounts)).toBeOneOf([1, 2, 3]);
   await expectFullPool();
 });
 
