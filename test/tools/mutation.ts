@@ -5,18 +5,22 @@
 import { hash, randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { parseArgs } from 'node:util';
 import type { TestSpecification } from 'vitest/node';
 
 import { InstrumentedCopy, sourceFiles } from './instrumented.js';
 import { MutantRunner, type Run } from './mutant-runner.js';
 import { mutantsOf } from './mutants.js';
 import { AREAS, STAGES } from './mutation-areas.js';
+import { exitWithUsage, parseOrExit } from './usage.js';
 
 /** The limit of a test whose usual duration is unknown. */
 const STEP_LIMIT_MS = 120_000;
 
-const { positionals: names, values } = parseArgs({
+const USAGE = `npm run test:mutation -- AREA... [--count N] [--seed N] [--until ${STAGES.join('|')}]
+         [--only FILE:LINE:COLUMN,...] [--tests PREFIX,...]
+areas: ${Object.keys(AREAS).join(' ')}`;
+
+const { positionals: names, values } = parseOrExit(USAGE, {
   allowPositionals: true,
   options: {
     count: { type: 'string', default: '30' },
@@ -27,17 +31,8 @@ const { positionals: names, values } = parseArgs({
   },
 });
 const stages = STAGES.slice(0, STAGES.findIndex((stage) => stage === values.until) + 1);
-if (
-  names.length === 0 ||
-  !names.every((name) => name in AREAS) ||
-  !(Number(values.count) >= 1) ||
-  stages.length === 0
-) {
-  console.error(`usage: npm run test:mutation -- AREA... [--count N] [--seed N] [--until ${STAGES.join('|')}]
-         [--only FILE:LINE:COLUMN,...] [--tests PREFIX,...]
-areas: ${Object.keys(AREAS).join(' ')}`);
-  process.exit(2);
-}
+if (names.length === 0 || !names.every((name) => name in AREAS) || !(Number(values.count) >= 1) || stages.length === 0)
+  exitWithUsage(USAGE);
 
 const places = values.only?.split(',');
 const sample = names
@@ -150,7 +145,8 @@ for (const name of names) {
   const own = sample.filter(({ area }) => area === name);
   const count = (state: Sampled['state']): number => own.filter((mutant) => mutant.state === state).length;
   const drawn = places === undefined ? `seed ${values.seed}` : 'named mutants';
-  console.log(`${name}, ${drawn}: ${count('killed')} of ${own.length} killed, ${count('timeout')} timed out`);
+  const killedCount = count('killed') + count('timeout');
+  console.log(`${name}, ${drawn}: ${killedCount} of ${own.length} killed, ${count('timeout')} of them by a timeout`);
 }
 // Vitest sets the exit status when a test fails.
 process.exit(0);

@@ -5,11 +5,16 @@
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
-import { parseArgs } from 'node:util';
 
-const { values } = parseArgs({ options: { minutes: { type: 'string' }, only: { type: 'string', default: '' } } });
+import { parseOrExit } from './usage.js';
+
+const { values } = parseOrExit('npm run test:soak -- [--minutes N [--only PATTERN]]', {
+  options: { minutes: { type: 'string' }, only: { type: 'string', default: '' } },
+});
 
 const passes = (command: string): boolean => spawnSync(command, { shell: true, stdio: 'inherit' }).status === 0;
+
+if (!passes('bash test/install-tools.sh')) process.exit(1);
 
 /** The test files that take their cases from MTS_TEST_SEED, directly or through fast-check. */
 const seeded = readdirSync('test', { recursive: true, encoding: 'utf8' })
