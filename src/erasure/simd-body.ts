@@ -40,6 +40,7 @@ interface KernelExports {
     plan: number,
     length: number,
   ): void;
+  interpolate(inputs: number, outputs: number, outputCount: number, plan: number, length: number): void;
 }
 
 /** True if WebAssembly supports 128-bit SIMD here, tested by validating a module of one function that uses it. */
@@ -81,16 +82,15 @@ class SimdKernel implements Kernel {
     );
     if (length === 0) return;
     this.#plan(rows, inputs.length);
-    const isInPlace = outputs.some((output) =>
-      inputs.some((input) => input.buffer === output.buffer && input.byteOffset === output.byteOffset),
-    );
-    if (length >= VECTOR_SIZE && !isInPlace && this.#owns(inputs) && this.#owns(outputs)) {
-      inputs.forEach((input, index) => (this.#inputs[index] = input.byteOffset));
-      outputs.forEach((output, index) => (this.#outputs[index] = output.byteOffset));
-      this.#run(inputs.length, outputs.length, length);
-      return;
-    }
-    this.#multiplyInWindows(inputs, outputs, length);
+    if (length < VECTOR_SIZE || !this.#owns(inputs) || !this.#owns(outputs))
+      return this.#multiplyInWindows(inputs, outputs, length);
+    inputs.forEach((input, index) => (this.#inputs[index] = input.byteOffset));
+    outputs.forEach((output, index) => (this.#outputs[index] = output.byteOffset));
+    if (isInterpolation(rows))
+      this.#exports.interpolate(INPUTS_OFFSET, OUTPUTS_OFFSET, outputs.length, PLAN_OFFSET, length);
+    else if (outputs.some((output) => inputs.some((input) => input.byteOffset === output.byteOffset)))
+      this.#multiplyInWindows(inputs, outputs, length);
+    else this.#run(inputs.length, outputs.length, length);
   }
 
   #owns(shards: readonly Uint8Array[]): boolean {
@@ -139,6 +139,11 @@ class SimdKernel implements Kernel {
     }
     this.#planned = rows;
   }
+}
+
+/** True for all encoding and decoding with two data shards, which the kernel has a faster routine for. */
+function isInterpolation(rows: Matrix): boolean {
+  return rows.length <= 2 && rows.every((row) => row.length === 2 && ((row[0] ?? 0) ^ (row[1] ?? 0)) === 1);
 }
 
 /** For each factor 32 bytes: its products with 0x00 to 0x0f, then with 0x00, 0x10 to 0xf0. */

@@ -154,6 +154,31 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
+  it('rebuilds any shards of 2+2 over their sources or elsewhere, and changes no other byte', () => {
+    const order = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
+    fc.assert(
+      fc.property(lengths, order, fc.constantFrom(1, 2), fc.boolean(), (length, indexes, count, isInPlace) => {
+        withBody((body) => {
+          const data = [1, 2].map((seed) => noise(length, seed));
+          const parity = [0, 0].map(() => new Uint8Array(length));
+          body.expected.codec(2, 2).encode(data, parity);
+          const all = [...data, ...parity];
+          const memories = all.map(() => body.allocate(length + 64).fill(0xee));
+          const shards = memories.map((memory) => memory.subarray(31, 31 + length));
+          const [present, wanted] = [indexes.slice(0, 2), indexes.slice(2, 2 + count)];
+          for (const index of present) shards[index]!.set(all[index]!);
+          const targets = (isInPlace ? present.slice(0, count) : wanted).map((index) => shards[index]!);
+          const kept = shards.map((shard, index) => (present.includes(index) ? shard : undefined));
+          body.codec(2, 2).reconstruct(kept, wanted, targets);
+          expect(targets.map(hex)).toEqual(wanted.map((index) => hex(all[index]!)));
+          for (const memory of memories)
+            expect(hex(memory.subarray(0, 31)) + hex(memory.subarray(31 + length))).toBe('ee'.repeat(64));
+        });
+      }),
+      { numRuns: 60 },
+    );
+  });
+
   it('notices a changed byte in any shard', () => {
     withBody((body) => {
       const codec = body.codec(4, 2);

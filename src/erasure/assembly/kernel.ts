@@ -56,6 +56,13 @@ function product(lowTable: v128, highTable: v128, low: v128, high: v128): v128 {
   return v128.xor(i8x16.swizzle(lowTable, low), i8x16.swizzle(highTable, high));
 }
 
+/** x86 has no shift of single bytes, and V8's substitute builds its mask anew each time. */
+// @ts-ignore
+@inline
+function highHalves(bytes: v128, mask: v128): v128 {
+  return v128.and(i16x8.shr_u(bytes, 4), mask);
+}
+
 function four(input: usize, outputs: usize, tables: usize, start: i32, end: i32, isFirst: bool): void {
   const low0 = v128.load(tables), high0 = v128.load(tables, 16);
   const low1 = v128.load(tables, 32), high1 = v128.load(tables, 48);
@@ -67,7 +74,7 @@ function four(input: usize, outputs: usize, tables: usize, start: i32, end: i32,
   if (isFirst) {
     for (let x = start; x < end; x += 16) {
       const bytes = v128.load(input + x);
-      const low = v128.and(bytes, mask), high = i8x16.shr_u(bytes, 4);
+      const low = v128.and(bytes, mask), high = highHalves(bytes, mask);
       v128.store(output0 + x, product(low0, high0, low, high));
       v128.store(output1 + x, product(low1, high1, low, high));
       v128.store(output2 + x, product(low2, high2, low, high));
@@ -77,7 +84,7 @@ function four(input: usize, outputs: usize, tables: usize, start: i32, end: i32,
   }
   for (let x = start; x < end; x += 16) {
     const bytes = v128.load(input + x);
-    const low = v128.and(bytes, mask), high = i8x16.shr_u(bytes, 4);
+    const low = v128.and(bytes, mask), high = highHalves(bytes, mask);
     v128.store(output0 + x, v128.xor(v128.load(output0 + x), product(low0, high0, low, high)));
     v128.store(output1 + x, v128.xor(v128.load(output1 + x), product(low1, high1, low, high)));
     v128.store(output2 + x, v128.xor(v128.load(output2 + x), product(low2, high2, low, high)));
@@ -93,7 +100,7 @@ function two(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
   if (isFirst) {
     for (let x = start; x < end; x += 16) {
       const bytes = v128.load(input + x);
-      const low = v128.and(bytes, mask), high = i8x16.shr_u(bytes, 4);
+      const low = v128.and(bytes, mask), high = highHalves(bytes, mask);
       v128.store(output0 + x, product(low0, high0, low, high));
       v128.store(output1 + x, product(low1, high1, low, high));
     }
@@ -101,7 +108,7 @@ function two(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
   }
   for (let x = start; x < end; x += 16) {
     const bytes = v128.load(input + x);
-    const low = v128.and(bytes, mask), high = i8x16.shr_u(bytes, 4);
+    const low = v128.and(bytes, mask), high = highHalves(bytes, mask);
     v128.store(output0 + x, v128.xor(v128.load(output0 + x), product(low0, high0, low, high)));
     v128.store(output1 + x, v128.xor(v128.load(output1 + x), product(low1, high1, low, high)));
   }
@@ -114,12 +121,44 @@ function one(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
   if (isFirst) {
     for (let x = start; x < end; x += 16) {
       const bytes = v128.load(input + x);
-      v128.store(output0 + x, product(low0, high0, v128.and(bytes, mask), i8x16.shr_u(bytes, 4)));
+      v128.store(output0 + x, product(low0, high0, v128.and(bytes, mask), highHalves(bytes, mask)));
     }
     return;
   }
   for (let x = start; x < end; x += 16) {
     const bytes = v128.load(input + x);
-    v128.store(output0 + x, v128.xor(v128.load(output0 + x), product(low0, high0, v128.and(bytes, mask), i8x16.shr_u(bytes, 4))));
+    v128.store(output0 + x, v128.xor(v128.load(output0 + x), product(low0, high0, v128.and(bytes, mask), highHalves(bytes, mask))));
   }
+}
+
+/**
+ * As `multiply`, for two inputs and one or two rows whose factors add up to 1. Then c0 * a + c1 * b is a + c1 * (a + b), which
+ * is one product instead of two, in one pass. An output may be one of the inputs.
+ */
+export function interpolate(inputs: usize, outputs: usize, outputCount: i32, plan: usize, length: i32): void {
+  const tables = plan + outputCount * 32;
+  const low0 = v128.load(tables), high0 = v128.load(tables, 16);
+  const low1 = v128.load(tables, 32), high1 = v128.load(tables, 48);
+  const first = load<u32>(inputs), second = load<u32>(inputs, 4);
+  const output0 = load<u32>(outputs), output1 = load<u32>(outputs, 4);
+  const mask = i8x16.splat(15);
+  // The last vector may overlap the one before, so it is read before anything is written.
+  const last = length - 16;
+  const lastA = v128.load(first + last), lastSum = v128.xor(lastA, v128.load(second + last));
+  const lastLow = v128.and(lastSum, mask), lastHigh = highHalves(lastSum, mask);
+  if (outputCount == 1) {
+    for (let x = 0; x < last; x += 16) {
+      const a = v128.load(first + x), sum = v128.xor(a, v128.load(second + x));
+      v128.store(output0 + x, v128.xor(a, product(low0, high0, v128.and(sum, mask), highHalves(sum, mask))));
+    }
+  } else {
+    for (let x = 0; x < last; x += 16) {
+      const a = v128.load(first + x), sum = v128.xor(a, v128.load(second + x));
+      const low = v128.and(sum, mask), high = highHalves(sum, mask);
+      v128.store(output0 + x, v128.xor(a, product(low0, high0, low, high)));
+      v128.store(output1 + x, v128.xor(a, product(low1, high1, low, high)));
+    }
+    v128.store(output1 + last, v128.xor(lastA, product(low1, high1, lastLow, lastHigh)));
+  }
+  v128.store(output0 + last, v128.xor(lastA, product(low0, high0, lastLow, lastHigh)));
 }
