@@ -16,12 +16,19 @@ export interface DigestOptions {
   readonly waitMs?: number;
 }
 
+/** Only pages that are used take memory. */
+const SPACE_BYTES = 32 * 1024 * 1024;
+
 let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
+const ownScheduler = (): Md5Scheduler | undefined =>
+  (own ??= { scheduler: Md5Scheduler.create(undefined, SPACE_BYTES) }).scheduler;
+
+/** Memory whose bytes this thread's MD5 lanes hash without a copy, for a single owner. It is never freed. */
+export const md5Space = (): Buffer | undefined => ownScheduler()?.space;
 
 export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0 }: DigestOptions): Digest {
   if (threaded && names.length > 0) return openThreadedDigest(names, waitMs);
-  const scheduler =
-    waitMs > 0 && names.join() === 'md5' ? (own ??= { scheduler: Md5Scheduler.create() }).scheduler : undefined;
+  const scheduler = waitMs > 0 && names.join() === 'md5' ? ownScheduler() : undefined;
   return scheduler ? scheduledDigest(scheduler.open(waitMs)) : new InlineDigest(names);
 }
 

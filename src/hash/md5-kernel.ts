@@ -1,6 +1,6 @@
 /**
  * The AssemblyScript kernel of assembly/md5.ts: MD5 of up to eight streams at a time, in a memory of its own (576 KiB) into which the streams'
- * bytes are copied.
+ * bytes are copied, unless they are in its `space`.
  */
 import { readFileSync } from 'node:fs';
 import { assert } from '../base/index.js';
@@ -8,6 +8,7 @@ import { assert } from '../base/index.js';
 export const MD5_BLOCK_SIZE = 64;
 /** Maximum number of streams hashed together. */
 export const MD5_LANES_MAX = 8;
+const WASM_PAGE_BYTES = 64 * 1024;
 
 /** One of the streams that are hashed together. */
 export interface Md5Lane {
@@ -22,10 +23,11 @@ interface Address {
 }
 
 interface KernelExports {
-  readonly memory: { readonly buffer: ArrayBuffer };
+  readonly memory: { readonly buffer: ArrayBuffer; grow(pageCount: number): number };
   readonly windowSize: Address;
   readonly windowStride: Address;
   readonly windows: Address;
+  readonly inputs: Address;
   readonly states: Address;
   hash1(blockCount: number): void;
   hash4(blockCount: number): void;
@@ -35,25 +37,33 @@ interface KernelExports {
 export class Md5Kernel {
   /** Bytes of each stream that are copied and hashed at a time, a multiple of the block's size. */
   readonly windowSize: number;
+  /** Page-aligned memory for the owner's use. Bytes in it are hashed without a copy. */
+  readonly space: Buffer;
   readonly #exports: KernelExports;
+  readonly #buffer: ArrayBuffer;
   readonly #memory: Buffer;
   /** The address of each lane's window. */
   readonly #windows: readonly number[];
+  readonly #inputs: Uint32Array;
   readonly #states: Uint32Array;
 
-  private constructor(module: WebAssembly.Module) {
+  private constructor(module: WebAssembly.Module, spaceBytes: number) {
     this.#exports = new WebAssembly.Instance(module, {}).exports as KernelExports;
-    const { memory, states, windows, windowSize, windowStride } = this.#exports;
+    const { memory, inputs, states, windows, windowSize, windowStride } = this.#exports;
     this.windowSize = windowSize.value;
+    const ownBytes = memory.grow(Math.ceil(spaceBytes / WASM_PAGE_BYTES)) * WASM_PAGE_BYTES;
+    this.#buffer = memory.buffer;
     this.#memory = Buffer.from(memory.buffer);
+    this.space = this.#memory.subarray(ownBytes, ownBytes + spaceBytes);
+    this.#inputs = new Uint32Array(memory.buffer, inputs.value, MD5_LANES_MAX);
     this.#windows = Array.from({ length: MD5_LANES_MAX }, (_, lane) => windows.value + lane * windowStride.value);
     this.#states = new Uint32Array(memory.buffer, states.value, 4 * MD5_LANES_MAX);
   }
 
   /** Returns undefined if this machine's WebAssembly has no SIMD. */
-  static open(): Md5Kernel | undefined {
+  static open(spaceBytes = 0): Md5Kernel | undefined {
     const bytes = readKernel();
-    return WebAssembly.validate(bytes) ? new Md5Kernel(new WebAssembly.Module(bytes)) : undefined;
+    return WebAssembly.validate(bytes) ? new Md5Kernel(new WebAssembly.Module(bytes), spaceBytes) : undefined;
   }
 
   /** Hashes the first `byteCount` bytes of each of one to eight lanes, which are whole blocks. */
@@ -71,12 +81,17 @@ export class Md5Kernel {
   }
 
   #hashWindow(lanes: readonly Md5Lane[], at: number, byteCount: number): void {
-    lanes.forEach(({ bytes }, lane) => {
-      const window = this.#windows[lane] ?? 0;
-      // Unlike `set`, `fill` copies from shared memory with memcpy.
-      this.#memory.fill(at === 0 ? bytes : bytes.subarray(at), window, window + byteCount);
-    });
-    // Lanes without a stream hash what is left over in their windows.
+    // Lanes without a stream repeat the last one, whose bytes are in the cache anyway.
+    for (let lane = 0, address = 0; lane < MD5_LANES_MAX; lane++) {
+      const bytes = lanes[lane]?.bytes;
+      if (bytes?.buffer === this.#buffer) address = bytes.byteOffset + at;
+      else if (bytes !== undefined) {
+        address = this.#windows[lane] ?? 0;
+        // Unlike `set`, `fill` copies from shared memory with memcpy.
+        this.#memory.fill(at === 0 ? bytes : bytes.subarray(at), address, address + byteCount);
+      }
+      this.#inputs[lane] = address;
+    }
     const blockCount = byteCount / MD5_BLOCK_SIZE;
     if (lanes.length === 1) this.#exports.hash1(blockCount);
     else if (lanes.length <= 4) this.#exports.hash4(blockCount);

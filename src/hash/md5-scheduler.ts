@@ -6,8 +6,8 @@ import { MD5_LANES_MAX, Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';
 
-/** A slice of work: 512 KiB of each stream, which takes about 2 ms. */
-const SLICE_WINDOWS = 8;
+/** A slice of work: 1 MiB of each stream, which takes about 3 ms. */
+const SLICE_WINDOWS = 16;
 
 /** The MD5 of one body. Callbacks come in the order of the calls. */
 export interface ScheduledMd5 {
@@ -36,9 +36,14 @@ export class Md5Scheduler {
   }
 
   /** Returns undefined if WebAssembly has no SIMD. `afterWork` follows the callbacks of each slice of work. */
-  static create(afterWork: () => void = () => {}): Md5Scheduler | undefined {
-    const kernel = Md5Kernel.open();
+  static create(afterWork: () => void = () => {}, spaceBytes = 0): Md5Scheduler | undefined {
+    const kernel = Md5Kernel.open(spaceBytes);
     return kernel && new Md5Scheduler(kernel, afterWork);
+  }
+
+  /** See `Md5Kernel.space`. */
+  get space(): Buffer {
+    return this.kernel.space;
   }
 
   open(waitMs: number): ScheduledMd5 {

@@ -32,16 +32,18 @@ export class LargeBody {
   readonly #buffers = new Map<Uint8Array, ReadBuffer>();
   #unemittedBytes: number;
   #isStopped = false;
+  /** The socket is paused until the reader asks for more. */
+  #isWaiting = false;
 
   private constructor(
     private readonly message: IncomingMessage,
-    sizeBytes: number,
+    readonly sizeBytes: number,
     private readonly onBody: number,
   ) {
     this.#unemittedBytes = sizeBytes;
   }
 
-  /** Undefined if the message does not qualify. Its reader must call `emitted` for each `data` event. */
+  /** Undefined if the message does not qualify. Its reader must call `emitted` for each `data` event, and `resume`. */
   static start(message: IncomingMessage): LargeBody | undefined {
     const { socket, headers } = message;
     const sizeBytes = Number(headers['content-length']);
@@ -71,7 +73,12 @@ export class LargeBody {
     const parser = parserOf(socket) as Parser;
     const chunk = buffer.bytes.subarray(0, count);
     this.#buffers.set(chunk, buffer);
-    if (!message.push(chunk)) socket.pause();
+    if (message.readableFlowing === true && message.readableLength === 0) {
+      // After a `push`, the message would read into one more buffer. The kernel reads ahead anyway.
+      this.#isWaiting = true;
+      socket.pause();
+      message.emit('data', chunk);
+    } else if (!message.push(chunk)) socket.pause();
     const callback = parser[onBody];
     parser[onBody] = null;
     try {
@@ -79,6 +86,13 @@ export class LargeBody {
     } finally {
       parser[onBody] = callback;
     }
+  }
+
+  /** The reader has no chunk left. */
+  resume(): void {
+    // At the end of a message, the parser resumes the socket.
+    if (this.#isWaiting && !this.message.complete) this.message.socket.resume();
+    this.#isWaiting = false;
   }
 
   release(chunk: Uint8Array): void {
@@ -89,6 +103,7 @@ export class LargeBody {
   /** The rest of the body, if any, is read in the ordinary way. Chunks stay valid until they are released. */
   stop(): void {
     this.#isStopped = true;
+    this.resume();
     for (const buffer of this.#buffers.values()) buffer.writeOff();
   }
 }
@@ -124,14 +139,18 @@ class ConnectionReads implements SocketReads {
   buffer(): Uint8Array {
     const expectedBytes = this.#isFast && !this.socket.destroyed ? (this.body?.expectedBytes ?? 0) : 0;
     this.#next = expectedBytes >= SMALL_READ_BYTES ? ReadBuffer.tryTake() : undefined;
+    if (this.#next === undefined) return this.ordinary.buffer();
+    // A full read ends at a round offset of the body, so that bodies are hashed in step and written in whole pages.
+    const { bytes } = this.#next;
+    const oddBytes = ((this.body?.sizeBytes ?? 0) - expectedBytes) % bytes.length;
     // What follows the body belongs to the next message.
-    return this.#next?.bytes.subarray(0, expectedBytes) ?? this.ordinary.buffer();
+    return bytes.subarray(0, Math.min(bytes.length - oddBytes, expectedBytes));
   }
 
   callback(count: number, buffer: Uint8Array): boolean {
     const [next, { body }] = [this.#next, this];
     this.#next = undefined;
-    this.#isFast = count >= SMALL_READ_BYTES;
+    this.#isFast = count >= Math.min(SMALL_READ_BYTES, buffer.length);
     const isBody = body !== undefined && body.expectedBytes >= count && !this.socket.isPaused();
     if (isBody && next !== undefined && this.#isFast) {
       body.deliver(next, count);

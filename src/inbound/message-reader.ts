@@ -7,7 +7,6 @@
 import type { IncomingMessage } from 'node:http';
 import { freeMemory } from '../base/index.js';
 import { LargeBody } from './large-body.js';
-import { ReadBuffer } from './read-buffers.js';
 
 /** The socket is paused while this many bytes are queued. */
 const QUEUED_BYTES_MAX = 256 * 1024;
@@ -58,6 +57,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     if (this.#failure) return Promise.reject(this.#failure);
     if (this.#hasEnded) return Promise.resolve({ done: true, value: undefined });
     if (this.#message.isPaused()) this.#message.resume();
+    this.#large?.resume();
     return new Promise((resolve, reject) => {
       this.#waiter = { resolve, reject };
     });
@@ -72,7 +72,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     this.#message.off('close', this.#onGone);
     // The error listener stays: an unhandled 'error' would crash the process.
     this.#message.pause();
-    this.#queue.length = 0;
+    for (const chunk of this.#queue.splice(0)) this.#large?.release(chunk);
     this.#hasEnded = true;
     const waiter = this.#waiter;
     this.#waiter = undefined;
@@ -89,8 +89,6 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
 
   readonly #onData = (chunk: Buffer): void => {
     this.#large?.emitted(chunk);
-    // The paused message reads one more chunk ahead. A queue on top of that would exhaust the pool.
-    if (ReadBuffer.holds(chunk)) this.#message.pause();
     const waiter = this.#waiter;
     if (waiter) {
       this.#waiter = undefined;

@@ -1,45 +1,40 @@
 /** The large buffers that all sockets of a thread share. A socket that finds none reads small pieces instead. */
-import { assert, IdleRelease } from '../base/index.js';
+import { IdleRelease } from '../base/index.js';
 
 const BUFFER_BYTES = 1024 * 1024;
-/** Four for each of a download's eight ranges: the socket's next, a queued one, the reader's, and one being written. */
+/** A body has two: the one that its reader has, and the socket's next. */
 const BUFFERS_MAX = 32;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];
+/** See `useMemory`. */
+let given: { readonly memory: ArrayBufferLike; readonly unused: Buffer[] } | undefined;
 let countedBuffers = 0;
-const inUse = new WeakMap<ArrayBufferLike, ReadBuffer>();
 const idle = new IdleRelease(
   () => countedBuffers > 0,
   () => (unused.length = 0),
 );
 
 export class ReadBuffer {
-  #holderCount = 1;
   #isCounted = true;
 
-  private constructor(readonly bytes: Buffer) {
-    inUse.set(bytes.buffer, this);
+  private constructor(readonly bytes: Buffer) {}
+
+  /** From now on this memory belongs to the pool, which uses it first. Only the first call counts. */
+  static useMemory(memory: Buffer): void {
+    if (given !== undefined) return;
+    given = { memory: memory.buffer, unused: [] };
+    for (let end = memory.length; end >= BUFFER_BYTES; end -= BUFFER_BYTES)
+      given.unused.push(memory.subarray(end - BUFFER_BYTES, end));
   }
 
   static tryTake(): ReadBuffer | undefined {
     if (countedBuffers === BUFFERS_MAX) return undefined;
     countedBuffers++;
     idle.touch();
+    const reused = given?.unused.pop() ?? unused.pop();
     // No view covers the whole allocation, so `freeMemory` cannot free it while a socket points to it.
-    return new ReadBuffer(unused.pop() ?? Buffer.allocUnsafeSlow(BUFFER_BYTES + 1).subarray(0, BUFFER_BYTES));
-  }
-
-  static holds(chunk: Uint8Array): boolean {
-    return inUse.has(chunk.buffer);
-  }
-
-  /** Keeps a valid chunk of the pool valid until the result is released. */
-  static retain(chunk: Uint8Array): ReadBuffer {
-    const buffer = inUse.get(chunk.buffer);
-    assert(buffer, 'only a buffer that is in use is retained');
-    buffer.#holderCount++;
-    return buffer;
+    return new ReadBuffer(reused ?? Buffer.allocUnsafeSlow(BUFFER_BYTES + 1).subarray(0, BUFFER_BYTES));
   }
 
   /** Lets the pool replace a buffer whose holder may never release it. */
@@ -48,12 +43,11 @@ export class ReadBuffer {
     this.#isCounted = false;
   }
 
-  /** Each holder calls this once. */
+  /** Its holder calls this once. */
   release(): void {
-    if (--this.#holderCount > 0) return;
     this.writeOff();
-    inUse.delete(this.bytes.buffer);
-    if (countedBuffers + unused.length < BUFFERS_MAX) unused.push(this.bytes);
+    if (this.bytes.buffer === given?.memory) given.unused.push(this.bytes);
+    else if (countedBuffers + unused.length < BUFFERS_MAX) unused.push(this.bytes);
     idle.touch();
   }
 }

@@ -5,15 +5,17 @@ import { MD5_LANES_MAX, Md5Kernel } from '../../src/hash/md5-kernel.js';
 import { Md5Lanes } from '../../src/hash/md5-lanes.js';
 import { Md5Stream } from '../../src/hash/md5-stream.js';
 
-const kernel = Md5Kernel.open()!;
+const kernel = Md5Kernel.open(1024 * 1024)!;
 const source = randomFillSync(Buffer.from(new SharedArrayBuffer(1024 * 1024)));
+source.copy(kernel.space);
 
 function md5(data: Uint8Array): string {
   return createHash('md5').update(data).digest('hex');
 }
 
+/** Those at odd offsets are hashed in place, and the others are copied. */
 function bytes(length: number, at = 0): Uint8Array {
-  return source.subarray(at, at + length);
+  return (at % 2 === 1 ? kernel.space : source).subarray(at, at + length);
 }
 
 /** Hashes what was added, to the end. */
@@ -48,6 +50,12 @@ describe('MD5 in SIMD lanes', () => {
       }
     },
   );
+
+  it('hashes the end of its space, and changes nothing in it', () => {
+    const bodies = [1, 2, 3, 4, 5].map((count) => kernel.space.subarray(-count * 100_000));
+    expect(sideBySide([...bodies, source])).toEqual([...bodies, source].map(md5));
+    expect(kernel.space.equals(source)).toBe(true);
+  });
 
   it('counts the length in more bits than 32', () => {
     const chunk = bytes(1024 * 1024);

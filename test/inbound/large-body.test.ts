@@ -36,6 +36,7 @@ const connections = fc.array(fc.array(body, { minLength: 1, maxLength: 3 }), { m
 const bytesOf = ({ offset, size }: Body): Buffer => DATA.subarray(offset, offset + size);
 const pathOf = (one: Body): string => `/${encodeURIComponent(JSON.stringify(one))}`;
 let pooledChunks = 0;
+const isPooled = ({ buffer }: Uint8Array): boolean => buffer.byteLength > MIB;
 
 /** Compares each chunk only after holding it. Resolves to `ok` or to what went wrong. */
 async function read(message: IncomingMessage, expected: Body): Promise<string> {
@@ -45,7 +46,7 @@ async function read(message: IncomingMessage, expected: Body): Promise<string> {
   try {
     for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
       if (pace !== 'fast') await (pace === 'slow' ? sleep(1) : nextTurn());
-      if (ReadBuffer.holds(chunk)) pooledChunks++;
+      if (isPooled(chunk)) pooledChunks++;
       if (!chunk.equals(bytesOf(expected).subarray(at, (at += chunk.length)))) return `wrong bytes before ${at}`;
       if (at > share * size) return 'ok';
     }
@@ -140,18 +141,27 @@ it('responses arrive intact, and their connections are reused', async () => {
   await expectFullPool();
 });
 
-it('a reader that is behind holds at most three buffers, so that eight ranges that retain one each fit into the pool', async () => {
+it('a reader that is behind holds two buffers, whose chunks are aligned and in the given memory', async () => {
+  // Less than the next test needs, so that the pool also has buffers of its own.
+  const given = Buffer.alloc(4 * MIB + 5);
+  ReadBuffer.useMemory(given);
   const [transport, freeCount] = [new Transport(), countFree()];
   onTestFinished(() => transport.close());
   const path = pathOf({ offset: 0, size: 8 * MIB, pace: 'slow', share: 1 });
   const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
   const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
   const heldCounts: number[] = [];
+  let at = 0;
   for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
     await sleep(20);
-    if (ReadBuffer.holds(chunk)) heldCounts.push(freeCount - countFree());
+    const start = at;
+    at += chunk.length;
+    if (!isPooled(chunk)) continue;
+    heldCounts.push(freeCount - countFree());
+    expect([chunk.buffer === given.buffer, Math.floor((at - 1) / MIB)]).toEqual([true, Math.floor(start / MIB)]);
   }
-  expect(Math.max(...heldCounts)).toBeOneOf([1, 2, 3]);
+  // At first, the message may have read ahead.
+  expect(Math.max(...heldCounts.slice(2))).toBeOneOf([1, 2]);
   await expectFullPool();
 });
 

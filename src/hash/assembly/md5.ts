@@ -3,9 +3,8 @@
  * streams in the time of one.
  *
  * Each step depends on the previous one, so one vector of four lanes leaves most of the CPU idle. The steps of two
- * vectors are therefore interleaved so that they overlap. The four-step loops preserve that order: V8 may reorder code
- * without side effects, and with 64 unrolled steps it puts all steps of one vector before those of the other, too far
- * apart for the CPU to overlap them.
+ * vectors are therefore interleaved so that they overlap. V8 reorders code without side effects, and would put the steps of
+ * one vector too far ahead for the CPU to overlap them; `keepOrder` prevents that.
  */
 
 /** Bytes of each stream that one call can take. */
@@ -14,6 +13,8 @@ export const windowSize: i32 = 65536;
 export const windowStride: i32 = 65536 + 320;
 /** The input buffers of the streams. */
 export const windows: usize = memory.data(8 * 65856, 16);
+/** The address of each stream's bytes, which is its window or any other place in the memory. */
+export const inputs: usize = memory.data(8 * 4, 16);
 /** The states: for each group of four streams, for each of the words A, B, C, D, the four streams' words. */
 export const states: usize = memory.data(128, 16);
 
@@ -22,6 +23,9 @@ export const states: usize = memory.data(128, 16);
  * words are repeated at the end, so that rounds that begin in the middle of a block need not wrap around.
  */
 const words: usize = memory.data(27 * 32, 16);
+
+/** Written and never read. */
+const sink: usize = memory.data(32, 16);
 
 /** floor(2^32 * |sin(i + 1)|); from step 48 on one less, see `stepI`. */
 const sines: usize = memory.data<u32>([
@@ -113,11 +117,11 @@ function sine(at: usize): v128 {
   return v128.load32_splat(at);
 }
 
-/** One stream: its state is in lane 0, its bytes are in window 0. */
+/** One stream, in lane 0. */
 export function hash1(blockCount: i32): void {
   let a = load<i32>(states), b = load<i32>(states, 16), c = load<i32>(states, 32), d = load<i32>(states, 48);
-  const end = windows + (blockCount << 6);
-  for (let block = windows; block < end; block += 64) {
+  const start = inputOf(0), end = start + (blockCount << 6);
+  for (let block = start; block < end; block += 64) {
     const a0 = a, b0 = b, c0 = c, d0 = d;
     let k = sines;
     for (let i = 0; i < 64; i += 16, k += 16) {
@@ -162,13 +166,18 @@ function wordOf(block: usize, offset: i32): i32 {
   return load<i32>(block + (offset & 63));
 }
 
-/** Lays out words `first` to `first` + 3 of the block at `block` in four windows. */
 // @ts-ignore
 @inline
-function layOut(block: usize, first: i32, group: i32): void {
-  const from = block + (first << 2);
-  const stream0 = v128.load(from), stream1 = v128.load(from + windowStride);
-  const stream2 = v128.load(from + 2 * windowStride), stream3 = v128.load(from + 3 * windowStride);
+function inputOf(lane: i32): usize {
+  return load<u32>(inputs + (lane << 2));
+}
+
+/** Lays out words `first` to `first` + 3 of four blocks. */
+// @ts-ignore
+@inline
+function layOut(block0: usize, block1: usize, block2: usize, block3: usize, first: i32, group: i32): void {
+  const stream0 = v128.load(block0 + (first << 2)), stream1 = v128.load(block1 + (first << 2));
+  const stream2 = v128.load(block2 + (first << 2)), stream3 = v128.load(block3 + (first << 2));
   const low01 = v128.shuffle<i32>(stream0, stream1, 0, 4, 1, 5), low23 = v128.shuffle<i32>(stream2, stream3, 0, 4, 1, 5);
   const high01 = v128.shuffle<i32>(stream0, stream1, 2, 6, 3, 7), high23 = v128.shuffle<i32>(stream2, stream3, 2, 6, 3, 7);
   const to = words + (first << 5) + (group << 4);
@@ -187,19 +196,20 @@ function place(to: usize, index: i32, word: v128): void {
 
 // @ts-ignore
 @inline
-function layOutBlock(block: usize, group: i32): void {
-  layOut(block, 0, group);
-  layOut(block, 4, group);
-  layOut(block, 8, group);
-  layOut(block, 12, group);
+function layOutBlock(offset: i32, group: i32): void {
+  const block0 = inputOf(4 * group) + offset, block1 = inputOf(4 * group + 1) + offset;
+  const block2 = inputOf(4 * group + 2) + offset, block3 = inputOf(4 * group + 3) + offset;
+  layOut(block0, block1, block2, block3, 0, group);
+  layOut(block0, block1, block2, block3, 4, group);
+  layOut(block0, block1, block2, block3, 8, group);
+  layOut(block0, block1, block2, block3, 12, group);
 }
 
-/** Up to four streams, in lanes and windows 0 to 3. */
+/** Up to four streams, in lanes 0 to 3. */
 export function hash4(blockCount: i32): void {
   let a = v128.load(states), b = v128.load(states, 16), c = v128.load(states, 32), d = v128.load(states, 48);
-  const end = windows + (blockCount << 6);
-  for (let block = windows; block < end; block += 64) {
-    layOutBlock(block, 0);
+  for (let offset = 0; offset < blockCount << 6; offset += 64) {
+    layOutBlock(offset, 0);
     const aBefore = a, bBefore = b, cBefore = c, dBefore = d;
     let k = sines;
     for (let i = words; i < words + 512; i += 128, k += 16) {
@@ -239,58 +249,81 @@ export function hash4(blockCount: i32): void {
   v128.store(states, d, 48);
 }
 
+/** The steps that compute the arguments stay before the following ones. */
+// @ts-ignore
+@inline
+function keepOrder(first: v128, second: v128): void {
+  v128.store(sink, first);
+  v128.store(sink, second, 16);
+}
+
 /** Up to eight streams. */
 export function hash8(blockCount: i32): void {
   let a0 = v128.load(states), b0 = v128.load(states, 16), c0 = v128.load(states, 32), d0 = v128.load(states, 48);
   let a1 = v128.load(states, 64), b1 = v128.load(states, 80), c1 = v128.load(states, 96), d1 = v128.load(states, 112);
-  const end = windows + (blockCount << 6);
-  for (let block = windows; block < end; block += 64) {
-    layOutBlock(block, 0);
-    layOutBlock(block + 4 * windowStride, 1);
+  for (let offset = 0; offset < blockCount << 6; offset += 64) {
+    layOutBlock(offset, 0);
+    layOutBlock(offset, 1);
     const a0Before = a0, b0Before = b0, c0Before = c0, d0Before = d0;
     const a1Before = a1, b1Before = b1, c1Before = c1, d1Before = d1;
     let k = sines;
     for (let i = words; i < words + 512; i += 128, k += 16) {
       a0 = stepF<v128>(a0, b0, c0, d0, add(v128.load(i), sine(k)), 7);
       a1 = stepF<v128>(a1, b1, c1, d1, add(v128.load(i, 16), sine(k)), 7);
+      keepOrder(a0, a1);
       d0 = stepF<v128>(d0, a0, b0, c0, add(v128.load(i, 32), sine(k + 4)), 12);
       d1 = stepF<v128>(d1, a1, b1, c1, add(v128.load(i, 48), sine(k + 4)), 12);
+      keepOrder(d0, d1);
       c0 = stepF<v128>(c0, d0, a0, b0, add(v128.load(i, 64), sine(k + 8)), 17);
       c1 = stepF<v128>(c1, d1, a1, b1, add(v128.load(i, 80), sine(k + 8)), 17);
+      keepOrder(c0, c1);
       b0 = stepF<v128>(b0, c0, d0, a0, add(v128.load(i, 96), sine(k + 12)), 22);
       b1 = stepF<v128>(b1, c1, d1, a1, add(v128.load(i, 112), sine(k + 12)), 22);
+      keepOrder(b0, b1);
     }
     for (let i = words; i < words + 512; i += 128, k += 16) {
       a0 = stepG<v128>(a0, b0, c0, d0, add(v128.load(i, 32), sine(k)), 5);
       a1 = stepG<v128>(a1, b1, c1, d1, add(v128.load(i, 48), sine(k)), 5);
+      keepOrder(a0, a1);
       d0 = stepG<v128>(d0, a0, b0, c0, add(v128.load(i, 192), sine(k + 4)), 9);
       d1 = stepG<v128>(d1, a1, b1, c1, add(v128.load(i, 208), sine(k + 4)), 9);
+      keepOrder(d0, d1);
       c0 = stepG<v128>(c0, d0, a0, b0, add(v128.load(i, 352), sine(k + 8)), 14);
       c1 = stepG<v128>(c1, d1, a1, b1, add(v128.load(i, 368), sine(k + 8)), 14);
+      keepOrder(c0, c1);
       b0 = stepG<v128>(b0, c0, d0, a0, add(v128.load(i), sine(k + 12)), 20);
       b1 = stepG<v128>(b1, c1, d1, a1, add(v128.load(i, 16), sine(k + 12)), 20);
+      keepOrder(b0, b1);
     }
     for (let i = 0; i > -512; i -= 128, k += 16) {
       const first = words + (i & 511);
       a0 = stepH<v128>(a0, b0, c0, d0, add(v128.load(first, 160), sine(k)), 4);
       a1 = stepH<v128>(a1, b1, c1, d1, add(v128.load(first, 176), sine(k)), 4);
+      keepOrder(a0, a1);
       d0 = stepH<v128>(d0, a0, b0, c0, add(v128.load(first, 256), sine(k + 4)), 11);
       d1 = stepH<v128>(d1, a1, b1, c1, add(v128.load(first, 272), sine(k + 4)), 11);
+      keepOrder(d0, d1);
       c0 = stepH<v128>(c0, d0, a0, b0, add(v128.load(first, 352), sine(k + 8)), 16);
       c1 = stepH<v128>(c1, d1, a1, b1, add(v128.load(first, 368), sine(k + 8)), 16);
+      keepOrder(c0, c1);
       b0 = stepH<v128>(b0, c0, d0, a0, add(v128.load(first, 448), sine(k + 12)), 23);
       b1 = stepH<v128>(b1, c1, d1, a1, add(v128.load(first, 464), sine(k + 12)), 23);
+      keepOrder(b0, b1);
     }
     for (let i = 0; i > -512; i -= 128, k += 16) {
       const first = words + (i & 511);
       a0 = stepI<v128>(a0, b0, c0, d0, add(v128.load(first), sine(k)), 6);
       a1 = stepI<v128>(a1, b1, c1, d1, add(v128.load(first, 16), sine(k)), 6);
+      keepOrder(a0, a1);
       d0 = stepI<v128>(d0, a0, b0, c0, add(v128.load(first, 224), sine(k + 4)), 10);
       d1 = stepI<v128>(d1, a1, b1, c1, add(v128.load(first, 240), sine(k + 4)), 10);
+      keepOrder(d0, d1);
       c0 = stepI<v128>(c0, d0, a0, b0, add(v128.load(first, 448), sine(k + 8)), 15);
       c1 = stepI<v128>(c1, d1, a1, b1, add(v128.load(first, 464), sine(k + 8)), 15);
+      keepOrder(c0, c1);
       b0 = stepI<v128>(b0, c0, d0, a0, add(v128.load(first, 160), sine(k + 12)), 21);
       b1 = stepI<v128>(b1, c1, d1, a1, add(v128.load(first, 176), sine(k + 12)), 21);
+      keepOrder(b0, b1);
     }
     a0 = add(a0, a0Before);
     b0 = add(b0, b0Before);

@@ -3,13 +3,14 @@
  * message to a digest thread has a fixed cost.
  */
 import { copyBytes, freeMemory } from '../../base/index.js';
-import { ReadBuffer } from '../../inbound/index.js';
 
 const BLOCK_BYTES = 1024 * 1024;
 /** Threads retain shared memory of this size and are sent only offsets into it. */
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
 /** With only one, the digest lanes would idle while a block is written, and the disk while it is hashed. */
 const HANDLING_MAX = 3;
+/** Copying a chunk of this size costs more than handling it by itself. */
+const UNCOPIED_BYTES_MIN = 128 * 1024;
 const WASM_PAGE_BYTES = 64 * 1024;
 
 /** Unused blocks. */
@@ -45,11 +46,11 @@ export class Blocks {
 
   /** The chunk's memory can be reused once this resolves. Throws if handling an earlier one failed. */
   async add(chunk: Uint8Array): Promise<void> {
-    if (this.takesAnyMemory && ReadBuffer.holds(chunk)) {
-      // One at a time: the socket fills another buffer meanwhile, and more would only leave the CPU's caches.
+    if (this.takesAnyMemory && chunk.length >= UNCOPIED_BYTES_MIN) {
+      // The kernel receives the next one meanwhile.
       await this.finish();
-      const buffer = ReadBuffer.retain(chunk);
-      return this.#start(chunk, () => buffer.release());
+      await this.handle(chunk);
+      return;
     }
     for (let taken = 0; taken < chunk.length;) {
       this.#filling ??= takeBlock();
@@ -81,11 +82,7 @@ export class Blocks {
     const filled = block.subarray(0, this.#filledBytes);
     this.#filling = undefined;
     this.#filledBytes = 0;
-    this.#start(filled, () => spare.push(block));
-  }
-
-  #start(block: Uint8Array, release: () => void): void {
-    const handled = this.handle(block).finally(release);
+    const handled = this.handle(filled).finally(() => spare.push(block));
     // Its failure is thrown by the call that waits for it.
     handled.catch(() => undefined);
     this.#handling.push(handled);

@@ -5,7 +5,8 @@
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/index.js';
-import { createDigest, type Digest, type DigestName } from '../../hash/index.js';
+import { createDigest, md5Space, type Digest, type DigestName } from '../../hash/index.js';
+import { ReadBuffer } from '../../inbound/index.js';
 import { Blocks } from './blocks.js';
 import { partSize, type ByteRange } from './parts.js';
 
@@ -47,6 +48,8 @@ export class BodyDigest {
   ) {
     const sizeBytes = partSize(this.#range);
     this.#isInStep = takesBlocks && name === 'md5' && sizeBytes >= IN_STEP_BYTES.min && sizeBytes <= IN_STEP_BYTES.max;
+    const space = this.#isInStep ? md5Space() : undefined;
+    if (space !== undefined) ReadBuffer.useMemory(space);
     // CRC-32 is faster than any network.
     this.isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
     this.#position = this.#range.first;

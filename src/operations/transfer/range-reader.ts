@@ -67,13 +67,16 @@ export class RangeReader {
   async blocks(store: (block: Uint8Array, position: number) => Promise<void>, areAligned: boolean): Promise<void> {
     const pass = this.#begin({ takesBlocks: true });
     let position = this.range.first;
-    const blocks = new Blocks(async (block) => {
-      const at = position;
-      position += block.length;
-      // Neither may still be reading the block when it is filled again.
-      const ends = await Promise.allSettled([store(block, at), pass.digest.addBlock(block)]);
-      for (const end of ends) if (end.status === 'rejected') throw end.reason;
-    }, !areAligned && !pass.digest.isThreaded);
+    const blocks = new Blocks(
+      async (block) => {
+        const at = position;
+        position += block.length;
+        // Neither may still be reading the block when it is filled again.
+        const ends = await Promise.allSettled([store(block, at), pass.digest.addBlock(block)]);
+        for (const end of ends) if (end.status === 'rejected') throw end.reason;
+      },
+      this.source.isRemote && !areAligned && !pass.digest.isThreaded,
+    );
     try {
       for await (const chunk of this.#open()) {
         this.#count(pass, chunk);

@@ -11,7 +11,9 @@ export function deferOptimization(afterMs: number): void {
   isDeferred = true;
   const setFlag = (flag: string) => (): void => process.getBuiltinModule('node:v8').setFlagsFromString(flag);
   // On a busy machine, waiting for the helper threads takes longer than the collection of the young generation.
-  setTimeout(setFlag('--no-turbofan --no-maglev --no-parallel-scavenge'), afterMs).unref();
+  // By default, a full collection starts as soon as the young generation has grown, although there is little to free.
+  const early = '--no-turbofan --no-maglev --no-parallel-scavenge --incremental-marking-hard-trigger=90';
+  setTimeout(setFlag(early), afterMs).unref();
   // The young generation is large enough by then. Node.js 24 would let it grow to 128 MB.
-  setTimeout(setFlag('--turbofan --semi-space-growth-factor=1'), UNTIL_MS).unref();
+  setTimeout(setFlag('--turbofan --semi-space-growth-factor=1 --incremental-marking-hard-trigger=0'), UNTIL_MS).unref();
 }

@@ -21,7 +21,6 @@ import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { ReadBuffer } from '../../../src/inbound/index.js';
 import { Blocks } from '../../../src/operations/transfer/blocks.js';
 import { BodyDigest, digestOfBytes } from '../../../src/operations/transfer/body-digest.js';
 import { parseChecksum } from '../../../src/operations/transfer/checksum.js';
@@ -534,27 +533,40 @@ it.each([
 });
 
 it.each([
-  [false, 4, true],
-  [true, 4, false],
-  [false, 200 * MIB, false],
+  [false, MIB, true, true],
+  [false, MIB, false, false],
+  [false, 4, true, false],
+  [true, MIB, true, false],
+  [false, 200 * MIB, true, false],
 ])(
-  'passes on the buffer of a socket (aligned: %s, range of %i bytes) without a copy: %s',
-  async (isAligned, size, isSame) => {
-    const buffer = ReadBuffer.tryTake()!;
-    onTestFinished(() => buffer.release());
+  'passes on a chunk (aligned: %s, range of %i bytes, remote: %s) without a copy: %s',
+  async (isAligned, size, isRemote, isSame) => {
+    const chunk = new Uint8Array(Math.min(size, MIB));
     async function* open(): AsyncGenerator<Uint8Array> {
-      yield await Promise.resolve(buffer.bytes.subarray(0, size));
+      yield await Promise.resolve(chunk);
       throw new Error('reset');
     }
     const [range, { signal }] = [{ first: 0, last: size - 1 }, new AbortController()];
     const options = { digestName: 'md5', segments: [range], limit: undefined, signal, onBytes: () => {} } as const;
-    const reader = new RangeReader({ open } as unknown as Source, range, options);
+    const reader = new RangeReader({ open, isRemote } as unknown as Source, range, options);
     const store = vi.fn((_block: Uint8Array) => Promise.resolve());
     await expect(reader.blocks(store, isAligned)).rejects.toThrow('reset');
     reader.close();
-    expect(store.mock.calls.some(([block]) => block.buffer === buffer.bytes.buffer)).toBe(isSame);
+    expect(store.mock.calls.some(([block]) => block.buffer === chunk.buffer)).toBe(isSame);
   },
 );
+
+it('handles a chunk without a copy after the bytes before it, and before its memory is reused', async () => {
+  const seen: string[] = [];
+  const blocks = new Blocks(async (block) => {
+    await setImmediate();
+    seen.push(`${block.length} of ${block[0]}`);
+  }, true);
+  const chunk = Buffer.alloc(MIB);
+  for (const [index, size] of [5, MIB, MIB / 2, 7].entries()) await blocks.add(chunk.fill(index).subarray(0, size));
+  await blocks.finish();
+  expect(seen).toEqual(['5 of 0', `${MIB} of 1`, `${MIB / 2} of 2`, '7 of 3']);
+});
 
 it('reuses the memory of a block that was dropped, and of a file that was read', async () => {
   const offsets: number[] = [];

@@ -23,8 +23,8 @@ export async function writeFully(fd: number, chunk: Uint8Array, position?: numbe
 }
 
 export class BlockWriter {
-  /** The kernel writes to a file's page cache one call at a time, and the other threads would spin. */
-  readonly #turns = new Slots(1);
+  /** The kernel writes to a file's page cache one call at a time. A second keeps it busy, and more would only spin. */
+  readonly #turns = new Slots(2);
   #directFd: number | undefined;
   #isDirect = false;
   #writingBack: Promise<void> | undefined;
