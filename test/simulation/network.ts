@@ -12,7 +12,7 @@ import type {
   PeerStream,
   StreamHandler,
 } from '../../src/net/index.js';
-import { DataResponse, PEER_TIMEOUTS, PeerError } from '../../src/net/index.js';
+import { DataResponse, DeferrableResponse, PEER_TIMEOUTS, PeerError } from '../../src/net/index.js';
 import { isExpected } from '../../src/net/peer/errors.js';
 import { decodeFailure, decodeValue, encodeFailure, encodeValue } from '../../src/net/peer/wire/values.js';
 import type { SimulatedProcess, World } from './world.js';
@@ -413,7 +413,7 @@ export class SimulatedPeer implements Peer {
     Promise.resolve(result).then(
       (value) => {
         const isData = value instanceof DataResponse;
-        const bytes = encodeValue(isData ? value.value : value);
+        const bytes = encodeValue(isData || value instanceof DeferrableResponse ? value.value : value);
         const copy = isData ? value.data.slice() : undefined;
         if (isData) value.release();
         answer(({ settle }) => settle({ value: decodeValue(bytes) ?? undefined, ...(copy && { data: copy }) }));

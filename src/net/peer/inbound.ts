@@ -1,7 +1,14 @@
 /** The server side of a connection: dispatches calls and streams to their handlers, and sends the results. */
 import { InFlightMap, toError } from '../../base/index.js';
 import { isExpected, PeerError } from './errors.js';
-import { DataResponse, type Caller, type CallHandler, type IncomingCall, type StreamHandler } from './peer.js';
+import {
+  DataResponse,
+  DeferrableResponse,
+  type Caller,
+  type CallHandler,
+  type IncomingCall,
+  type StreamHandler,
+} from './peer.js';
 import { ChannelStream } from './stream.js';
 import { Channel, type ChannelOptions } from './wire/channel.js';
 import { CALLS_MAX, INCOMING_BYTES_MAX, KIND, ProtocolError, STREAMS_MAX, type MessageKind } from './wire/frames.js';
@@ -208,6 +215,8 @@ export class InboundConnection {
         data: [value.data],
         release: value.release,
       });
+    else if (value instanceof DeferrableResponse)
+      isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value.value), isDeferrable: true });
     else isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value) });
     if (isSent) return;
     if (value instanceof DataResponse) value.release();

@@ -1,6 +1,7 @@
 /** peer: authenticated, multiplexed calls and streams between nodes. */
 export {
   DataResponse,
+  DeferrableResponse,
   type CallHandler,
   type Caller,
   type CallOptions,

@@ -34,6 +34,8 @@ export interface CallOptions {
   readonly data?: readonly Uint8Array[];
   /** Keeps its place among the calls with data, though it has none. */
   readonly inOrder?: boolean;
+  /** Nobody waits for it, so it may be held back for some milliseconds to be sent together with a later call. */
+  readonly isDeferrable?: boolean;
   /** Filled with the response's data, which must have exactly this length in all. */
   readonly into?: Uint8Array | readonly Uint8Array[];
   /** Makes the call on this connection or not at all: for state that the peer drops with the connection. */
@@ -96,6 +98,11 @@ export class DataResponse {
     readonly data: Uint8Array,
     readonly release: () => void = () => {},
   ) {}
+}
+
+/** A response that the caller does not wait for; see `CallOptions.isDeferrable`. */
+export class DeferrableResponse {
+  constructor(readonly value: unknown) {}
 }
 
 export type CallHandler = (call: IncomingCall) => unknown;

@@ -16,6 +16,8 @@ import { RecordReader, RecordWriter, type SealKey } from './records.js';
 const FREED_BYTES_MIN = 16 * 1024;
 /** Handed to the kernel, or waiting for it: what a ping may have to wait behind, besides the kernel's own buffer. */
 const WRITING_BYTES_MAX = 1024 * 1024;
+/** How long a deferrable message waits for another one. */
+const DEFERRED_MS = 20;
 
 export interface ChannelOptions {
   readonly socket: Socket;
@@ -41,6 +43,7 @@ export class Channel {
   readonly #reader: RecordReader;
   readonly #socket: Socket;
   readonly #timer: NodeJS.Timeout;
+  #deferral: NodeJS.Timeout | undefined;
   #isPumping = false;
   #isHurried = false;
   #isClosed = false;
@@ -92,6 +95,7 @@ export class Channel {
     if (this.#isClosed || this.#outbox.bytes > OUTGOING_BYTES_MAX) return false;
     this.#outbox.add(message);
     if (this.#outbox.bytes >= BULK_BYTES_MIN) this.flushSoon();
+    else if (message.isDeferrable === true) this.#defer();
     else this.#schedule();
     return true;
   }
@@ -123,6 +127,7 @@ export class Channel {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearInterval(this.#timer);
+    clearTimeout(this.#deferral);
     this.#socket.destroy();
     this.#outbox.clear();
     this.#inbox.clear();
@@ -134,6 +139,10 @@ export class Channel {
     if (this.#isClosed) return;
     this.#pump();
     this.#socket.end(() => this.close(why));
+  }
+
+  #defer(): void {
+    this.#deferral ??= setTimeout(() => this.#pump(), DEFERRED_MS);
   }
 
   #schedule(): void {
@@ -148,6 +157,8 @@ export class Channel {
 
   #pump(): void {
     const socket = this.#socket;
+    clearTimeout(this.#deferral);
+    this.#deferral = undefined;
     while (!this.#isClosed && socket.writableLength < WRITING_BYTES_MAX) {
       const batch = this.#outbox.take();
       if (batch === undefined) return;

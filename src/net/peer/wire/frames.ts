@@ -48,8 +48,8 @@ export const MESSAGE_LENGTHS_BYTES = 8;
 export const RECORD_BYTES_MAX = 1024 * 1024;
 /** Short messages that are sealed together. */
 export const BATCH_BYTES = 64 * 1024;
-/** Piece of a long message. The shard of a block (512 KiB with two data shards) fits into one record. */
-export const PIECE_BYTES = 768 * 1024;
+/** Piece of a long message. It fits into a record together with a batch. */
+export const PIECE_BYTES = 896 * 1024;
 /** Longest head: an xl.meta with thousands of versions has a few MiB. */
 export const HEAD_BYTES_MAX = 64 * 1024 * 1024;
 /** Most data in one message: drive requests are at most 16 MiB. */

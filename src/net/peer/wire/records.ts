@@ -4,7 +4,7 @@
  * and injected records, at the cost of one pass at several GB/s. The bytes are not encrypted, as with S3 over HTTP. TLS
  * provides both integrity and encryption, so its records have no tag.
  */
-import { createCipheriv, createDecipheriv } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
 
 import { FRAME_HEADER_BYTES, ProtocolError, RECORD_BYTES_MAX } from './frames.js';
 
@@ -18,31 +18,38 @@ const JOINED_BYTES_MAX = 2048;
 /** Key of one direction; undefined under TLS. */
 export type SealKey = Uint8Array | undefined;
 
-function nonceOf(number: number): Uint8Array {
-  const nonce = Buffer.alloc(12);
-  nonce.writeBigUInt64BE(BigInt(number), 4);
+const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
+const nonce = new DataView(new ArrayBuffer(12));
+
+/** Valid until the next call. */
+function nonceOf(number: number): DataView {
+  nonce.setUint32(4, number / 2 ** 32);
+  nonce.setUint32(8, number % 2 ** 32);
   return nonce;
 }
 
 export class RecordWriter {
+  readonly #key: KeyObject | undefined;
   #count = 0;
 
-  constructor(private readonly key: SealKey) {}
+  constructor(key: SealKey) {
+    this.#key = key && createSecretKey(key);
+  }
 
   /**
    * The record with these bytes as body, in pieces to be written one after the other. Large pieces are not copied.
    * Small ones before them are joined, because each piece costs a call of the cipher and of the socket.
    */
   seal(pieces: readonly Uint8Array[]): Uint8Array[] {
-    let length = this.key === undefined ? 0 : TAG_BYTES;
+    let length = this.#key === undefined ? 0 : TAG_BYTES;
     for (const piece of pieces) length += piece.length;
     const header = Buffer.allocUnsafe(LENGTH_BYTES);
     header.writeUInt32BE(length);
     const firstLarge = pieces.findIndex((piece) => piece.length > JOINED_BYTES_MAX);
     const smallCount = firstLarge < 0 ? pieces.length : firstLarge;
     const record = [Buffer.concat([header, ...pieces.slice(0, smallCount)]), ...pieces.slice(smallCount)];
-    if (this.key === undefined) return record;
-    const cipher = createCipheriv(CIPHER, this.key, nonceOf(this.#count++), { authTagLength: TAG_BYTES });
+    if (this.#key === undefined) return record;
+    const cipher = createCipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS);
     for (const piece of record) cipher.setAAD(piece);
     cipher.final();
     record.push(cipher.getAuthTag());
@@ -51,6 +58,7 @@ export class RecordWriter {
 }
 
 export class RecordReader {
+  readonly #key: KeyObject | undefined;
   readonly #tagBytes: number;
   #count = 0;
   /** Reused for all records, and as large as the largest so far. Starts with the incomplete record, if there is one. */
@@ -61,9 +69,10 @@ export class RecordReader {
 
   /** @param take receives each verified body, as a view that is valid until it returns */
   constructor(
-    private readonly key: SealKey,
+    key: SealKey,
     private readonly take: (body: Buffer) => void,
   ) {
+    this.#key = key && createSecretKey(key);
     this.#tagBytes = key === undefined ? 0 : TAG_BYTES;
   }
 
@@ -117,8 +126,8 @@ export class RecordReader {
 
   #open(record: Buffer): void {
     const end = record.length - this.#tagBytes;
-    if (this.key !== undefined) {
-      const decipher = createDecipheriv(CIPHER, this.key, nonceOf(this.#count++), { authTagLength: TAG_BYTES });
+    if (this.#key !== undefined) {
+      const decipher = createDecipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS);
       decipher.setAAD(record.subarray(0, end));
       decipher.setAuthTag(record.subarray(end));
       try {
