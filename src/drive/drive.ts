@@ -102,7 +102,10 @@ export interface ShardWriter {
    * waiting for each other; they are carried out in order. After a failure every later call rejects with the same error.
    */
   write(buffers: readonly Uint8Array[]): Promise<void>;
-  /** The file is complete when this resolves; `stage` or `commitPart` of its transaction makes it durable. */
+  /**
+   * May follow a write without waiting for it. The file is complete when this resolves; `stage` or `commitPart` of its
+   * transaction makes it durable.
+   */
   close(): Promise<void>;
   /** Closes and removes the file. Never rejects. */
   abort(): Promise<void>;
@@ -269,8 +272,11 @@ export interface Drive {
     partMeta: Uint8Array,
   ): Promise<void>;
 
-  /** @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable */
-  openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader;
+  /**
+   * @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable
+   * @param isDeferrable a remote drive may open it some milliseconds later, or with the first read
+   */
+  openData(volume: string, path: string, dataDir: string, onlyPart?: number, isDeferrable?: boolean): DataReader;
   /** Size of each part file, -1 if it is missing. */
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]>;
   /**

@@ -62,8 +62,7 @@ export async function putWithParts(
   const transaction = randomUUID();
   const dataDir = options.dataDir ?? randomUUID();
   const writer = drive.createPart(transaction, dataDir, 1);
-  await writer.write([typeof content === 'string' ? bytesOf(content) : content]);
-  await writer.close();
+  await Promise.all([writer.write([typeof content === 'string' ? bytesOf(content) : content]), writer.close()]);
   await change(drive, volume, path, putOf({ ...options, dataDir }), transaction);
   return dataDir;
 }

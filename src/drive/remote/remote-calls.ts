@@ -56,6 +56,8 @@ export type ReaderPayload = readonly [
   directory: string,
   dataDir: string,
   onlyPart?: number | null,
+  /** The caller reads without waiting for the response. Version 0.3.0 and earlier ignore it. */
+  isUnawaited?: boolean,
 ];
 export type ReadPayload = readonly [
   ...DriveAddress,
@@ -63,6 +65,11 @@ export type ReadPayload = readonly [
   partNumber: number,
   offset: number,
   length: number,
+  /**
+   * If the range consists of frames, the lengths of their data. The owner then verifies them, sends zeros for their hashes,
+   * and responds with true. Version 0.3.0 and earlier ignore it.
+   */
+  pieceLengths?: readonly number[],
 ];
 export type WalkPayload = readonly [...DriveAddress, volume: string, options: Omit<WalkOptions, 'signal'>];
 /** Keys with their metadata, which is null for a prefix. */

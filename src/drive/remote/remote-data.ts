@@ -27,6 +27,7 @@ export class RemoteShardWriter implements ShardWriter {
   #connection: number | undefined;
   #position = 0;
   #failure: Error | undefined;
+  #isClosed = false;
 
   constructor(
     private readonly calls: RemoteCalls,
@@ -40,14 +41,16 @@ export class RemoteShardWriter implements ShardWriter {
     await Promise.all(portionsOf(kept).map((data) => this.#call('writePart', data)));
   }
 
-  close(): Promise<void> {
-    return this.#call('closePart', []);
+  async close(): Promise<void> {
+    await this.#call('closePart', []);
+    this.#isClosed = true;
   }
 
   async abort(): Promise<void> {
     this.#failure ??= new StorageError('file-not-found', 'cannot write to an aborted part file');
     try {
-      await this.#send('abortPart', []);
+      // The owner has forgotten a closed file.
+      if (!this.#isClosed) await this.#send('abortPart', []);
     } catch {
       // settle or listStaged removes the transaction's directory, including this file.
     }
@@ -98,6 +101,13 @@ function portionsOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
   return portions;
 }
 
+interface OpenUrgency {
+  /** Nobody waits for `opened`, so the response may be deferred. */
+  readonly isUnawaited: boolean;
+  /** So may the call. */
+  readonly isDeferrable: boolean;
+}
+
 export class RemoteDataReader implements DataReader {
   readonly #number = ++lastNumber;
   readonly #connection: number;
@@ -111,12 +121,13 @@ export class RemoteDataReader implements DataReader {
     path: string,
     dataDir: string,
     onlyPart: number | undefined,
+    { isUnawaited, isDeferrable }: OpenUrgency,
   ) {
     this.#connection = calls.connection ?? -1;
     // Not awaited: the first read reports a failure.
-    this.#opening = this.#call('openData', [this.#number, volume, path, dataDir, onlyPart]).catch(
-      (error: unknown) => error,
-    );
+    this.#opening = this.#call('openData', [this.#number, volume, path, dataDir, onlyPart, isUnawaited], {
+      isDeferrable,
+    }).catch((error: unknown) => error);
   }
 
   /** Resolves when the owner has opened the directory; rejects if opening failed. */
@@ -130,24 +141,25 @@ export class RemoteDataReader implements DataReader {
     const reads: Promise<unknown>[] = [];
     for (let from = 0; from < target.length || from === 0; from += SHARD_BYTES_MAX) {
       const into = target.subarray(from, from + SHARD_BYTES_MAX);
-      reads.push(this.#call('readData', [this.#number, partNumber, offset + from, into.length], into));
+      reads.push(this.#call('readData', [this.#number, partNumber, offset + from, into.length], { into }));
     }
     await this.#outcomeOf(Promise.all(reads));
   }
 
-  /** Verified on this side, so that the check covers the network transfer. */
+  /** The owner's drive thread verifies the frames, which relieves this event loop, and the connection protects them. */
   async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (this.#isClosed) throw closed();
     const targets = new FrameTargets(pieces);
     const length = totalLength(targets.all);
-    await this.#outcomeOf(this.#call('readData', [this.#number, partNumber, offset, length], targets.all));
-    targets.check(partNumber, undefined);
+    const args = [this.#number, partNumber, offset, length, pieces.map((piece) => piece.length)];
+    const isVerified = await this.#outcomeOf(this.#call('readData', args, { into: targets.all }));
+    if (isVerified !== true) targets.check(partNumber, undefined);
   }
 
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#call('closeData', [this.#number]).catch(() => undefined);
+    this.#call('closeData', [this.#number], { isDeferrable: true }).catch(() => undefined);
   }
 
   /** Awaits a read. If it fails, an error from opening takes precedence over its own. */
@@ -159,8 +171,8 @@ export class RemoteDataReader implements DataReader {
     }
   }
 
-  #call(operation: string, args: readonly unknown[], into?: CallOptions['into']): Promise<unknown> {
-    return this.calls.callOn(operation, args, { connection: this.#connection, ...(into !== undefined && { into }) });
+  #call(operation: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
+    return this.calls.callOn(operation, args, { connection: this.#connection, ...options });
   }
 }
 

@@ -194,12 +194,15 @@ export class RemoteDrive implements Drive {
     return this.#afterWriting('commitPart', transaction, uploadPath, dataDir, partNumber, partMeta);
   }
 
-  openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader {
-    return this.openAtOwner(volume, path, dataDir, onlyPart);
+  openData(volume: string, path: string, dataDir: string, onlyPart?: number, isDeferrable = false): DataReader {
+    return new RemoteDataReader(this.#calls, volume, path, dataDir, onlyPart, { isUnawaited: true, isDeferrable });
   }
 
   protected openAtOwner(volume: string, path: string, dataDir: string, onlyPart?: number): RemoteDataReader {
-    return new RemoteDataReader(this.#calls, volume, path, dataDir, onlyPart);
+    return new RemoteDataReader(this.#calls, volume, path, dataDir, onlyPart, {
+      isUnawaited: false,
+      isDeferrable: false,
+    });
   }
 
   statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]> {
@@ -272,7 +275,7 @@ export class RemoteDrive implements Drive {
       const [state, value] = response as StatefulResponse;
       this.#reportedState = state;
       const nowMs = performance.now();
-      this.#meter.recordCall(MINIO_CALLS[name], nowMs - startedMs, nowMs);
+      if (!UNTIMED_CALLS.has(name)) this.#meter.recordCall(MINIO_CALLS[name], nowMs - startedMs, nowMs);
       return value ?? undefined;
     } catch (error) {
       throw this.#toDriveError(error);
@@ -315,6 +318,9 @@ export class RemoteDrive implements Drive {
 
 /** Cleanup calls. A closed drive still makes them, or part files would remain on the owner's drive. */
 const CLEANUP_CALLS: ReadonlySet<CallName> = new Set<CallName>(['abortPart', 'settle', 'closeData']);
+
+/** Their responses can be deferred, so their duration says nothing about the drive. */
+const UNTIMED_CALLS: ReadonlySet<CallName> = new Set<CallName>(['openData', 'closeData']);
 
 /** States that an error implies before the owner's next report. */
 const STATE_OF: Readonly<Partial<Record<string, DriveState>>> = {

@@ -1,7 +1,14 @@
 /** The server side of remote drives: runs other nodes' calls on this node's drives. */
 import { pause, StorageError } from '../../base/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../hash/index.js';
-import { DataResponse, sharedMemory, type Caller, type IncomingCall, type PeerService } from '../../net/index.js';
+import {
+  DataResponse,
+  DeferrableResponse,
+  sharedMemory,
+  type Caller,
+  type IncomingCall,
+  type PeerService,
+} from '../../net/index.js';
 import type { DataReader, Drive, DriveState, ShardWriter, StageResult } from '../drive.js';
 import {
   PLAIN_CALLS,
@@ -219,13 +226,13 @@ class DriveHost {
   }
 
   openData({ payload, caller }: IncomingCall): unknown {
-    const [path, id, number, volume, directory, dataDir, onlyPart] = payload as ReaderPayload;
+    const [path, id, number, volume, directory, dataDir, onlyPart, isUnawaited] = payload as ReaderPayload;
     const drive = this.owned([path, id]);
     this.#session(caller).readers.set(number, {
       drive,
       reader: drive.openData(volume, directory, dataDir, onlyPart ?? undefined),
     });
-    return [drive.state, null];
+    return isUnawaited === true ? new DeferrableResponse([drive.state, null]) : [drive.state, null];
   }
 
   readData(call: IncomingCall): Promise<unknown> {
@@ -239,7 +246,7 @@ class DriveHost {
 
   /** Reads `valueBytes` extra bytes ahead of the requested data and returns them as the response's value. */
   async #read({ payload, caller }: IncomingCall, valueBytes: number): Promise<unknown> {
-    const [path, id, number, partNumber, offset, length] = payload as ReadPayload;
+    const [path, id, number, partNumber, offset, length, pieceLengths] = payload as ReadPayload;
     const open = this.#session(caller).readers.get(number);
     if (open === undefined || open.drive !== this.owned([path, id]))
       throw new StorageError('drive-not-found', `drive ${path} was reopened`, { drive: path });
@@ -251,8 +258,9 @@ class DriveHost {
       );
     const memory = sharedMemory.take(valueBytes + length);
     // After a failure a hung call may still write into the memory: it is not used again.
-    await open.reader.read(partNumber, offset, memory);
-    const value = valueBytes === 0 ? null : Uint8Array.from(memory.subarray(0, valueBytes));
+    if (pieceLengths === undefined) await open.reader.read(partNumber, offset, memory);
+    else await open.reader.readFrames(partNumber, offset, piecesOf(memory, pieceLengths, path));
+    const value = valueBytes === 0 ? pieceLengths !== undefined : Uint8Array.from(memory.subarray(0, valueBytes));
     return new DataResponse([open.drive.state, value], memory.subarray(valueBytes), () => sharedMemory.give(memory));
   }
 
@@ -262,7 +270,7 @@ class DriveHost {
     const open = readers.get(number);
     readers.delete(number);
     open?.reader.close();
-    return [open?.drive.state ?? 'offline', null];
+    return new DeferrableResponse([open?.drive.state ?? 'offline', null]);
   }
 
   #session(caller: Caller): Session {
@@ -310,6 +318,17 @@ class DriveHost {
       }
     }
   }
+}
+
+/** The data of frames that fill the memory. Their hashes are set to zero. */
+function piecesOf(memory: Uint8Array, lengths: readonly number[], drive: string): Uint8Array[] {
+  let at = 0;
+  const pieces = lengths.map((length) => {
+    memory.fill(0, at, (at += HIGHWAY_HASH_SIZE));
+    return memory.subarray(at, (at += length));
+  });
+  if (at === memory.length) return pieces;
+  throw new StorageError('drive-faulty', `a read of ${memory.length} bytes has frames of ${at} bytes`, { drive });
 }
 
 async function withState(drive: Drive, work: (drive: Drive) => Promise<unknown>): Promise<StatefulResponse> {

@@ -27,10 +27,11 @@ export class ShardReader {
   readonly #own: ObjectVersion;
   readonly #outdatedParts: DriveShard['outdatedParts'];
 
-  /** Pins the part files until `close`. */
-  constructor({ drive, own, inline, outdatedParts }: DriveShard, volume: string, path: string) {
+  /** Pins the part files until `close`. For `isDeferrable`, see `Drive.openData`. */
+  constructor({ drive, own, inline, outdatedParts }: DriveShard, volume: string, path: string, isDeferrable = false) {
     const onlyPart = own.parts.length === 1 ? own.parts[0]?.number : undefined;
-    this.#reader = inline === undefined ? drive.openData(volume, path, own.dataDir, onlyPart) : inlineReader(inline);
+    this.#reader =
+      inline === undefined ? drive.openData(volume, path, own.dataDir, onlyPart, isDeferrable) : inlineReader(inline);
     this.#own = own;
     this.#outdatedParts = outdatedParts;
   }

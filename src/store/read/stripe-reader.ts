@@ -31,6 +31,8 @@ import { ShardSource } from './shard-source.js';
 const RUN_SLABS_MAX = 3;
 /** A client that takes longer for a block gains nothing from spare slabs, and would hold them for long. */
 const SLOW_BLOCK_MS = 200;
+/** A read this short rarely needs its spare drives, and a message of its own to each would be much of its cost. */
+const DEFERRED_PIN_BYTES_MAX = 12 * 1024 * 1024;
 
 /** Decoded blocks, in memory that `release` frees. */
 interface Run {
@@ -91,7 +93,7 @@ export class StripeReader {
           new ShardSource({
             drive: shard.drive,
             shard: shard.index,
-            reader: new ShardReader(shard, volume, path),
+            reader: new ShardReader(shard, volume, path, version.size <= DEFERRED_PIN_BYTES_MAX),
             onDamage: (damage) => onDamage?.(damage === 'file-not-found' ? 'normal' : 'deep'),
             checkRecord: shard.meta === undefined ? () => this.#checkRecord(shard) : undefined,
           }),

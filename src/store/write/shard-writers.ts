@@ -16,6 +16,7 @@ export interface ShardWritersOptions extends Named {
 export class ShardWriters {
   readonly #writers: (ShardWriter | undefined)[];
   readonly #failures: (StorageError | undefined)[];
+  #isClosed = false;
 
   constructor(
     readonly driveQueues: DriveQueues,
@@ -35,14 +36,18 @@ export class ShardWriters {
 
   /**
    * Appends to each slot's file. Resolves when no remaining drive needs the memory. Throws write-quorum, storage-full.
+   * @param isLast also closes the files, which saves a round trip
    */
-  async append(framesOf: (slot: number) => readonly Uint8Array[]): Promise<void> {
-    await this.#onEach((writer, slot) => writer.write(framesOf(slot)));
+  async append(framesOf: (slot: number) => readonly Uint8Array[], isLast: boolean): Promise<void> {
+    this.#isClosed = isLast;
+    await this.#onEach(async (writer, slot) => {
+      await Promise.all([writer.write(framesOf(slot)), isLast && writer.close()]);
+    });
   }
 
   /** Completes the files; staging or keeping them makes them durable. Throws write-quorum, storage-full. */
   async close(): Promise<void> {
-    await this.#onEach((writer) => writer.close());
+    if (!this.#isClosed) await this.#onEach((writer) => writer.close());
   }
 
   /** Removes the files; drives that hang are not waited for. Never rejects. */

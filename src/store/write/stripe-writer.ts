@@ -70,7 +70,7 @@ function cut(bytes: Uint8Array, count: number, size: number): Uint8Array[] {
 }
 
 /**
- * Writes the whole body. The part files are complete but not yet durable when it resolves (`ShardWriters.close`). Throws what
+ * Writes the whole body. The caller then completes the part files with `ShardWriters.close`. Throws what
  * BodyReader and ShardWriters throw; the caller then aborts the writers.
  */
 export async function writeStripes(
@@ -172,7 +172,7 @@ class Runs {
   }
 
   async finish(): Promise<void> {
-    await this.#send();
+    await this.#send(true);
     await this.#writing;
   }
 
@@ -183,13 +183,14 @@ class Runs {
   }
 
   /** Starts writing the blocks so far, and waits for the run before them. */
-  #send(): Promise<unknown> {
+  #send(isLast = false): Promise<unknown> {
     const [run, previous] = [this.#filling, this.#writing];
     if (run.frames.length === 0) return previous;
     const { distribution } = this.layout;
     const blockCount = (this.#sentBlocks += run.frames.length);
-    const written = this.writers.append((slot) =>
-      run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? []),
+    const written = this.writers.append(
+      (slot) => run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? []),
+      isLast,
     );
     run.use(written.then(() => this.onWritten(blockCount)));
     this.#filling = new Run();

@@ -5,10 +5,11 @@ import { join } from 'node:path';
 
 import { randomUUID } from 'node:crypto';
 
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { isStorageError } from '../../../src/base/index.js';
 import { LocalDrive, RemoteDrive, serveDrives } from '../../../src/drive/index.js';
+import { highwayHash256 } from '../../../src/hash/index.js';
 import type { Peer } from '../../../src/net/index.js';
 import { describeDrive } from '../../contracts/drive.js';
 import { bytesOf, keysOf, putOf, putWithParts, readPart, refusal } from '../../contracts/drive-samples.js';
@@ -155,7 +156,37 @@ describe('RemoteDrive over a faulty connection', () => {
         code: 'drive-faulty',
       });
     }
+    for (const pieceLengths of [[], [1], [3], [2 ** 40]]) {
+      await expect(peer.call('drive.readData', [folder, null, 4711, 1, 0, 34, pieceLengths])).rejects.toMatchObject({
+        code: 'drive-faulty',
+      });
+    }
     await peer.call('drive.closeData', [folder, null, 4711]);
+  });
+
+  it('verifies frames itself if their owner, as in version 0.3.0, does not', async () => {
+    const call = peer.call.bind(peer);
+    const spy = vi.spyOn(peer, 'call');
+    spy.mockImplementation((name, payload, options) => call(name, (payload as unknown[]).slice(0, 6), options));
+    onTestFinished(() => spy.mockRestore());
+    const hash = highwayHash256(bytesOf('good'));
+    const frames = Buffer.concat([hash, bytesOf('good'), hash, bytesOf('evil')]);
+    const reader = drive.openData('bucket', 'frames', await putWithParts(own, 'bucket', 'frames', frames));
+    const target = new Uint8Array(new SharedArrayBuffer(4));
+    await reader.readFrames(1, 0, [target]);
+    expect([...target]).toEqual([...bytesOf('good')]);
+    await refusal(reader.readFrames(1, 36, [target]), 'frame-corrupt');
+    reader.close();
+  });
+
+  it('counts no drive failure if a complete part file is aborted', async () => {
+    const transaction = randomUUID();
+    const writer = drive.createPart(transaction, randomUUID(), 1);
+    await Promise.all([writer.write([new Uint8Array(200_000)]), writer.close()]);
+    const before = drive.calls.ioErrors;
+    await writer.abort();
+    await drive.settle(transaction);
+    expect(drive.calls.ioErrors).toBe(before);
   });
 
   it('is online again after reconnecting, and detects an offline remote drive', async () => {
