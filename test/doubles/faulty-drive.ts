@@ -228,9 +228,15 @@ export class FaultyDrive implements Drive {
         throw error;
       }
     };
+    const writes: Promise<void>[] = [];
     return {
-      write: (buffers) => watched('writePart', () => writer.write(buffers)),
-      close: () => watched('closePart', () => writer.close()),
+      write: (buffers) => {
+        const written = watched('writePart', () => writer.write(buffers));
+        writes.push(written);
+        return written;
+      },
+      // A drive carries out its calls in order, however slow they are.
+      close: () => Promise.allSettled(writes).then(() => watched('closePart', () => writer.close())),
       abort: () => writer.abort(),
     };
   }
