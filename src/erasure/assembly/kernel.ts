@@ -56,7 +56,7 @@ function product(lowTable: v128, highTable: v128, low: v128, high: v128): v128 {
   return v128.xor(i8x16.swizzle(lowTable, low), i8x16.swizzle(highTable, high));
 }
 
-/** x86 has no shift of single bytes, and V8's substitute builds its mask anew each time. */
+/** x86 cannot shift single bytes, and V8's emulation recomputes its mask each time. */
 // @ts-ignore
 @inline
 function highHalves(bytes: v128, mask: v128): v128 {
