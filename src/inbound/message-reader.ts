@@ -11,6 +11,14 @@ import { LargeBody } from './large-body.js';
 /** The socket is paused while this many bytes are queued. */
 const QUEUED_BYTES_MAX = 256 * 1024;
 
+const DISCARD = Symbol('discard');
+
+/** Lets the rest of a body flow without being kept. A reader that has not ended fails. */
+export function discardBody(message: IncomingMessage): void {
+  message.emit(DISCARD);
+  message.resume();
+}
+
 type Result = IteratorResult<Buffer, undefined>;
 interface Waiter {
   resolve(result: Result): void;
@@ -24,6 +32,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
   #hasEnded = false;
+  #isDetached = false;
   #failure: Error | undefined;
   #waiter: Waiter | undefined;
   /** The buffer that the reader currently holds. */
@@ -38,6 +47,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     message.on('end', this.#onEnd);
     message.on('error', this.#onGone);
     message.on('close', this.#onGone);
+    message.on(DISCARD, this.#onDiscard);
     if (message.readableEnded) this.#hasEnded = true;
     else if (message.destroyed) this.#onGone();
   }
@@ -66,18 +76,20 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   /** Stops reading, without touching the connection or the rest of the body. */
   return(): Promise<Result> {
     this.#freeGiven();
-    this.#large?.stop();
-    this.#message.off('data', this.#onData);
-    this.#message.off('end', this.#onEnd);
-    this.#message.off('close', this.#onGone);
-    // The error listener stays: an unhandled 'error' would crash the process.
-    this.#message.pause();
-    for (const chunk of this.#queue.splice(0)) this.#large?.release(chunk);
-    this.#hasEnded = true;
-    const waiter = this.#waiter;
-    this.#waiter = undefined;
-    waiter?.resolve({ done: true, value: undefined });
+    if (this.#detach()) this.#message.pause();
+    this.#onEnd();
     return Promise.resolve({ done: true, value: undefined });
+  }
+
+  /** False if it was detached before. */
+  #detach(): boolean {
+    if (this.#isDetached) return false;
+    this.#isDetached = true;
+    this.#large?.stop();
+    // The error listener stays: an unhandled 'error' would crash the process.
+    this.#message.off('data', this.#onData).off('end', this.#onEnd).off('close', this.#onGone);
+    for (const chunk of this.#queue.splice(0)) this.#large?.release(chunk);
+    return true;
   }
 
   #freeGiven(): void {
@@ -105,6 +117,12 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     this.#hasEnded = true;
     this.#waiter?.resolve({ done: true, value: undefined });
     this.#waiter = undefined;
+  };
+
+  readonly #onDiscard = (): void => {
+    const isComplete = this.#hasEnded && this.#queue.length === 0;
+    if (this.#detach()) this.#hasEnded = isComplete;
+    this.#onGone();
   };
 
   readonly #onGone = (): void => {

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Transport } from '../../src/client/index.js';
-import { MessageReader, ReadBuffer } from '../../src/inbound/index.js';
+import { discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(8 * MIB);
@@ -19,6 +19,8 @@ interface Body {
   readonly pace: 'fast' | 'late' | 'turns' | 'slow';
   /** The reader stops after this share, and the rest is discarded. */
   readonly share: number;
+  /** It stops without ending its iterator. */
+  readonly isAbandoned?: boolean;
 }
 
 const body = fc.record<Body>({
@@ -29,7 +31,8 @@ const body = fc.record<Body>({
     fc.integer({ min: MIB, max: 6 * MIB }),
   ),
   pace: fc.constantFrom('fast', 'late', 'turns', 'slow'),
-  share: fc.constantFrom(1, 1, 1, 0.4),
+  share: fc.constantFrom(1, 1, 1, 0.4, 0),
+  isAbandoned: fc.boolean(),
 });
 const connections = fc.array(fc.array(body, { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 12 });
 
@@ -42,9 +45,12 @@ const isPooled = ({ buffer }: Uint8Array): boolean => buffer.byteLength > MIB;
 async function read(message: IncomingMessage, expected: Body): Promise<string> {
   const { pace, share, size } = expected;
   if (pace === 'late') await sleep(5);
+  const reader = new MessageReader(message, () => new Error('interrupted'));
+  const unended = { [Symbol.asyncIterator]: () => ({ next: () => reader.next() }) };
   let at = 0;
   try {
-    for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
+    if (share === 0) return await sleep(5, 'ok');
+    for await (const chunk of expected.isAbandoned === true ? unended : reader) {
       if (pace !== 'fast') await (pace === 'slow' ? sleep(1) : nextTurn());
       if (isPooled(chunk)) pooledChunks++;
       if (!chunk.equals(bytesOf(expected).subarray(at, (at += chunk.length)))) return `wrong bytes before ${at}`;
@@ -54,7 +60,7 @@ async function read(message: IncomingMessage, expected: Body): Promise<string> {
   } catch (error) {
     return String(error);
   } finally {
-    message.resume();
+    discardBody(message);
   }
 }
 

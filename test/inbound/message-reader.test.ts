@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, it } from 'vitest';
-import { MessageReader } from '../../src/inbound/index.js';
+import { expect, it, onTestFinished } from 'vitest';
+import { discardBody, MessageReader } from '../../src/inbound/index.js';
 
 it('reclaims a buffer when the next one is requested', async () => {
   const server = createServer().listen(0, '127.0.0.1');
@@ -26,4 +26,24 @@ it('reclaims a buffer when the next one is requested', async () => {
   client.destroy();
   server.closeAllConnections();
   server.close();
+});
+
+it.each([
+  ['has arrived', 'abc'],
+  ['is incomplete', 'a'],
+])('a reader fails if its body is discarded and %s, so that the data is not taken for complete', async (_, sent) => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const client = request({ port, method: 'PUT', headers: { 'content-length': 3 } });
+  client.on('error', () => undefined).write(sent);
+  const [message] = (await once(server, 'request')) as [IncomingMessage];
+  const reader = new MessageReader(message, () => new Error('interrupted'));
+  await once(message, sent.length === 3 ? 'end' : 'data');
+  discardBody(message);
+  await expect(reader.next()).rejects.toThrow('interrupted');
+  // A late end of the reader does not stop the flow.
+  await reader.return();
+  expect(message.isPaused()).toBe(false);
 });

@@ -1,5 +1,6 @@
 /** Discards the body of a request that was answered without reading it. */
 import type { IncomingMessage } from 'node:http';
+import { discardBody } from '../../inbound/index.js';
 
 /**
  * The rest of a rejected upload is drained up to this limit, so that the client sees the response and not a connection
@@ -36,11 +37,9 @@ export function drain(message: IncomingMessage): Promise<void> {
       drained += chunk.length;
       if (drained > DRAIN_BYTES_MAX) done();
     }
-    // A body reader that the store never consumed would pause the socket once its buffer is full.
-    message.removeAllListeners('data');
     message.on('data', onData);
     message.on('end', done);
     message.on('close', done);
-    message.resume();
+    discardBody(message);
   });
 }

@@ -381,9 +381,8 @@ describe('a refused upload whose body is still being sent', () => {
     const socket = connect(full.port, '127.0.0.1');
     socket.write(`PUT /photos/part HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`);
     await new Promise<void>((resolve, reject) => socket.write(body, (error) => (error ? reject(error) : resolve())));
-    const [answer] = (await once(socket, 'data')) as [Buffer];
-    expect(answer.toString()).toMatch(/^HTTP\/1\.1 400 [^]*XMinioAdminBucketQuotaExceeded/);
-    socket.destroy();
+    // Socket buffers can hold the whole body, but a server that leaves some of it unread resets the connection.
+    expect((await socket.toArray()).join('')).toMatch(/^HTTP\/1\.1 400 [^]*XMinioAdminBucketQuotaExceeded/);
     await full.close();
   });
 });
