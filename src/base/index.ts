@@ -26,6 +26,7 @@ export * from './request-memory.js';
 export * from './retry.js';
 export * from './revalidated.js';
 export * from './sanitize.js';
+export * from './shared-memory.js';
 export * from './shared-ranges.js';
 export * from './signing-key.js';
 export * from './sizes.js';

@@ -2,8 +2,8 @@
  * The arena: one shared memory that holds stripes from the socket to the drives, so that the SIMD kernel, the digest
  * threads and the drive threads work on the same bytes. Its size is fixed: when it is full, callers wait in FIFO order.
  *
- * The memory is divided into slots, each of which is one large slab or seven small ones. Slabs are reused in LIFO order
- * and new slots are opened only when none is free, so pages that were never needed are never touched.
+ * The memory is divided into slots, each of which is one large slab, two medium or seven small ones. Slabs are reused in LIFO
+ * order and new slots are opened only when none is free, so pages that were never needed are never touched.
  */
 import { assert } from '../base/index.js';
 
@@ -12,17 +12,18 @@ const LARGE_STRIPE_SIZE = 2 * 1024 * 1024;
 const PAGE_SIZE = 4096;
 /** Rounding up k shards and m shards, and a 32-byte hash for each of 16, take less than a page. */
 const SLOT_SIZE = LARGE_STRIPE_SIZE + PAGE_SIZE;
-const SMALL_PER_SLOT = 7;
 
 /** Slabs of up to this many bytes are small: seven of them take the place of a large one. */
-export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / SMALL_PER_SLOT / PAGE_SIZE) * PAGE_SIZE;
+export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / 7 / PAGE_SIZE) * PAGE_SIZE;
+/** One block without its parity. */
+const MEDIUM_SLAB_SIZE = SLOT_SIZE / 2;
 /** Slabs of up to this many bytes come from the arena; larger ones get memory of their own. */
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
 /** There are slabs to spare while fewer slots are in use. With more transfers, each makes smaller calls. */
 export const SPARE_THRESHOLD_SLOTS = 32;
 /** The most leased and spare slabs together, since slow clients can hold all of them. */
-const LEASED_SLABS_MAX = 40;
+const LEASED_SLABS_MAX = 36;
 
 const WASM_PAGE_SIZE = 65536;
 const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
@@ -47,6 +48,13 @@ interface Waiter {
   readonly resolve: (slab: Slab) => void;
 }
 
+/** The slots that are cut into pieces of one size. */
+interface Cut {
+  readonly pieceSize: number;
+  /** The offsets of the free pieces, by that of their slot; the slot used last at the end. */
+  readonly free: Map<number, number[]>;
+}
+
 export class Arena {
   readonly memory: WebAssembly.Memory;
   readonly #slotsStart: number;
@@ -54,8 +62,10 @@ export class Arena {
   #openedSlotCount = 0;
   /** Offsets of free slots, the one released last at the end. */
   readonly #freeSlots: number[] = [];
-  /** Slots cut into small slabs that have a free one, by the slot's offset; the one used last at the end. */
-  readonly #cutSlots = new Map<number, number[]>();
+  readonly #cuts: readonly Cut[] = [SMALL_SLAB_SIZE, MEDIUM_SLAB_SIZE].map((pieceSize) => ({
+    pieceSize,
+    free: new Map(),
+  }));
   readonly #waiters = new Set<Waiter>();
   #spareCount = 0;
   #leasedCount = 0;
@@ -131,20 +141,10 @@ export class Arena {
   }
 
   #take(size: number): Slab | undefined {
-    if (size > SMALL_SLAB_SIZE) {
-      const slot = this.#takeSlot();
-      return slot === undefined ? undefined : this.#slab(slot, size, () => this.#freeSlots.push(slot));
-    }
-    let slot = [...this.#cutSlots.keys()].at(-1);
-    if (slot === undefined) {
-      slot = this.#takeSlot();
-      if (slot === undefined) return undefined;
-      this.#cutSlots.set(
-        slot,
-        Array.from({ length: SMALL_PER_SLOT }, (_, index) => SMALL_PER_SLOT - 1 - index),
-      );
-    }
-    return this.#takeSmall(slot, size);
+    const cut = this.#cuts.find(({ pieceSize }) => size <= pieceSize);
+    if (cut !== undefined) return this.#takePiece(cut, size);
+    const slot = this.#takeSlot();
+    return slot === undefined ? undefined : this.#slab(slot, size, () => this.#freeSlots.push(slot));
   }
 
   #takeSlot(): number | undefined {
@@ -153,16 +153,21 @@ export class Arena {
     return this.#slotsStart + SLOT_SIZE * this.#openedSlotCount++;
   }
 
-  #takeSmall(slot: number, size: number): Slab {
-    const free = this.#cutSlots.get(slot);
-    const piece = free?.pop();
-    assert(free && piece !== undefined, 'a cut slot on the list has a free piece');
-    if (free.length === 0) this.#cutSlots.delete(slot);
-    return this.#slab(slot + piece * SMALL_SLAB_SIZE, size, () => {
-      free.push(piece);
-      this.#cutSlots.delete(slot);
-      if (free.length === SMALL_PER_SLOT) this.#freeSlots.push(slot);
-      else this.#cutSlots.set(slot, free);
+  #takePiece({ pieceSize, free }: Cut, size: number): Slab | undefined {
+    const slot = [...free.keys()].at(-1) ?? this.#takeSlot();
+    if (slot === undefined) return undefined;
+    const count = Math.floor(SLOT_SIZE / pieceSize);
+    const pieces =
+      free.get(slot) ?? Array.from({ length: count }, (_, index) => slot + (count - 1 - index) * pieceSize);
+    const piece = pieces.pop();
+    assert(piece !== undefined, 'a cut slot on the list has a free piece');
+    if (pieces.length === 0) free.delete(slot);
+    else free.set(slot, pieces);
+    return this.#slab(piece, size, () => {
+      pieces.push(piece);
+      free.delete(slot);
+      if (pieces.length === count) this.#freeSlots.push(slot);
+      else free.set(slot, pieces);
     });
   }
 

@@ -8,8 +8,8 @@ import type { IncomingMessage } from 'node:http';
 import { freeMemory } from '../base/index.js';
 import { LargeBody } from './large-body.js';
 
-/** The socket is paused while this many bytes are queued. */
-const QUEUED_BYTES_MAX = 256 * 1024;
+/** The socket is paused while this many bytes are queued. The kernel reads further ahead. */
+const QUEUED_BYTES_MAX = 64 * 1024;
 
 const DISCARD = Symbol('discard');
 

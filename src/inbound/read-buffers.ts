@@ -3,7 +3,7 @@ import { IdleRelease } from '../base/index.js';
 
 const BUFFER_BYTES = 1024 * 1024;
 /** A body has two: the one that its reader has, and the socket's next. */
-const BUFFERS_MAX = 32;
+let buffersMax = 18;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];
@@ -20,16 +20,17 @@ export class ReadBuffer {
 
   private constructor(readonly bytes: Buffer) {}
 
-  /** From now on this memory belongs to the pool, which uses it first. Only the first call counts. */
+  /** From now on this memory belongs to the pool, which uses it first and grows to its size. Only the first call counts. */
   static useMemory(memory: Buffer): void {
     if (given !== undefined) return;
     given = { memory: memory.buffer, unused: [] };
     for (let end = memory.length; end >= BUFFER_BYTES; end -= BUFFER_BYTES)
       given.unused.push(memory.subarray(end - BUFFER_BYTES, end));
+    buffersMax = Math.max(buffersMax, given.unused.length);
   }
 
   static tryTake(): ReadBuffer | undefined {
-    if (countedBuffers === BUFFERS_MAX) return undefined;
+    if (countedBuffers === buffersMax) return undefined;
     countedBuffers++;
     idle.touch();
     const reused = given?.unused.pop() ?? unused.pop();
@@ -47,7 +48,7 @@ export class ReadBuffer {
   release(): void {
     this.writeOff();
     if (this.bytes.buffer === given?.memory) given.unused.push(this.bytes);
-    else if (countedBuffers + unused.length < BUFFERS_MAX) unused.push(this.bytes);
+    else if (countedBuffers + unused.length < buffersMax) unused.push(this.bytes);
     idle.touch();
   }
 }

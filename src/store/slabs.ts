@@ -1,4 +1,5 @@
-/** Stripe memory from the arena, with a separate allocation as fallback when slow clients fill the arena. */
+/** Stripe memory from the arena, or from the general pool when many clients fill the arena. */
+import { sharedMemory } from '../base/index.js';
 import { acquireSlab as waitForSlab, tryAcquireSlab, type Slab } from '../erasure/index.js';
 
 /** A slow client may hold its slab for minutes; the others do not wait that long. */
@@ -6,11 +7,18 @@ const WAIT_MS_MAX = 100;
 
 /** A slab; it never fails. The holder of one must not wait for another: `trySpareSlab` is for that. */
 export async function acquireSlab(size: number): Promise<Slab> {
-  const free = tryAcquireSlab(size);
-  if (free !== undefined) return free;
-  try {
-    return await waitForSlab(size, AbortSignal.timeout(WAIT_MS_MAX));
-  } catch {
-    return { bytes: new Uint8Array(new SharedArrayBuffer(size)), release: () => undefined };
-  }
+  return tryAcquireSlab(size) ?? waitForSlab(size, AbortSignal.timeout(WAIT_MS_MAX)).catch(() => pooledSlab(size));
+}
+
+/** A slab without a wait, for callers whose number is limited. */
+export const takeSlab = (size: number): Slab => tryAcquireSlab(size) ?? pooledSlab(size);
+
+function pooledSlab(size: number): Slab {
+  const bytes = sharedMemory.take(size);
+  let isHeld = true;
+  const release = (): void => {
+    if (isHeld) sharedMemory.give(bytes);
+    isHeld = false;
+  };
+  return { bytes, release };
 }

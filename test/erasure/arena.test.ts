@@ -44,6 +44,12 @@ describe('an arena', () => {
     expect(arena.tryAcquire(LARGE_SLAB_SIZE)).toBeDefined();
   });
 
+  it('fits two blocks without parity into a large slab', () => {
+    const arena = arenaOf(1);
+    const blocks = [1, 2, 3].map(() => arena.tryAcquire(2 ** 20 + 16));
+    expect(blocks.map((slab) => slab !== undefined)).toEqual([true, true, false]);
+  });
+
   it('reuses the most recently released slab', () => {
     const arena = arenaOf(10);
     const [first, second] = [arena.tryAcquire(LARGE_SLAB_SIZE)!, arena.tryAcquire(LARGE_SLAB_SIZE)!];
@@ -109,6 +115,15 @@ describe('an arena', () => {
     const next = arena.trySpare(1);
     expect(next).toBeDefined();
     expect(arena.trySpare(1)).toBeUndefined();
+  });
+
+  it('leaves some leases when all spare slabs are taken, and slabs when all leases are', () => {
+    const arena = new Arena();
+    const countOf = (take: (size: number) => Slab | undefined): number =>
+      Array.from({ length: 100 }, () => take(LARGE_SLAB_SIZE)).filter(Boolean).length;
+    expect(countOf((size) => arena.trySpare(size))).toBe(32);
+    expect(countOf((size) => arena.tryLease(size))).toBe(4);
+    expect(countOf((size) => arena.tryAcquire(size))).toBe(35);
   });
 
   it('allocates separate memory for requests above the large size', async () => {

@@ -97,7 +97,7 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
   return [...(await socket.toArray()).join('').matchAll(/<(.*?)>/g)].map(([, result]) => result!);
 }
 
-const POOL_SIZE = 32;
+const POOL_SIZE = 18;
 
 function countFree(): number {
   const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake());

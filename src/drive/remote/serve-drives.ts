@@ -1,14 +1,7 @@
 /** The server side of remote drives: runs other nodes' calls on this node's drives. */
-import { pause, StorageError } from '../../base/index.js';
+import { pause, StorageError, sharedMemory } from '../../base/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../hash/index.js';
-import {
-  DataResponse,
-  DeferrableResponse,
-  sharedMemory,
-  type Caller,
-  type IncomingCall,
-  type PeerService,
-} from '../../net/index.js';
+import { DataResponse, DeferrableResponse, type Caller, type IncomingCall, type PeerService } from '../../net/index.js';
 import type { DataReader, Drive, DriveState, ShardWriter, StageResult } from '../drive.js';
 import {
   PLAIN_CALLS,

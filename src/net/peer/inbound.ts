@@ -1,5 +1,5 @@
 /** The server side of a connection: dispatches calls and streams to their handlers, and sends the results. */
-import { InFlightMap, toError } from '../../base/index.js';
+import { InFlightMap, toError, sharedMemory } from '../../base/index.js';
 import { isExpected, PeerError } from './errors.js';
 import {
   DataResponse,
@@ -12,7 +12,6 @@ import {
 import { ChannelStream } from './stream.js';
 import { Channel, type ChannelOptions } from './wire/channel.js';
 import { CALLS_MAX, INCOMING_BYTES_MAX, KIND, ProtocolError, STREAMS_MAX, type MessageKind } from './wire/frames.js';
-import { sharedMemory } from './wire/shared-memory.js';
 import { decodeValue, encodeFailure, encodeValue } from './wire/values.js';
 
 export interface Handlers {

@@ -19,4 +19,3 @@ export { PEER_TIMEOUTS, type PeerTimeouts } from './timeouts.js';
 export { connectPeer } from './remote-peer.js';
 export { internodeKey, LOCAL_CHANNEL } from './handshake.js';
 export { isPeerUpgrade, isWorkerUpgrade, PeerServer, redirectPeer, type NodeOptions } from './server.js';
-export { sharedMemory } from './wire/shared-memory.js';

@@ -2,7 +2,8 @@
  * Reads for clients that got no slab of their own. They share a few block buffers and receive small copies, so a buffer
  * can be taken from a client that has stalled. Its block is read again when it continues.
  */
-import { copyBytes, IdleRelease, Slots } from '../../base/index.js';
+import { copyBytes, Slots } from '../../base/index.js';
+import { takeSlab } from '../slabs.js';
 import type { BlockRead } from './block-plan.js';
 import { ReadMemory } from './read-memory.js';
 
@@ -10,9 +11,12 @@ import { ReadMemory } from './read-memory.js';
 export const COPIED_BLOCK_SIZE_MAX = 1024 * 1024;
 /** Each data shard is rounded up by less than a byte. */
 const BUFFER_SIZE = COPIED_BLOCK_SIZE_MAX + 16;
-export const BUFFER_COUNT = 24;
+export const BUFFER_COUNT = 16;
 /** The memory that a stalled client keeps. */
 const COPY_SIZE = 96 * 1024;
+/** Readers beyond this number get smaller copies, which cost more writes. */
+export const FULL_COPIES_MAX = 128;
+const SMALL_COPY_SIZE = 32 * 1024;
 /** A client that takes longer for one copy loses its buffer if another reader needs it. */
 const CLIENT_STALL_MS = 10;
 /** A read that takes longer no longer counts, so that hung drives do not delay the readers of other sets. */
@@ -23,11 +27,7 @@ const turns = new Slots(BUFFER_COUNT);
 let demand = 0;
 /** Longest stalled first. */
 const stalled = new Set<Turn>();
-const freeBuffers: Uint8Array[] = [];
-const idleRelease = new IdleRelease(
-  () => demand > 0,
-  () => (freeBuffers.length = 0),
-);
+let fullCopyCount = 0;
 
 /** The right to use one buffer. */
 class Turn {
@@ -40,7 +40,6 @@ class Turn {
   static take(): Promise<Turn> {
     const [longestStalled] = stalled;
     if (++demand > BUFFER_COUNT && longestStalled !== undefined) longestStalled.#revoke();
-    idleRelease.touch();
     return new Promise((resolve) => void turns.run(() => new Promise<void>((free) => resolve(new Turn(free)))));
   }
 
@@ -65,16 +64,6 @@ class Turn {
   }
 }
 
-function takeMemory(dataShards: readonly number[]): ReadMemory {
-  const bytes = freeBuffers.pop() ?? new Uint8Array(new SharedArrayBuffer(BUFFER_SIZE));
-  let isHeld = true;
-  const release = (): void => {
-    if (isHeld && freeBuffers.length < BUFFER_COUNT) freeBuffers.push(bytes);
-    isHeld = false;
-  };
-  return new ReadMemory({ bytes, release }, dataShards, 1);
-}
-
 /** Reads the wanted bytes of a block into the memory. */
 type ReadBlock = (block: BlockRead, memory: ReadMemory) => Promise<readonly Uint8Array[]>;
 
@@ -88,11 +77,14 @@ interface LoadedBlock {
 export class BlockCopier {
   #loaded: LoadedBlock | undefined;
   #copy: Uint8Array | undefined;
+  #hasFullCopy = fullCopyCount < FULL_COPIES_MAX;
 
   constructor(
     private readonly dataShards: readonly number[],
     private readonly readBlock: ReadBlock,
-  ) {}
+  ) {
+    if (this.#hasFullCopy) fullCopyCount++;
+  }
 
   get isLoaded(): boolean {
     return this.#loaded !== undefined;
@@ -100,10 +92,10 @@ export class BlockCopier {
 
   /** Reads a block and keeps it for `copies`, as long as no other reader needs the buffer. */
   async load(block: BlockRead): Promise<void> {
-    this.release();
+    this.#release();
     const turn = await Turn.take();
     turn.keep(DRIVE_STALL_MS, () => turn.end());
-    const memory = takeMemory(this.dataShards);
+    const memory = new ReadMemory(takeSlab(BUFFER_SIZE), this.dataShards, 1);
     try {
       this.#loaded = { block, slices: await this.readBlock(block, memory), memory, turn };
     } catch (error) {
@@ -111,7 +103,7 @@ export class BlockCopier {
       turn.end();
       throw error;
     }
-    turn.keep(CLIENT_STALL_MS, () => this.release());
+    turn.keep(CLIENT_STALL_MS, () => this.#release());
   }
 
   /** The wanted bytes of a block; each copy is valid until the next is requested. */
@@ -123,16 +115,23 @@ export class BlockCopier {
         await this.load(rest);
         loaded = this.#loaded;
       }
-      const copy = (this.#copy ??= new Uint8Array(COPY_SIZE)).subarray(0, block.to - from);
+      this.#copy ??= new Uint8Array(this.#hasFullCopy ? COPY_SIZE : SMALL_COPY_SIZE);
+      const copy = this.#copy.subarray(0, block.to - from);
       gather(loaded.slices, from - loaded.block.from, copy);
       from += copy.length;
-      if (from === block.to) this.release();
-      else loaded.turn.keep(CLIENT_STALL_MS, () => this.release());
+      if (from === block.to) this.#release();
+      else loaded.turn.keep(CLIENT_STALL_MS, () => this.#release());
       yield copy;
     }
   }
 
-  release(): void {
+  close(): void {
+    this.#release();
+    if (this.#hasFullCopy) fullCopyCount--;
+    this.#hasFullCopy = false;
+  }
+
+  #release(): void {
     this.#loaded?.memory.release();
     this.#loaded?.turn.end();
     this.#loaded = undefined;

@@ -151,7 +151,7 @@ export class StripeReader {
     for (const source of this.#sources) source.close();
     for (const memory of this.#spares) memory.release();
     this.#memory?.release();
-    this.#copier?.release();
+    this.#copier?.close();
   }
 
   /** Leases a slab if the reader needs a large one, and returns the copier if there is none. */

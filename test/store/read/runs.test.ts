@@ -5,8 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { tryLeaseSlab, trySpareSlab, type Slab } from '../../../src/erasure/index.js';
-import { BUFFER_COUNT } from '../../../src/store/read/block-copier.js';
+import { tryAcquireSlab, tryLeaseSlab, trySpareSlab, type Slab } from '../../../src/erasure/index.js';
+import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/store/read/block-copier.js';
 import { openObject } from '../../../src/store/read/get.js';
 import { scaled } from '../../soak.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
@@ -36,6 +36,7 @@ const cases = fc.record({
   size: fc.integer({ min: MIB, max: 14 * MIB }),
   spares: fc.constantFrom(0, 1, 2, 4, Infinity),
   leases: fc.constantFrom(0, Infinity, Infinity),
+  isArenaFull: fc.constantFrom(false, false, true),
   /** For each block, the drives on which it is corrupted. */
   damage: fc.array(fc.subarray([0, 1, 2, 3], { maxLength: 2 }), { maxLength: 14 }),
   bounds: fc.option(fc.tuple(fc.nat(), fc.nat()), { freq: 2 }),
@@ -47,9 +48,10 @@ it.each([4, 5])('returns the bytes that were written while each block has enough
   const frameSize = 32 + Math.ceil(MIB / (count - 2));
   const sparesBefore = spareCount();
   await fc.assert(
-    fc.asyncProperty(cases, async ({ size, spares, leases, damage, bounds, readsAll }) => {
+    fc.asyncProperty(cases, async ({ size, spares, leases, isArenaFull, damage, bounds, readsAll }) => {
       using _spares = takeSlabs(trySpareSlab, spares);
       using _leases = takeSlabs(tryLeaseSlab, leases);
+      using _all = takeSlabs(tryAcquireSlab, isArenaFull ? 0 : Infinity);
       const bytes = content(size, size);
       await testSet.put('key', bytes);
       await testSet.idle();
@@ -103,4 +105,20 @@ it('bounds the memory of stalled readers, serves others meanwhile, and lets them
   await (await begin(0)).finish();
   await Promise.all(readers.map(({ finish }) => finish()));
   await expect.poll(leaseCount).toBeGreaterThanOrEqual(leasesBefore);
+});
+
+it('makes smaller copies only while there are very many readers', async () => {
+  await using testSet = await TestSet.begin(4);
+  await testSet.put('key', content(2 * MIB));
+  using _leases = takeSlabs(tryLeaseSlab);
+  const begin = async (): Promise<{ readonly kib: number; readonly end: () => unknown }> => {
+    const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
+    const chunks = opened.read(undefined)[Symbol.asyncIterator]();
+    return { kib: ((await chunks.next()).value as Uint8Array).length / 1024, end: () => chunks.return?.() };
+  };
+  for (let round = 0; round < 2; round++) {
+    const readers = await Promise.all(Array.from({ length: FULL_COPIES_MAX + 2 }, begin));
+    expect([96, 32].map((size) => readers.filter(({ kib }) => kib === size).length)).toEqual([FULL_COPIES_MAX, 2]);
+    await Promise.all(readers.map(({ end }) => end()));
+  }
 });

@@ -1,7 +1,7 @@
 /** Page-aligned memory for direct I/O, in chunks that are used again. It is returned to the system when it is idle. */
 import { IdleRelease, ResizableBuffer } from '../../../base/index.js';
 
-/** Memory of one drive for part files being written: as much as clients send at once to a busy drive. */
+/** As much as clients send at once to a busy disk. */
 const CHUNKS_MAX = 24;
 /** Beyond this, each file makes do with one chunk. */
 const SPARE_BELOW = 20;

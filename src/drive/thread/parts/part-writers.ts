@@ -12,6 +12,8 @@ import { PartFile } from './part-file.js';
 
 /** Large enough for the full speed of a drive, small enough for many clients at once. */
 const CHUNK_BYTES = 512 * 1024;
+/** Shared by the drives of this thread, which are on one disk. */
+const memory = new AlignedMemory(CHUNK_BYTES);
 
 interface Writer {
   readonly transaction: string;
@@ -20,7 +22,6 @@ interface Writer {
 }
 
 export class PartWriters {
-  readonly #memory = new AlignedMemory(CHUNK_BYTES);
   readonly #writers = new Map<number, Writer>();
   /** Written to the end, not yet synced; by transaction. */
   readonly #unsynced = new Map<string, Set<number>>();
@@ -114,7 +115,7 @@ export class PartWriters {
       // On a swapped disk, the file would pass for that disk's own shard, which has the same name.
       this.root.check();
       if (!this.isReserved) this.area.makeDataDir(part.transaction, part.dataDir);
-      const file = new PartFile(this.#path(part), this.#memory, this.syncs, part.isBuffered !== true);
+      const file = new PartFile(this.#path(part), memory, this.syncs, part.isBuffered !== true);
       this.#writers.set(part.writer, { transaction: part.transaction, file });
       return file;
     } catch (error) {

@@ -1,0 +1,48 @@
+/**
+ * A pool of shared memory, which other threads read and write in place. Fresh memory would cost as much as the copy that
+ * is saved, and would be freed only when every thread that saw it has collected its garbage.
+ */
+import { IdleRelease } from './free-memory.js';
+
+/** Limit on unused memory in the pool. */
+const KEPT_BYTES_MAX = 64 * 1024 * 1024;
+const SMALLEST_BYTES = 4096;
+
+export class SharedMemory {
+  /** By size. The size that was returned last comes last. */
+  readonly #free = new Map<number, SharedArrayBuffer[]>();
+  #freeBytes = 0;
+  readonly #idle = new IdleRelease(
+    () => false,
+    () => this.#trim(0),
+  );
+
+  /** Memory of exactly this length, with arbitrary contents. */
+  take(lengthBytes: number): Uint8Array {
+    const size = Math.max(SMALLEST_BYTES, 2 ** Math.ceil(Math.log2(lengthBytes)));
+    const buffer = this.#free.get(size)?.pop();
+    if (buffer !== undefined) this.#freeBytes -= size;
+    return new Uint8Array(buffer ?? new SharedArrayBuffer(size), 0, lengthBytes);
+  }
+
+  /** Returns memory from `take` to the pool. It must no longer be in use. */
+  give({ buffer }: Uint8Array): void {
+    if (!(buffer instanceof SharedArrayBuffer)) return;
+    const size = buffer.byteLength;
+    const free = this.#free.get(size) ?? [];
+    free.push(buffer);
+    this.#free.delete(size);
+    this.#free.set(size, free);
+    this.#freeBytes += size;
+    if (this.#freeBytes > KEPT_BYTES_MAX) this.#trim(KEPT_BYTES_MAX);
+    this.#idle.touch();
+  }
+
+  /** Drops the sizes of an earlier load first, so that they cannot keep those of the current load out. */
+  #trim(keptBytes: number): void {
+    for (const [size, free] of this.#free)
+      while (this.#freeBytes > keptBytes && free.pop() !== undefined) this.#freeBytes -= size;
+  }
+}
+
+export const sharedMemory = new SharedMemory();
