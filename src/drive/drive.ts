@@ -116,7 +116,7 @@ export interface DataReader {
   /**
    * Fills `target` from `offset` of `part.<partNumber>`. `target` should lie in shared memory (else it is copied).
    * A file that ends earlier is `frame-corrupt`, a missing one `file-not-found`. The memory is the drive's until this
-   * settles; after `drive-timeout` the hung call may still write into it, so it must never be used again.
+   * settles, or after a `HungCallError` until that call has ended.
    */
   read(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
   /**

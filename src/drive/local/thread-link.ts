@@ -3,6 +3,7 @@ import { InFlightMap, StorageError, type DriveErrorCode, type Tracer } from '../
 import { CallMeter, type DriveCalls } from '../call-meter.js';
 import { MINIO_CALLS, pathOf } from '../call-names.js';
 import type { DriveState } from '../drive.js';
+import { HungCallError } from '../hung-call.js';
 import type { OutgoingBatch } from '../mailbox.js';
 import {
   bytesAt,
@@ -47,6 +48,8 @@ interface Pending {
 
 export class ThreadLink {
   readonly #pending = new InFlightMap<number, Pending>();
+  /** Calls that have timed out, each with the function that reports its end. */
+  readonly #hung = new Map<number, () => void>();
   readonly #batchBuffer = new BatchBuffer();
   readonly #meter = new CallMeter();
   #requests: Request[] = [];
@@ -171,7 +174,11 @@ export class ThreadLink {
       return;
     }
     const pending = this.#pending.get(id);
-    if (pending === undefined) return;
+    if (pending === undefined) {
+      this.#hung.get(id)?.();
+      this.#hung.delete(id);
+      return;
+    }
     this.#pending.delete(id);
     if (this.#pending.size === 0) this.#whenIdle?.();
     this.#count(pending, nowMs, kind === 'failure' ? value : undefined);
@@ -237,10 +244,11 @@ export class ThreadLink {
       this.#probeUntilOnline();
       this.#meter.recordFailure('drive-timeout');
       pending.reject(
-        this.#error(
-          'drive-timeout',
+        new HungCallError(
           `drive ${this.drive} did not respond to ${pending.name} within ${this.deadlineMs} ms: check for a ` +
             'hung file system',
+          this.drive,
+          new Promise((resolve) => this.#hung.set(id, resolve)),
         ),
       );
     }

@@ -1,5 +1,5 @@
 /** Memory for reading: a slab divided into a buffer per block in flight, each with its data shards contiguous. */
-import { isStorageError } from '../../base/index.js';
+import { HungCallError } from '../../drive/index.js';
 import { trySpareSlab, type Slab } from '../../erasure/index.js';
 import { acquireSlab } from '../slabs.js';
 
@@ -7,8 +7,6 @@ export class ReadMemory {
   readonly #free: Uint8Array[] = [];
   #pending = 0;
   #isReleased = false;
-  /** A hung call may still write into the memory at any time, so it is never reused. */
-  #isLost = false;
 
   constructor(
     private readonly slab: Slab,
@@ -58,8 +56,7 @@ export class ReadMemory {
     this.#pending++;
   }
 
-  readEnded(mayContinue: boolean): void {
-    this.#isLost ||= mayContinue;
+  readEnded(): void {
     this.#pending--;
     this.#releaseUnused();
   }
@@ -70,8 +67,7 @@ export class ReadMemory {
   }
 
   #releaseUnused(): void {
-    if (!this.#isReleased || this.#pending > 0 || this.#isLost) return;
-    this.slab.release();
+    if (this.#isReleased && this.#pending === 0) this.slab.release();
   }
 }
 
@@ -81,7 +77,7 @@ export class BlockMemory {
   readonly #unused: number[];
   #pending = 0;
   #isReleased = false;
-  #isLost = false;
+  #isGivenBack = false;
 
   constructor(
     readonly memory: ReadMemory,
@@ -125,10 +121,10 @@ export class BlockMemory {
   }
 
   readEnded(failure: unknown): void {
-    const mayContinue = isStorageError(failure, 'drive-timeout');
-    this.#isLost ||= mayContinue;
+    // A hung call may still write into the memory.
+    if (failure instanceof HungCallError) return void failure.ended.then(() => this.readEnded(undefined));
     this.#pending--;
-    this.memory.readEnded(mayContinue);
+    this.memory.readEnded();
     this.#giveBack();
   }
 
@@ -138,8 +134,8 @@ export class BlockMemory {
   }
 
   #giveBack(): void {
-    if (!this.#isReleased || this.#pending > 0 || this.#isLost || this.buffer === undefined) return;
-    this.#isLost = true;
+    if (!this.#isReleased || this.#pending > 0 || this.#isGivenBack || this.buffer === undefined) return;
+    this.#isGivenBack = true;
     this.memory.giveBack(this.buffer);
   }
 }

@@ -16,11 +16,12 @@ import {
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { LocalDrive } from '../../../src/drive/index.js';
+import { LocalDrive, type HungCallError } from '../../../src/drive/index.js';
 import { ThreadLink, type DriveThread } from '../../../src/drive/local/thread-link.js';
 import { parseXlMeta, SYSTEM_VOLUME } from '../../../src/format/index.js';
 import { describeDrive } from '../../contracts/drive.js';
@@ -345,10 +346,14 @@ describe('LocalDrive', () => {
       execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
       await slow.info();
       // Opening a named pipe blocks the thread until somebody writes to it.
-      await refusal(slow.readFile('bucket', 'fifo'), 'drive-timeout');
+      const hung = slow.readFile('bucket', 'fifo');
+      await refusal(hung, 'drive-timeout');
+      const ended = hung.catch((error: HungCallError) => error.ended).then(() => 'ended');
       expect(slow.state).toBe('faulty');
       await refusal(slow.readFile('bucket', 'x'), 'drive-faulty');
+      expect(await Promise.race([ended, sleep(20, 'hung')])).toBe('hung');
       closeSync(openSync(join(root, 'bucket', 'fifo'), 'w'));
+      expect(await ended).toBe('ended');
       await eventually(() => Promise.resolve(expect(slow.state).toBe('online')));
       await refusal(slow.readFile('bucket', 'x'), 'file-not-found');
       await slow.close();

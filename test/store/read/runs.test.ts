@@ -3,8 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
+import { HungCallError } from '../../../src/drive/index.js';
 import { tryAcquireSlab, tryLeaseSlab, trySpareSlab, type Slab } from '../../../src/erasure/index.js';
 import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/store/read/block-copier.js';
 import { openObject } from '../../../src/store/read/get.js';
@@ -77,6 +78,31 @@ it('frees its spare slabs after a failed upload and an abandoned download', asyn
   for (const drive of testSet.faulty) drive.misbehave('writePart', { fail: 'drive-faulty' }, 2);
   await expect(testSet.put('other', content(24 * MIB))).rejects.toThrow('only 0 of 4');
   await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
+});
+
+it('keeps the slabs of a hung read until it ends, and frees those of other timeouts at once', async () => {
+  await using testSet = await TestSet.begin(4);
+  const bytes = content(5 * MIB);
+  await testSet.put('key', bytes);
+  await testSet.idle();
+  const leasesBefore = leaseCount();
+  const open = (): Promise<unknown> => openObject(testSet.context, BUCKET, 'key', { readsAll: true });
+  let end = (): void => undefined;
+  const hung = new HungCallError('hung', 'drive', new Promise((resolve) => (end = resolve)));
+  for (const drive of testSet.faulty.slice(1)) drive.misbehave('readData', { fail: 'drive-timeout' });
+  await expect(open()).rejects.toMatchObject({ code: 'read-quorum' });
+  await expect.poll(leaseCount).toBe(leasesBefore);
+  for (const drive of testSet.faulty) drive.behave();
+  const fail = (): Promise<never> => Promise.reject(hung);
+  const spies = testSet.faulty
+    .slice(1)
+    .map((drive) => vi.spyOn(drive, 'openData').mockReturnValue({ read: fail, readFrames: fail, close: () => {} }));
+  await expect(open()).rejects.toMatchObject({ code: 'read-quorum' });
+  for (const spy of spies) spy.mockRestore();
+  expect((await testSet.get('key')).equals(bytes)).toBe(true);
+  expect(leaseCount()).toBeLessThan(leasesBefore);
+  end();
+  await expect.poll(leaseCount).toBe(leasesBefore);
 });
 
 it('bounds the memory of stalled readers, serves others meanwhile, and lets them continue', async () => {
