@@ -8,6 +8,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Transport } from '../../src/client/index.js';
 import { discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
+import { scribbleOnFreeMemory } from '../doubles/scribbler.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(8 * MIB);
@@ -100,15 +101,17 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
 const POOL_SIZE = 18;
 
 function countFree(): number {
-  const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake());
-  for (const buffer of taken) buffer?.release();
-  return taken.filter(Boolean).length;
+  const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake()).filter((buffer) => buffer !== undefined);
+  for (const buffer of taken) buffer.release();
+  // A buffer that was released twice counts once.
+  return new Set(taken.map(({ bytes }) => bytes)).size;
 }
 
 /** The pool has all its buffers back. */
 const expectFullPool = (): Promise<void> => expect.poll(countFree).toBe(POOL_SIZE);
 
 it('pipelined requests arrive intact, whatever the pace of their readers', async () => {
+  using _scribbler = scribbleOnFreeMemory();
   pooledChunks = 0;
   await fc.assert(
     fc.asyncProperty(connections, async (all) => {
@@ -123,6 +126,7 @@ it('pipelined requests arrive intact, whatever the pace of their readers', async
 });
 
 it('responses arrive intact, and their connections are reused', async () => {
+  using _scribbler = scribbleOnFreeMemory();
   pooledChunks = 0;
   const origin = new URL(`http://127.0.0.1:${port}`);
   await fc.assert(

@@ -47,3 +47,19 @@ it.each([
   await reader.return();
   expect(message.isPaused()).toBe(false);
 });
+
+it('stops reading ahead of its reader, however small the chunks are', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, 'listening');
+  const client = request({ port: (server.address() as AddressInfo).port, method: 'PUT' }).on('error', () => undefined);
+  for (let count = 0; count < 1000; count++) client.write(Buffer.alloc(1000));
+  client.end();
+  const [message] = (await once(server, 'request')) as [IncomingMessage];
+  const reader = new MessageReader(message, () => new Error('interrupted'));
+  await Promise.race([once(message, 'pause'), once(message, 'end')]);
+  expect(message.complete).toBe(false);
+  let size = 0;
+  for await (const { length } of reader) size += length;
+  expect(size).toBe(1_000_000);
+});

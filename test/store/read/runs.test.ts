@@ -6,24 +6,17 @@ import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
 import { HungCallError } from '../../../src/drive/index.js';
-import { tryAcquireSlab, tryLeaseSlab, trySpareSlab, type Slab } from '../../../src/erasure/index.js';
+import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../src/erasure/index.js';
 import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/store/read/block-copier.js';
 import { openObject } from '../../../src/store/read/get.js';
 import { scaled } from '../../soak.js';
+import { countSlabs, takeSlabs } from '../slabs.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 
 const MIB = 1024 * 1024;
 
-/** Takes all slabs that `take` grants, except for `left`. */
-function takeSlabs(take: typeof trySpareSlab, left = 0): Disposable & { readonly count: number } {
-  const slabs: Slab[] = [];
-  for (let slab = take(1); slab !== undefined; slab = take(1)) slabs.push(slab);
-  for (const slab of slabs.slice(0, left)) slab.release();
-  return { count: slabs.length, [Symbol.dispose]: () => slabs.forEach((slab) => slab.release()) };
-}
-
-const spareCount = (): number => takeSlabs(trySpareSlab, Infinity).count;
-const leaseCount = (): number => takeSlabs(tryLeaseSlab, Infinity).count;
+const spareCount = (): number => countSlabs(trySpareSlab);
+const leaseCount = (): number => countSlabs(tryLeaseSlab);
 
 function corrupt(drive: string, key: string, offset: number): void {
   const directory = join(drive, BUCKET, key);

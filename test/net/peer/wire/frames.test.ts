@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { ProtocolError } from '../../../../src/net/peer/wire/frames.js';
+import { INCOMING_BYTES_MAX, ProtocolError } from '../../../../src/net/peer/wire/frames.js';
 import { Inbox } from '../../../../src/net/peer/wire/inbox.js';
 import { Outbox } from '../../../../src/net/peer/wire/outbox.js';
 import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
@@ -58,6 +58,24 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
 const KEY = new Uint8Array(32).fill(7);
 
 describe('frames', () => {
+  it('of dropped messages no longer count towards the limit, and their memory is returned', () => {
+    const data = Buffer.alloc(INCOMING_BYTES_MAX / 8);
+    let heldCount = 0;
+    const inbox = new Inbox({
+      message: () => expect.unreachable(),
+      frame: () => expect.unreachable(),
+      memoryFor: () => (heldCount++, data),
+      giveBack: () => heldCount--,
+    });
+    for (let id = 1; id <= 20; id++) {
+      const outbox = new Outbox();
+      outbox.add({ kind: 1, id, head: Buffer.from('head'), data: [data] });
+      inbox.take(Buffer.concat(outbox.take()!.pieces));
+      inbox.drop(id);
+    }
+    expect(heldCount).toBe(0);
+  });
+
   it('arrive intact, however the bytes are chunked', () => {
     for (const key of [undefined, KEY]) {
       const bytes = sample(key);
