@@ -1,33 +1,42 @@
-import { sharedMemory } from '../../src/base/index.js';
-import { LARGE_SLAB_SIZE, tryAcquireSlab } from '../../src/erasure/index.js';
+import { vi } from 'vitest';
+import { SharedMemory } from '../../src/base/index.js';
+import { Arena, type Slab } from '../../src/erasure/index.js';
 import { ReadBuffer } from '../../src/inbound/index.js';
 
-const MIB = 1024 * 1024;
-
-interface Held {
-  readonly bytes: Uint8Array;
-  release(): void;
+function scribble(bytes: Uint8Array): void {
+  for (let at = 0; at < bytes.length; at += 1021) bytes[at] = 0xa5;
 }
 
-function pooled(size: number): Held {
-  const bytes = sharedMemory.take(size);
-  return { bytes, release: () => sharedMemory.give(bytes) };
+function scribbled(slab: Slab): Slab {
+  let isHeld = true;
+  const release = (): void => {
+    if (isHeld) scribble(slab.bytes);
+    isHeld = false;
+    slab.release();
+  };
+  return { bytes: slab.bytes, release };
 }
 
-const POOLS: readonly (() => Held | undefined)[] = [
-  () => ReadBuffer.tryTake(),
-  ...[MIB, LARGE_SLAB_SIZE].map((size) => () => tryAcquireSlab(size)),
-  ...[1, 2, 4].map((mib) => () => pooled(mib * MIB)),
-];
-
-/** Keeps overwriting the memory that was last returned to each pool, so that a release that comes too early shows. */
+/** Overwrites memory as it returns to its pool, so that a release that comes too early shows. */
 export function scribbleOnFreeMemory(): Disposable {
-  const timer = setInterval(() => {
-    for (const take of POOLS)
-      for (const held of Array.from({ length: 6 }, take).reverse()) {
-        for (let at = 0; held !== undefined && at < held.bytes.length; at += 16_384) held.bytes[at] = 0xa5;
-        held?.release();
-      }
-  }, 1);
-  return { [Symbol.dispose]: () => clearInterval(timer) };
+  /* eslint-disable @typescript-eslint/unbound-method -- called on their instances below */
+  const { give } = SharedMemory.prototype;
+  const { release } = ReadBuffer.prototype;
+  const { tryAcquire } = Arena.prototype;
+  /* eslint-enable @typescript-eslint/unbound-method */
+  const spies = [
+    vi.spyOn(SharedMemory.prototype, 'give').mockImplementation(function (this: SharedMemory, bytes) {
+      scribble(bytes);
+      give.call(this, bytes);
+    }),
+    vi.spyOn(ReadBuffer.prototype, 'release').mockImplementation(function (this: ReadBuffer) {
+      scribble(this.bytes);
+      release.call(this);
+    }),
+    vi.spyOn(Arena.prototype, 'tryAcquire').mockImplementation(function (this: Arena, size) {
+      const slab = tryAcquire.call(this, size);
+      return slab && scribbled(slab);
+    }),
+  ];
+  return { [Symbol.dispose]: () => spies.forEach((spy) => spy.mockRestore()) };
 }

@@ -20,7 +20,7 @@ function bytes(length: number, at = 0): Uint8Array {
 
 /** Hashes what was added, to the end. */
 function workOff(lanes: Md5Lanes): void {
-  while (!lanes.isIdle) lanes.work();
+  for (let step = 0; !lanes.isIdle; step++) lanes.work(3 - (step % 3));
 }
 
 /** The digests of bodies, each in one chunk, hashed side by side. */

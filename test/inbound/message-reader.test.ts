@@ -63,3 +63,15 @@ it('stops reading ahead of its reader, however small the chunks are', async () =
   for await (const { length } of reader) size += length;
   expect(size).toBe(1_000_000);
 });
+
+it('fails if the connection broke before the reader was created', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const client = request({ port: (server.address() as AddressInfo).port, method: 'PUT' }).on('error', () => undefined);
+  client.write('a');
+  const [message] = (await once(server, 'request')) as [IncomingMessage];
+  client.destroy();
+  await new Promise((closed) => message.on('close', closed));
+  await expect(new MessageReader(message, () => new Error('interrupted')).next()).rejects.toThrow('interrupted');
+});

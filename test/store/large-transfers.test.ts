@@ -26,7 +26,10 @@ const MIB = 1024 * 1024;
 const FRAME_BYTES = 32 + MIB / 2;
 
 /** A client waits at a share of the transfer, for less or more than each of the server's limits. */
-const pauses = fc.array(fc.record({ percent: fc.nat(99), ms: fc.constantFrom(15, 250, 600) }), { maxLength: 3 });
+const pauses = fc.array(fc.record({ percent: fc.nat(99), ms: fc.constantFrom(700, 250, 15) }), {
+  minLength: 1,
+  maxLength: 3,
+});
 const client = fc.record({
   size: fc.integer({ min: 1, max: 56 }).chain((quarters) => fc.nat(1).map((odd) => (quarters * MIB) / 4 + odd)),
   sendPauses: pauses,
@@ -135,7 +138,7 @@ it('every transfer ends with the right bytes, leaves intact shards, and frees it
         for (const path of holders) rmSync(join(path, BUCKET, key), { recursive: true });
       }
     }),
-    { numRuns: scaled(8, 100), endOnFailure: true },
+    { numRuns: scaled(8, 100), endOnFailure: true, unbiased: true },
   );
   await expect.poll(() => freeSlabs().every((free, at) => free >= slabsBefore[at]!)).toBe(true);
 });

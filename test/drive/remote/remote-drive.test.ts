@@ -167,7 +167,10 @@ describe('RemoteDrive over a faulty connection', () => {
   it('verifies frames itself if their owner, as in version 0.3.0, does not', async () => {
     const call = peer.call.bind(peer);
     const spy = vi.spyOn(peer, 'call');
-    spy.mockImplementation((name, payload, options) => call(name, (payload as unknown[]).slice(0, 6), options));
+    spy.mockImplementation(async (name, payload, options) => {
+      const [state] = (await call(name, (payload as unknown[]).slice(0, 6), options)) as unknown[];
+      return [state, null];
+    });
     onTestFinished(() => spy.mockRestore());
     const hash = highwayHash256(bytesOf('good'));
     const frames = Buffer.concat([hash, bytesOf('good'), hash, bytesOf('evil')]);

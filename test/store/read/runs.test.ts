@@ -141,3 +141,16 @@ it('makes smaller copies only while there are very many readers', async () => {
     await Promise.all(readers.map(({ end }) => end()));
   }
 });
+
+it('gives the buffer of a stalled reader to the first reader that finds none', async () => {
+  await using testSet = await TestSet.begin(4);
+  const bytes = content(2 * MIB);
+  await testSet.put('key', bytes);
+  using _leases = takeSlabs(tryLeaseSlab);
+  const stalled = [];
+  while (stalled.length < BUFFER_COUNT)
+    stalled.push(await openObject(testSet.context, BUCKET, 'key', { readsAll: true }));
+  await sleep(50);
+  expect((await testSet.get('key')).equals(bytes)).toBe(true);
+  for (const opened of stalled) for await (const _ of opened.read(undefined)) break;
+});

@@ -58,6 +58,22 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
 const KEY = new Uint8Array(32).fill(7);
 
 describe('frames', () => {
+  it('of a dropped message keep their memory if the socket may still hold some of them', () => {
+    const outbox = new Outbox();
+    const released: number[] = [];
+    for (const id of [1, 2])
+      outbox.add({
+        kind: 1,
+        id,
+        head: Buffer.from('head'),
+        data: [Buffer.alloc(2e6)],
+        release: () => released.push(id),
+      });
+    outbox.take();
+    for (const id of [1, 2]) outbox.drop(id);
+    expect([released, outbox.bytes]).toEqual([[2], 0]);
+  });
+
   it('of dropped messages no longer count towards the limit, and their memory is returned', () => {
     const data = Buffer.alloc(INCOMING_BYTES_MAX / 8);
     let heldCount = 0;
