@@ -2,16 +2,8 @@
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { silentLog, SystemClock, systemRandom } from '../src/base/index.js';
-import {
-  connectPeer,
-  DataResponse,
-  internodeKey,
-  listen,
-  PeerServer,
-  sharedMemory,
-  type Peer,
-} from '../src/net/index.js';
+import { sharedMemory, silentLog, SystemClock, systemRandom } from '../src/base/index.js';
+import { connectPeer, DataResponse, internodeKey, listen, PeerServer, type Peer } from '../src/net/index.js';
 
 const SHARD_BYTES = 1024 * 1024;
 const common = { key: internodeKey('root', 'bench-secret'), clock: new SystemClock(), log: silentLog };
