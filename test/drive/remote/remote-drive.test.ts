@@ -198,6 +198,17 @@ describe('RemoteDrive over a faulty connection', () => {
     expect(drive.state).toBe('online');
   });
 
+  it('closes the data directories of a connection that breaks', async () => {
+    const reader = own.openData('bucket', 'key', dataDir);
+    const close = vi.spyOn(reader, 'close');
+    const open = vi.spyOn(own, 'openData').mockReturnValueOnce(reader);
+    onTestFinished(() => open.mockRestore());
+    await drive.openData('bucket', 'key', dataDir).read(1, 0, new Uint8Array(5));
+    line.cutAfterBytes = 10;
+    await outcome(CALLS['info']!);
+    await expect.poll(() => close.mock.calls.length).toBe(1);
+  });
+
   it('drops unstaged part files when their connection breaks, and does not stage without them', async () => {
     const work = (): string[] => readdirSync(join(folder, '.minio.sys/tmp')).filter((name) => !name.startsWith('.'));
     const before = new Set(work());

@@ -9,6 +9,7 @@ import { HungCallError } from '../../../src/drive/index.js';
 import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../src/erasure/index.js';
 import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/store/read/block-copier.js';
 import { openObject } from '../../../src/store/read/get.js';
+import { ReadMemory } from '../../../src/store/read/read-memory.js';
 import { scaled } from '../../soak.js';
 import { countSlabs, takeSlabs } from '../slabs.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
@@ -153,4 +154,44 @@ it('gives the buffer of a stalled reader to the first reader that finds none', a
   await sleep(50);
   expect((await testSet.get('key')).equals(bytes)).toBe(true);
   for (const opened of stalled) for await (const _ of opened.read(undefined)) break;
+});
+
+it('returns ranges that end at the edge of a shard, whichever drives fail', async () => {
+  await using testSet = await TestSet.begin(4);
+  const bytes = content(2 * MIB);
+  await testSet.put('key', bytes);
+  await testSet.idle();
+  for (const failing of testSet.faulty) {
+    failing.misbehave('readData', { fail: 'drive-faulty' });
+    for (const edge of [MIB / 2, MIB, 1.5 * MIB])
+      for (const [start, length] of [
+        [edge - 1, 1],
+        [edge - 1, 2],
+        [edge, 1],
+      ] as const)
+        expect(await testSet.get('key', { range: { start, length } })).toEqual(bytes.subarray(start, start + length));
+    failing.behave();
+  }
+});
+
+it('frees the shared buffer of a read that fails', async () => {
+  await using testSet = await TestSet.begin(4);
+  await testSet.put('key', content(2 * MIB));
+  await testSet.idle();
+  using _leases = takeSlabs(tryLeaseSlab);
+  const before = countSlabs(tryAcquireSlab);
+  for (const drive of testSet.faulty) drive.misbehave('readData', { fail: 'drive-faulty' });
+  await expect(openObject(testSet.context, BUCKET, 'key', { readsAll: true })).rejects.toThrow('Fewer than 2 drives');
+  await expect.poll(() => countSlabs(tryAcquireSlab)).toBeGreaterThanOrEqual(before);
+});
+
+it('does not reconstruct a shard in memory that a late read still has', async () => {
+  const memory = await ReadMemory.open([0, 1], 100, 1);
+  const block = memory.block(100);
+  const [late, second, parity] = [0, 1, 2].map((shard) => block.lend(shard));
+  const rebuilt = block.rebuilt(0, [undefined, second, parity]).fill(1);
+  late!.fill(2);
+  expect(rebuilt).toEqual(new Uint8Array(100).fill(1));
+  for (let count = 0; count < 3; count++) block.readEnded(undefined);
+  memory.release();
 });
