@@ -340,6 +340,18 @@ describe('LocalDrive', () => {
       });
     });
 
+    it.each(['abort', 'settle'])('closes a part file only once if %s overtakes its completion', async (call) => {
+      const writer = drive.createPart('t1', randomUUID(), 1);
+      const [, closed] = await Promise.allSettled([
+        writer.write([new Uint8Array(1_000_000)]),
+        writer.close(),
+        call === 'abort' ? writer.abort() : drive.settle('t1'),
+      ]);
+      await drive.settle('t1');
+      expect(closed).toMatchObject({ reason: { code: 'file-not-found' } });
+      expect(readdirSync(join(root, '.minio.sys/tmp')).filter((name) => name.startsWith('t1'))).toEqual([]);
+    });
+
     it('times out a hung call, refuses others immediately, and recovers', async () => {
       const slow = new LocalDrive(root, { deadlineMs: 1500 });
       slow.attach(ID);

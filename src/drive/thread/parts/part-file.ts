@@ -4,7 +4,7 @@
  */
 import { closeSync, constants, openSync } from 'node:fs';
 
-import { copyBytes, totalLength } from '../../../base/index.js';
+import { assert, copyBytes, totalLength } from '../../../base/index.js';
 import { isErrno } from '../../failures.js';
 import { writeAll } from '../files/file-steps.js';
 import type { Syncs } from '../files/syncs.js';
@@ -12,6 +12,14 @@ import type { AlignedMemory } from './aligned-memory.js';
 
 /** How file systems refuse direct I/O. Some, such as mergerfs, accept the flag and then refuse the writes. */
 const isRefusal = (error: unknown): boolean => isErrno(error, 'EINVAL', 'ENOTSUP', 'ENOSYS', 'EFAULT');
+
+function closeQuietly(fd: number): void {
+  try {
+    closeSync(fd);
+  } catch {
+    // The descriptor is released anyway, and only the sync decides whether the data counts.
+  }
+}
 
 export class PartFile {
   readonly #fd: number;
@@ -21,6 +29,7 @@ export class PartFile {
   /** Descriptor for direct I/O: not opened yet, or refused by the file system or the settings. */
   #direct: number | 'not-opened' | 'refused';
   #last: Promise<void> = Promise.resolve();
+  #callCount = 0;
   #isClosed = false;
 
   /** Creates the file, which must not be there. */
@@ -40,24 +49,30 @@ export class PartFile {
     return this.#inTurn(() => this.#append(buffers));
   }
 
-  /** Finishes writing and returns the open descriptor, for a sync. No call may follow. */
-  async finish(): Promise<number> {
+  /** Finishes writing. Only `sync` and `close` may follow. */
+  async finish(): Promise<void> {
     await this.#inTurn(() => this.#writeRest());
     this.#release();
-    return this.#fd;
   }
 
-  /** Closes the file when no write uses it any more. Never rejects. */
+  /** Makes the finished file durable, and closes it in any case. */
+  sync(): Promise<void> {
+    return this.#inTurn(() => this.syncs.data(this.#fd)).finally(() => this.close());
+  }
+
+  /** Closes the file as soon as no call uses it. Never rejects. Idempotent, because the descriptor is soon another file's. */
   async close(): Promise<void> {
-    await this.#last.catch(() => undefined);
+    while (this.#callCount > 0) await this.#last.catch(() => undefined);
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#release();
-    closeSync(this.#fd);
+    closeQuietly(this.#fd);
   }
 
   #inTurn(work: () => void | Promise<void>): Promise<void> {
-    this.#last = this.#last.then(work);
+    assert(!this.#isClosed, 'a closed part file gets no calls');
+    this.#callCount++;
+    this.#last = this.#last.then(work).finally(() => this.#callCount--);
     // The caller receives the error, and so does the next queued call.
     this.#last.catch(() => undefined);
     return this.#last;
@@ -122,7 +137,7 @@ export class PartFile {
   }
 
   #closeDirect(): void {
-    if (typeof this.#direct === 'number') closeSync(this.#direct);
+    if (typeof this.#direct === 'number') closeQuietly(this.#direct);
     this.#direct = 'refused';
   }
 

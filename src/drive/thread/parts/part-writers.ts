@@ -1,9 +1,8 @@
 /** Part files being written, in the drive's thread. */
-import { closeSync } from 'node:fs';
-
+import { getOrInsert, StorageError } from '../../../base/index.js';
 import { driveFailure } from '../../failures.js';
 import type { PartName } from '../../messages.js';
-import { syncAndClose, unlinkIfThere } from '../files/file-steps.js';
+import { unlinkIfThere } from '../files/file-steps.js';
 import type { DriveRoot } from '../files/root.js';
 import type { Syncs } from '../files/syncs.js';
 import type { WorkArea } from '../files/work-area.js';
@@ -24,7 +23,7 @@ interface Writer {
 export class PartWriters {
   readonly #writers = new Map<number, Writer>();
   /** Written to the end, not yet synced; by transaction. */
-  readonly #unsynced = new Map<string, Set<number>>();
+  readonly #unsynced = new Map<string, Set<PartFile>>();
 
   /** @param isReserved the drive's owner, another process, creates and removes the data directories */
   constructor(
@@ -50,7 +49,6 @@ export class PartWriters {
       this.root.check();
       await file.append(buffers);
     } catch (error) {
-      await file.close();
       throw this.#fail(part, error);
     }
   }
@@ -59,15 +57,19 @@ export class PartWriters {
   async close(part: PartName): Promise<void> {
     const file = this.#open(part);
     try {
-      const fd = await file.finish();
-      this.#writers.delete(part.writer);
-      const unsynced = this.#unsynced.get(part.transaction);
-      if (unsynced === undefined) this.#unsynced.set(part.transaction, new Set([fd]));
-      else unsynced.add(fd);
+      await file.finish();
     } catch (error) {
-      await file.close();
       throw this.#fail(part, error);
     }
+    if (!this.#writers.delete(part.writer))
+      throw new StorageError(
+        'file-not-found',
+        `part.${part.partNumber} of transaction ${part.transaction} was aborted`,
+        {
+          drive: this.root.path,
+        },
+      );
+    getOrInsert(this.#unsynced, part.transaction, () => new Set()).add(file);
   }
 
   async abort(part: PartName): Promise<void> {
@@ -83,7 +85,7 @@ export class PartWriters {
     const unsynced = this.#unsynced.get(transaction);
     if (unsynced === undefined) return;
     this.#unsynced.delete(transaction);
-    const outcomes = await Promise.allSettled([...unsynced].map((fd) => syncAndClose(fd, this.syncs)));
+    const outcomes = await Promise.allSettled([...unsynced].map((file) => file.sync()));
     for (const outcome of outcomes)
       if (outcome.status === 'rejected')
         throw driveFailure(outcome.reason, `sync the part files of transaction ${transaction}`, this.root.path);
@@ -91,7 +93,7 @@ export class PartWriters {
 
   /** Closes the part files of an aborted transaction, each after its pending writes. */
   drop(transaction: string): void {
-    for (const fd of this.#unsynced.get(transaction) ?? []) closeSync(fd);
+    for (const file of this.#unsynced.get(transaction) ?? []) void file.close();
     this.#unsynced.delete(transaction);
     for (const [number, { transaction: of, file }] of this.#writers) {
       if (of !== transaction) continue;
@@ -129,6 +131,8 @@ export class PartWriters {
       `write part.${part.partNumber} of transaction ${part.transaction}`,
       this.root.path,
     );
+    const file = this.#writers.get(part.writer)?.file;
+    if (file instanceof PartFile) void file.close();
     this.#writers.set(part.writer, { transaction: part.transaction, file: failure });
     return failure;
   }

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
@@ -24,7 +24,8 @@ async function write(code: string, usesDirectIo: boolean): Promise<number> {
     await file.close();
     throw error;
   });
-  closeSync(await file.finish());
+  await file.finish();
+  await file.sync();
   expect(readFileSync(path)).toEqual(bytes);
   return direct.mock.calls.length;
 }
@@ -52,7 +53,8 @@ it('concurrent files get their own bytes, with or without spare chunks, and retu
         const file = new PartFile(join(folder.toString(), `part.${index}`), memory, syncs, true);
         const calls = sizes.map((call) => call.map((size) => randomBytes(size)));
         await Promise.all(calls.map((buffers) => file.append(buffers)));
-        closeSync(await file.finish());
+        await file.finish();
+        await file.sync();
         expect(readFileSync(file.path).equals(Buffer.concat(calls.flat()))).toBe(true);
       };
       await Promise.all(files.map(writeFile));
