@@ -12,13 +12,17 @@ const timed = ['test/e2e/cluster/failures.test.ts', 'test/e2e/cluster/balanced.t
 /** CPU-bound and run at the lowest priority: the only file that may run beside the timed ones. */
 const seeds = 'test/simulation/seeds.test.ts';
 
-/** Tests with fake timers, which need a process that no other file has used. */
-const virtualTime = [
+/** Tests with fake timers or of a process's memory pools, which need a process that no other file has used. */
+const isolated = [
+  'test/base/shared-memory.test.ts',
   'test/cluster/locks/lock-group.test.ts',
+  'test/inbound/large-body.test.ts',
   'test/net/peer/wire/channel.test.ts',
   'test/operations/mirror/watch.test.ts',
   'test/s3/access-log/buffer.test.ts',
   'test/server/housekeeping.test.ts',
+  'test/store/large-transfers.test.ts',
+  'test/store/read/runs.test.ts',
 ];
 
 /** Tests against a real MinIO: `npm run test:minio`. */
@@ -74,7 +78,7 @@ export default defineConfig({
         test: {
           name: 'modules',
           include: ['test/**/*.test.{ts,tsx}'],
-          exclude: [...timed, ...virtualTime, seeds, besideMinio, release],
+          exclude: [...timed, ...isolated, seeds, besideMinio, release],
           isolate: false,
           maxWorkers,
           sequence: { groupOrder: 1 },
@@ -82,7 +86,7 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'virtual-time', include: virtualTime, maxWorkers, sequence: { groupOrder: 1 } },
+        test: { name: 'isolated', include: isolated, maxWorkers, sequence: { groupOrder: 1 } },
       },
       // Two files at once, in the order of the projects' names: the seeds, and beside them one timed file after the other.
       { extends: true, test: { name: 'seeds', include: [seeds], maxWorkers: 2, sequence: { groupOrder: 2 } } },
