@@ -228,15 +228,18 @@ export class FaultyDrive implements Drive {
         throw error;
       }
     };
-    const writes: Promise<void>[] = [];
+    // A drive carries out its calls in order, however slow they are.
+    let delayed: Promise<void> | undefined;
+    const inOrder = (call: FaultyCall, act: () => Promise<void>): Promise<void> => {
+      let hasBegun = false;
+      const begin = (): Promise<void> => watched(call, () => ((hasBegun = true), act()));
+      const done = delayed?.then(begin, begin) ?? begin();
+      if (!hasBegun) delayed = done;
+      return done;
+    };
     return {
-      write: (buffers) => {
-        const written = watched('writePart', () => writer.write(buffers));
-        writes.push(written);
-        return written;
-      },
-      // A drive carries out its calls in order, however slow they are.
-      close: () => Promise.allSettled(writes).then(() => watched('closePart', () => writer.close())),
+      write: (buffers) => inOrder('writePart', () => writer.write(buffers)),
+      close: () => inOrder('closePart', () => writer.close()),
       abort: () => writer.abort(),
     };
   }
