@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Decoder } from '@msgpack/msgpack';
 
+import { IdleRelease } from '../../src/base/index.js';
 import { Arena } from '../../src/erasure/arena.js';
 import { fileCalls } from './file-calls.js';
 import type { FileSystems } from './file-systems.js';
@@ -31,6 +32,8 @@ export function installGlobals(world: World, files: FileSystems): () => void {
   const slabs = watchSlabs(world);
   const restores = [
     replace(Arena.prototype, slabs.methods),
+    // Pools outlive a run, so their timers would depend on the run before.
+    replace(IdleRelease.prototype, { touch: () => undefined }),
     replace(globalThis, {
       setTimeout: (callback: (...args: unknown[]) => void, delayMs = 0, ...args: unknown[]) =>
         start(Math.max(1, delayMs), 'timer', () => callback(...args)),

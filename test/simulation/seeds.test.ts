@@ -15,7 +15,7 @@ beforeAll(() => {
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = [33, 83, 93, 124, 149, 170, 554, 654, 7708833, 9022992];
+const FIXED = [33, 83, 93, 124, 149, 170, 554, 654, 7708833, 9022992, 9151024];
 const FIXED_DRILLS = [3961902];
 const SEEDS = [
   ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index), ...FIXED]),

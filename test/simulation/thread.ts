@@ -1,4 +1,5 @@
 /** The thread of a simulated drive: production's calls, each batch of which takes its time to get there and back. */
+import { AlignedMemory } from '../../src/drive/thread/parts/aligned-memory.js';
 import { Responder } from '../../src/drive/thread/responder.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../../src/drive/messages.js';
 import type { DriveThread } from '../../src/drive/local/thread-link.js';
@@ -15,7 +16,11 @@ export function startThread(world: World, disk: () => Disk, data: ThreadData): D
   );
   const toDrive = new Line<ResponseBatch>(world, `${data.root} answers`, () => world.chance.between(0.01, 0.1));
   world.schedule(0, `${data.root} starts`, () => {
-    const answering = new Responder((write) => setImmediate(() => toDrive.send(write().batch)), data);
+    const answering = new Responder(
+      (write) => setImmediate(() => toDrive.send(write().batch)),
+      data,
+      new AlignedMemory(),
+    );
     toThread.listen((batch) => answering.receive(batch));
   });
   return {

@@ -11,6 +11,7 @@ import {
   type RequestBatch,
   type ThreadData,
 } from '../messages.js';
+import type { AlignedMemory } from './parts/aligned-memory.js';
 import { ThreadCalls, WalkResponse } from './thread-calls.js';
 
 /** One drive's end of the channel to the event loop. */
@@ -25,9 +26,10 @@ export class Responder {
   constructor(
     private readonly schedule: (write: () => OutgoingBatch<ResponseBatch>) => void,
     { root, arena, isReadOnly, writesParts }: ThreadData,
+    memory: AlignedMemory,
   ) {
     this.#root = root;
-    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts);
+    this.#calls = new ThreadCalls(root, arena, isReadOnly, writesParts, memory);
     // Reports that the thread is ready: call deadlines start now.
     this.#announce();
   }

@@ -20,6 +20,7 @@ import { WorkArea } from './files/work-area.js';
 import { MissedChangeLog } from './missed-changes.js';
 import { adoptOldDirectory } from './old/old-directories.js';
 import { readObjectMeta } from './old/old-objects.js';
+import { AlignedMemory } from './parts/aligned-memory.js';
 import { DataReaders } from './parts/data-readers.js';
 import { PartMoves } from './parts/part-moves.js';
 import { PartWriters } from './parts/part-writers.js';
@@ -80,13 +81,14 @@ export class ThreadCalls {
     private readonly arena: SharedArrayBuffer = new SharedArrayBuffer(0),
     private readonly isReadOnly = false,
     private readonly writesParts = false,
+    memory = new AlignedMemory(),
   ) {
     this.#root = new DriveRoot(root);
     this.#syncs = new Syncs(this.#root);
     this.#readers = new DataReaders(this.#root);
     this.#spares = new SpareFiles(this.#root);
     this.#area = new WorkArea(this.#root, this.#spares);
-    this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, writesParts);
+    this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, memory, writesParts);
     const tools = {
       root: this.#root,
       syncs: this.#syncs,

@@ -1,6 +1,8 @@
 /** Page-aligned memory for direct I/O, in chunks that are used again. It is returned to the system when it is idle. */
 import { IdleRelease, ResizableBuffer } from '../../../base/index.js';
 
+/** Large enough for the full speed of a drive, small enough for many clients at once. */
+const CHUNK_BYTES = 512 * 1024;
 /** As much as clients send at once to a busy disk. */
 const CHUNKS_MAX = 24;
 /** Beyond this, each file makes do with one chunk. */
@@ -19,7 +21,7 @@ export class AlignedMemory {
   );
 
   /** @param chunkSize a multiple of 64 KiB */
-  constructor(private readonly chunkSize: number) {}
+  constructor(private readonly chunkSize = CHUNK_BYTES) {}
 
   /** A chunk with arbitrary contents; undefined if too many are in use. */
   take(): Uint8Array | undefined {

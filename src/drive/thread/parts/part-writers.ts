@@ -6,13 +6,8 @@ import { unlinkIfThere } from '../files/file-steps.js';
 import type { DriveRoot } from '../files/root.js';
 import type { Syncs } from '../files/syncs.js';
 import type { WorkArea } from '../files/work-area.js';
-import { AlignedMemory } from './aligned-memory.js';
+import type { AlignedMemory } from './aligned-memory.js';
 import { PartFile } from './part-file.js';
-
-/** Large enough for the full speed of a drive, small enough for many clients at once. */
-const CHUNK_BYTES = 512 * 1024;
-/** Shared by the drives of this thread, which are on one disk. */
-const memory = new AlignedMemory(CHUNK_BYTES);
 
 interface Writer {
   readonly transaction: string;
@@ -30,6 +25,7 @@ export class PartWriters {
     private readonly root: DriveRoot,
     private readonly syncs: Syncs,
     private readonly area: WorkArea,
+    private readonly memory: AlignedMemory,
     private readonly isReserved: boolean,
   ) {}
 
@@ -117,7 +113,7 @@ export class PartWriters {
       // On a swapped disk, the file would pass for that disk's own shard, which has the same name.
       this.root.check();
       if (!this.isReserved) this.area.makeDataDir(part.transaction, part.dataDir);
-      const file = new PartFile(this.#path(part), memory, this.syncs, part.isBuffered !== true);
+      const file = new PartFile(this.#path(part), this.memory, this.syncs, part.isBuffered !== true);
       this.#writers.set(part.writer, { transaction: part.transaction, file });
       return file;
     } catch (error) {
