@@ -131,7 +131,10 @@ it('every transfer ends with the right bytes, leaves intact shards, and frees it
       const plans = clients.map((plan) => ({ ...plan, key: `key-${++count}`, bytes: content(plan.size, count) }));
       await Promise.all(plans.map((plan) => transfer(context, plan.key, plan.bytes, plan)));
       testSet.faulty[drive]!.behave();
-      await context.driveQueues.idle(context.deployment.pools[0]!.sets[0]!.drives);
+      const { drives } = context.deployment.pools[0]!.sets[0]!;
+      await context.driveQueues.idle(drives);
+      // A drive that is still late would be a second unreliable one in the next case.
+      await expect.poll(() => drives.some((one) => context.driveQueues.isOverdue(one!))).toBe(false);
       for (const { key, size, breaksOff } of plans) {
         const holders = testSet.paths.filter((path) => checkShard(path, key, size));
         expect(holders.length).toBeOneOf(breaksOff ? [0] : [3, 4]);

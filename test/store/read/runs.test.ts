@@ -105,6 +105,7 @@ it('bounds the memory of stalled readers, serves others meanwhile, and lets them
   await testSet.put('key', bytes);
   await testSet.idle();
   const leasesBefore = leaseCount();
+  const slabsBefore = countSlabs(tryAcquireSlab);
   const begin = async (start: number): Promise<{ readonly held: number; readonly finish: () => Promise<void> }> => {
     const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: start === 0 });
     const chunks = opened.read({ start, length: bytes.length - start })[Symbol.asyncIterator]();
@@ -119,10 +120,12 @@ it('bounds the memory of stalled readers, serves others meanwhile, and lets them
     };
     return { held: (step.value as Uint8Array).length, finish };
   };
-  const starts = Array.from({ length: leasesBefore + 2 * BUFFER_COUNT }, (_, index) => (index % 2) * index * 1001);
+  const starts = Array.from({ length: leasesBefore + 3 * BUFFER_COUNT }, (_, index) => (index % 2) * index * 1001);
   const readers = await Promise.all(starts.map(begin));
   expect(readers.filter(({ held }) => held > 128 * 1024).length).toBeLessThanOrEqual(leasesBefore);
   await (await begin(0)).finish();
+  // The count is of small slabs, seven to a slot.
+  expect(slabsBefore - countSlabs(tryAcquireSlab)).toBeLessThanOrEqual(7 * (leasesBefore + BUFFER_COUNT));
   await Promise.all(readers.map(({ finish }) => finish()));
   await expect.poll(leaseCount).toBeGreaterThanOrEqual(leasesBefore);
 });

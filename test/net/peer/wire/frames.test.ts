@@ -27,6 +27,12 @@ function sample(key: Uint8Array | undefined): Buffer {
   return sealed(outbox, key);
 }
 
+function outboxOf(text: string): Outbox {
+  const outbox = new Outbox();
+  outbox.add({ kind: 1, id: 9, head: Buffer.from(text) });
+  return outbox;
+}
+
 function sealed(outbox: Outbox, key: Uint8Array | undefined): Buffer {
   const writer = new RecordWriter(key);
   const pieces: Uint8Array[] = [];
@@ -58,6 +64,17 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
 const KEY = new Uint8Array(32).fill(7);
 
 describe('frames', () => {
+  it('arrive intact wherever a read ends in the next record', () => {
+    const bytes = sample(undefined);
+    const stream = Buffer.concat([bytes, sealed(outboxOf('a longer message'), undefined), bytes]);
+    const seenAfter = (cut: number): string[] => {
+      const { seen, push } = reader(undefined);
+      for (const piece of [stream.subarray(0, cut), stream.subarray(cut)]) push(piece);
+      return seen.messages;
+    };
+    for (let cut = 1; cut < stream.length; cut++) expect(seenAfter(cut)).toEqual(seenAfter(0));
+  });
+
   it('of a dropped message keep their memory if the socket may still hold some of them', () => {
     const outbox = new Outbox();
     const released: number[] = [];
@@ -88,6 +105,8 @@ describe('frames', () => {
       outbox.add({ kind: 1, id, head: Buffer.from('head'), data: [data] });
       inbox.take(Buffer.concat(outbox.take()!.pieces));
       inbox.drop(id);
+      // The rest may already be on its way.
+      inbox.take(Buffer.concat(outbox.take()!.pieces));
     }
     expect(heldCount).toBe(0);
   });
