@@ -22,8 +22,15 @@ export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
 /** There are slabs to spare while fewer slots are in use. With more transfers, each makes smaller calls. */
 export const SPARE_THRESHOLD_SLOTS = 32;
-/** The most leased and spare slabs together, since slow clients can hold all of them. */
-const LEASED_SLABS_MAX = 36;
+/** Slow clients can hold all leased and spare slabs. */
+const LEASED_SLABS_MAX = 32;
+const LEASED_AND_SPARE_SLABS_MAX = 36;
+/**
+ * The most spare slabs plus the recent peak of other slots in use. An upload holds no slab while it commits, and the next
+ * one would have to open a further slot if a spare slab had taken its place.
+ */
+const EXPECTED_SLOTS_MAX = 44;
+const PEAK_WINDOW_MS = 5000;
 
 const WASM_PAGE_SIZE = 65536;
 const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
@@ -55,6 +62,24 @@ interface Cut {
   readonly free: Map<number, number[]>;
 }
 
+/** The largest value of the current and the previous time window. */
+class RecentPeak {
+  #window = 0;
+  #current = 0;
+  #previous = 0;
+
+  including(value: number): number {
+    const window = Math.floor(performance.now() / PEAK_WINDOW_MS);
+    if (window !== this.#window) {
+      this.#previous = window === this.#window + 1 ? this.#current : 0;
+      this.#current = 0;
+      this.#window = window;
+    }
+    this.#current = Math.max(this.#current, value);
+    return Math.max(this.#current, this.#previous);
+  }
+}
+
 export class Arena {
   readonly memory: WebAssembly.Memory;
   readonly #slotsStart: number;
@@ -67,6 +92,7 @@ export class Arena {
     free: new Map(),
   }));
   readonly #waiters = new Set<Waiter>();
+  readonly #ownSlotPeak = new RecentPeak();
   #spareCount = 0;
   #leasedCount = 0;
 
@@ -115,13 +141,16 @@ export class Arena {
   /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
     const usedSlotCount = this.#openedSlotCount - this.#freeSlots.length;
-    const isAllowed = Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_THRESHOLD_SLOTS;
+    const isAllowed =
+      this.#ownSlotPeak.including(usedSlotCount - this.#spareCount) + this.#spareCount < EXPECTED_SLOTS_MAX &&
+      Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_THRESHOLD_SLOTS;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#spareCount += change)) : undefined;
   }
 
   /** A slab that a reader keeps for as long as its client takes, if few others do so. */
   tryLease(size: number): Slab | undefined {
-    const isAllowed = this.#spareCount + this.#leasedCount < LEASED_SLABS_MAX;
+    const isAllowed =
+      this.#leasedCount < LEASED_SLABS_MAX && this.#spareCount + this.#leasedCount < LEASED_AND_SPARE_SLABS_MAX;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#leasedCount += change)) : undefined;
   }
 

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   Arena,
   LARGE_SLAB_SIZE,
@@ -124,6 +124,35 @@ describe('an arena', () => {
     expect(countOf((size) => arena.trySpare(size))).toBe(32);
     expect(countOf((size) => arena.tryLease(size))).toBe(4);
     expect(countOf((size) => arena.tryAcquire(size))).toBe(35);
+  });
+
+  it('leases 32 slabs when there are no spare slabs', () => {
+    const arena = new Arena();
+    expect(Array.from({ length: 100 }, () => arena.tryLease(LARGE_SLAB_SIZE)).filter(Boolean)).toHaveLength(32);
+  });
+
+  it.each([
+    [8, 32],
+    [32, 12],
+    [50, 0],
+  ])('keeps room for %i transfers that held slabs in the last seconds, and has %i to spare', (transfers, spares) => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const arena = new Arena();
+    const countSpares = (): number => {
+      const slabs = Array.from({ length: 100 }, () => arena.trySpare(LARGE_SLAB_SIZE));
+      for (const slab of slabs) slab?.release();
+      return slabs.filter(Boolean).length;
+    };
+    const own = Array.from({ length: transfers }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!);
+    expect(countSpares()).toBe(Math.max(0, 32 - transfers));
+    for (const slab of own) slab.release();
+    for (let second = 0; second < 5; second++) {
+      expect(countSpares()).toBe(spares);
+      vi.advanceTimersByTime(1000);
+    }
+    vi.advanceTimersByTime(5000);
+    expect(countSpares()).toBe(32);
   });
 
   it('allocates separate memory for requests above the large size', async () => {
