@@ -15,7 +15,7 @@ import type { NodeAddress } from './messages.js';
 import { acceptRelayed } from './relay.js';
 
 /** The workers' name for the main process. */
-export const NODE_NAME = 'node';
+export const NODE_NAME = 'main-process';
 
 interface NodeEndpointOptions {
   /** Handles the requests that workers relay. */
