@@ -61,9 +61,14 @@ export class KnownPairs {
   }
 }
 
-const digestOf = (...parts: readonly string[]): bigint =>
+const digestBytes = Buffer.alloc(8);
+
+function digestOf(...parts: readonly string[]): bigint {
+  // A new buffer for each digest would cost more than the hash.
+  digestBytes.write(hash('sha256', parts.join('\0'), 'binary'), 'binary');
   // Zero marks an empty slot in the set.
-  hash('sha256', parts.join('\0'), 'buffer').readBigUInt64LE() || 1n;
+  return digestBytes.readBigUInt64LE() || 1n;
+}
 
 /**
  * A hash set of uniformly distributed numbers at 16 bytes each. A Set needs five times that, too much for millions of
