@@ -1,5 +1,6 @@
 import { vi } from 'vitest';
 import { SharedMemory } from '../../src/base/index.js';
+import type { Drive } from '../../src/drive/index.js';
 import { Arena, type Slab } from '../../src/erasure/index.js';
 import { ReadBuffer } from '../../src/inbound/index.js';
 
@@ -39,4 +40,19 @@ export function scribbleOnFreeMemory(): Disposable {
     }),
   ];
   return { [Symbol.dispose]: () => spies.forEach((spy) => spy.mockRestore()) };
+}
+
+/** A pending read of this drive keeps overwriting its target, so that memory that is reused too early shows. */
+export function scribbleWhileReading(drive: Drive): void {
+  const openData = drive.openData.bind(drive);
+  drive.openData = (...args) => {
+    const reader = openData(...args);
+    return {
+      ...reader,
+      readFrames: (partNumber, offset, pieces) => {
+        const timer = setInterval(() => pieces.forEach(scribble), 5);
+        return reader.readFrames(partNumber, offset, pieces).finally(() => clearInterval(timer));
+      },
+    };
+  };
 }

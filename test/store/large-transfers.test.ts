@@ -15,7 +15,7 @@ import { highwayHash256 } from '../../src/hash/index.js';
 import type { StoreContext } from '../../src/store/context.js';
 import { openObject } from '../../src/store/read/get.js';
 import { putObject } from '../../src/store/write/put.js';
-import { scribbleOnFreeMemory } from '../doubles/scribbler.js';
+import { scribbleOnFreeMemory, scribbleWhileReading } from '../doubles/scribbler.js';
 import { connectionTo, listeningNode, stateOf } from '../net/peer/peers.js';
 import { scaled } from '../soak.js';
 import { poolOf } from './deployment.js';
@@ -118,6 +118,7 @@ async function acrossNodes({ faulty, paths, context }: TestSet): Promise<StoreCo
 
 it('every transfer ends with the right bytes, leaves intact shards, and frees its memory', async () => {
   await using testSet = await TestSet.begin(4);
+  testSet.faulty.forEach(scribbleWhileReading);
   const context = await acrossNodes(testSet);
   const freeSlabs = (): number[] => [tryAcquireSlab, tryLeaseSlab, trySpareSlab].map(countSlabs);
   const slabsBefore = freeSlabs();

@@ -285,6 +285,13 @@ it('hands on at most three blocks at a time, reuses their memory, and reports a 
   await expect(failing.finish()).rejects.toThrow('full');
 });
 
+it.each([0, 1, 2])('reports the failure of block %i of the three that are in flight at the end', async (failing) => {
+  let count = 0;
+  const blocks = new Blocks(() => (count++ === failing ? Promise.reject(new Error('full')) : Promise.resolve()));
+  await blocks.add(Buffer.alloc(2 * MIB + 1));
+  await expect(blocks.finish()).rejects.toThrow('full');
+});
+
 it('cuts an empty stream into one part, and reuses the memory of a part of the same size', async () => {
   const partsOf = async (text: string, sizes: number[]): Promise<unknown[]> => {
     const [texts, memory] = [[] as string[], new Set<ArrayBufferLike>()];

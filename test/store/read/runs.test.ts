@@ -188,6 +188,17 @@ it('frees the shared buffer of a read that fails', async () => {
   await expect.poll(() => countSlabs(tryAcquireSlab)).toBeGreaterThanOrEqual(before);
 });
 
+it('reuses the buffer of a block only after its late read has ended', async () => {
+  const memory = await ReadMemory.open([0, 1], 100, 1);
+  const block = memory.block(100);
+  block.lend(0);
+  block.release();
+  expect(memory.block(100).buffer).toBeUndefined();
+  block.readEnded(undefined);
+  expect(memory.block(100).buffer).toBe(block.buffer);
+  memory.release();
+});
+
 it('does not reconstruct a shard in memory that a late read still has', async () => {
   const memory = await ReadMemory.open([0, 1], 100, 1);
   const block = memory.block(100);

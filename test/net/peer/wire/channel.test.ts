@@ -38,7 +38,7 @@ function open(options: { readonly pings: boolean; readonly key?: Uint8Array; rea
   );
   const send = (text: string, isDeferrable = false): boolean =>
     channel.send({ kind: KIND.call, id: 1, head: Buffer.from(text), isDeferrable });
-  return { line, records, send };
+  return { line, channel, records, send };
 }
 
 it('a connection that goes silent right after a response is closed at the timeout, not at the next ping', async () => {
@@ -69,6 +69,19 @@ it('deferrable messages share the record of the next message, or are sent 20 ms 
   expect(sent()).toEqual(['<a><b>']);
   await vi.advanceTimersByTimeAsync(3);
   expect(sent()).toEqual(['<a><b>', '<c><d>']);
+});
+
+it('keeps the data of a message until the socket has written it', async () => {
+  const { line, channel } = open({ pings: false });
+  const release = vi.fn();
+  line.cork();
+  channel.send({ kind: KIND.answer, id: 1, head: Buffer.from('x'), data: [Buffer.alloc(100_000)], release });
+  await vi.advanceTimersByTimeAsync(100);
+  expect(line.writableLength).toBeGreaterThan(100_000);
+  expect(release).not.toHaveBeenCalled();
+  line.uncork();
+  await vi.advanceTimersByTimeAsync(1);
+  expect(release).toHaveBeenCalledOnce();
 });
 
 it('the nonce of a record is its number, as all releases expect', async () => {
