@@ -141,8 +141,10 @@ export class Arena {
   /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
     const usedSlotCount = this.#openedSlotCount - this.#freeSlots.length;
+    // Capped, so that some spare slabs remain right after a burst.
+    const ownSlotPeak = this.#ownSlotPeak.including(Math.min(usedSlotCount - this.#spareCount, SPARE_THRESHOLD_SLOTS));
     const isAllowed =
-      this.#ownSlotPeak.including(usedSlotCount - this.#spareCount) + this.#spareCount < EXPECTED_SLOTS_MAX &&
+      ownSlotPeak + this.#spareCount < EXPECTED_SLOTS_MAX &&
       Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_THRESHOLD_SLOTS;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#spareCount += change)) : undefined;
   }

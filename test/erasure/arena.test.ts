@@ -133,9 +133,10 @@ describe('an arena', () => {
 
   it.each([
     [8, 32],
+    [20, 24],
     [32, 12],
-    [50, 0],
-  ])('keeps room for %i transfers that held slabs in the last seconds, and has %i to spare', (transfers, spares) => {
+    [50, 12],
+  ])('has, for some seconds after %i concurrent transfers, %i slabs to spare', (transfers, spares) => {
     vi.useFakeTimers({ toFake: ['performance'] });
     onTestFinished(() => void vi.useRealTimers());
     const arena = new Arena();
