@@ -9,6 +9,7 @@ import {
   tryAcquireSlab,
   type Slab,
 } from '../../src/erasure/index.js';
+import { countSlabs } from '../store/slabs.js';
 
 /** An arena with room for so many large slabs. */
 const arenaOf = (slots: number) => new Arena({ sizeBytes: slots * LARGE_SLAB_SIZE });
@@ -128,7 +129,7 @@ describe('an arena', () => {
 
   it('leases 32 slabs when there are no spare slabs', () => {
     const arena = new Arena();
-    expect(Array.from({ length: 100 }, () => arena.tryLease(LARGE_SLAB_SIZE)).filter(Boolean)).toHaveLength(32);
+    expect(countSlabs(() => arena.tryLease(LARGE_SLAB_SIZE))).toBe(32);
   });
 
   it.each([
@@ -140,11 +141,7 @@ describe('an arena', () => {
     vi.useFakeTimers({ toFake: ['performance'] });
     onTestFinished(() => void vi.useRealTimers());
     const arena = new Arena();
-    const countSpares = (): number => {
-      const slabs = Array.from({ length: 100 }, () => arena.trySpare(LARGE_SLAB_SIZE));
-      for (const slab of slabs) slab?.release();
-      return slabs.filter(Boolean).length;
-    };
+    const countSpares = (): number => countSlabs(() => arena.trySpare(LARGE_SLAB_SIZE));
     const own = Array.from({ length: transfers }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!);
     expect(countSpares()).toBe(Math.max(0, 32 - transfers));
     for (const slab of own) slab.release();
