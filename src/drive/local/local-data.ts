@@ -89,7 +89,7 @@ export class LocalDataReader implements DataReader {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.link.notify('closeData', [this.reader]);
+    this.link.notifyLater('closeData', [this.reader]);
   }
 }
 

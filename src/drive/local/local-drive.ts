@@ -227,7 +227,7 @@ export class LocalDrive implements Drive {
 
   openData(volume: string, path: string, dataDir: string): DataReader {
     const reader = ++this.#lastNumber;
-    this.#link.notify('openData', [reader, volume, path, dataDir]);
+    this.#link.notifyLater('openData', [reader, volume, path, dataDir]);
     return new LocalDataReader(this.#link, reader);
   }
 

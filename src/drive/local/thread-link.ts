@@ -23,6 +23,8 @@ import { abandonThread } from './hung-threads.js';
 const CALLS_MAX = 16_384;
 /** How often a drive that is not online is probed, even without calls. */
 const PROBE_INTERVAL_MS = 1000;
+/** The longest that `notifyLater` waits for another call, to spare the thread a wakeup. */
+const DEFERRED_MS = 100;
 
 /** The part of a worker thread that a drive depends on. */
 export interface DriveThread {
@@ -53,6 +55,8 @@ export class ThreadLink {
   readonly #batchBuffer = new BatchBuffer();
   readonly #meter = new CallMeter();
   #requests: Request[] = [];
+  #isScheduled = false;
+  #deferral: NodeJS.Timeout | undefined;
   #lastId = 0;
   #state: DriveState = 'online';
   /** The thread has loaded. Until then no call times out, however slowly a busy machine starts it. */
@@ -114,6 +118,16 @@ export class ThreadLink {
     if (this.#end === undefined) this.#push([0, name, args] as unknown as Request);
   }
 
+  /** As `notify`, for a call that matters only to other calls. If none is running, it waits briefly for the next one. */
+  notifyLater<Name extends CallName>(name: Name, args: Calls[Name]['args']): void {
+    if (this.#end !== undefined || this.#pending.size + this.#hung.size > 0) return this.notify(name, args);
+    this.#requests.push([0, name, args] as unknown as Request);
+    this.#deferral ??= setTimeout(() => {
+      this.#deferral = undefined;
+      if (this.#end === undefined && this.#requests.length > 0) this.#schedule();
+    }, DEFERRED_MS).unref();
+  }
+
   /** Rejects new calls at once; resolves when the pending calls and the thread have ended. */
   close(): Promise<void> {
     return (this.#closed ??= this.#close());
@@ -144,14 +158,22 @@ export class ThreadLink {
   }
 
   #push(request: Request): void {
-    // Send at the end of the turn, so that the requests triggered by its responses share one message.
-    if (this.#requests.push(request) === 1) this.worker.schedule(() => this.#write());
+    this.#requests.push(request);
+    this.#schedule();
+  }
+
+  /** Sends at the end of the turn, so that the requests triggered by its responses share one message. */
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.worker.schedule(() => this.#write());
   }
 
   #write(): OutgoingBatch<RequestBatch> {
     const buffers = this.#batchBuffer.seal();
     const requests = this.#requests;
     this.#requests = [];
+    this.#isScheduled = false;
     return { batch: { requests, buffers }, transfers: buffers };
   }
 
