@@ -12,6 +12,19 @@ export const scheduleByTimers: Schedule = (callback, delayMs) => {
   return () => clearTimeout(timer);
 };
 
+/** Timers can fire this much too early. */
+const EARLY_MS = 5;
+
+/**
+ * For polls: calls back at the next multiple of the interval. The polls of a process then wake it once and share their
+ * messages, which cost more than the calls in them.
+ */
+export const scheduleAligned: Schedule = (callback, intervalMs) =>
+  scheduleByTimers(
+    callback,
+    Math.min(intervalMs, intervalMs + EARLY_MS - ((performance.now() + EARLY_MS) % intervalMs)),
+  );
+
 /** Resolves after this time, or at once when the signal is or gets aborted. */
 export function pause(ms: number, signal: AbortSignal | undefined, schedule = scheduleByTimers): Promise<void> {
   if (signal?.aborted === true) return Promise.resolve();

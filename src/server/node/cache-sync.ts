@@ -7,6 +7,7 @@ import {
   errorMessage,
   isStorageError,
   Revalidated,
+  scheduleAligned,
   scheduleByTimers,
   withLimit,
   type Clock,
@@ -66,7 +67,7 @@ export class CacheSync {
     const ignore = (): void => undefined;
     const pollMs = (): number =>
       this.#incompleteChecks > 0 && this.#incompleteChecks <= RETRY.rounds ? RETRY.pauseMs : POLL_MS;
-    this.#poll = new PeriodicTask(scheduleByTimers, pollMs, () => this.#round(), ignore);
+    this.#poll = new PeriodicTask(scheduleAligned, pollMs, () => this.#round(), ignore);
     const reloadMs = (): number => (this.#needsReload ? POLL_MS : RELOAD_MS);
     this.#reload = new PeriodicTask(scheduleByTimers, reloadMs, () => this.#reloadAll(), ignore);
   }

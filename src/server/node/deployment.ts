@@ -1,5 +1,5 @@
 /** Opens the drives of a layout as a deployment, once enough other nodes have opened theirs. */
-import { scheduleByTimers, type Clock, type Log, type Random } from '../../base/index.js';
+import { scheduleAligned, type Clock, type Log, type Random } from '../../base/index.js';
 import {
   NewDirectories,
   openDeployment,
@@ -45,7 +45,7 @@ interface DeploymentTools {
 }
 
 /** The schedule of the periodic drive checks, which also cover idle drives. */
-export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleByTimers };
+export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleAligned };
 
 /** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
 export function openNodeDeployment(

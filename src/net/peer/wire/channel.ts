@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 
-import { BULK_BYTES_MIN, freeMemory, type Clock } from '../../../base/index.js';
+import { BULK_BYTES_MIN, freeMemory, scheduleAligned, type Clock } from '../../../base/index.js';
 import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
@@ -42,7 +42,7 @@ export class Channel {
   readonly #writer: RecordWriter;
   readonly #reader: RecordReader;
   readonly #socket: Socket;
-  readonly #timer: NodeJS.Timeout;
+  #cancelCheck: () => void;
   #deferral: NodeJS.Timeout | undefined;
   #isPumping = false;
   #isHurried = false;
@@ -79,8 +79,7 @@ export class Channel {
     socket.on('error', (error) => this.close(error.message));
     socket.on('close', () => this.close('the peer closed the connection'));
     socket.on('end', () => this.close('the peer closed the connection'));
-    this.#timer = setInterval(() => this.#look(), timeouts.pingMs);
-    this.#timer.unref();
+    this.#cancelCheck = scheduleAligned(() => this.#look(), timeouts.pingMs);
     if (options.pings) this.#ping();
     // The socket broke before the listeners were attached.
     if (socket.destroyed) setImmediate(() => this.close('the peer closed the connection'));
@@ -126,7 +125,7 @@ export class Channel {
   close(why: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    clearInterval(this.#timer);
+    this.#cancelCheck();
     clearTimeout(this.#deferral);
     this.#socket.destroy();
     this.#outbox.clear();
@@ -189,6 +188,7 @@ export class Channel {
 
   #look(): void {
     const { timeouts, pings } = this.options;
+    this.#cancelCheck = scheduleAligned(() => this.#look(), timeouts.pingMs);
     if (pings) this.#ping();
     // The silence may reach `deadMs` before the next interval.
     const leftMs = this.#silentInMs();
