@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import { createCrc } from './crc.js';
 import { openThreadedDigest } from './digest-pool.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
+import type { Md5Kernel } from './md5-kernel.js';
 import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
 
 export { closeDigestThreads } from './digest-pool.js';
@@ -23,8 +24,8 @@ let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
 const ownScheduler = (): Md5Scheduler | undefined =>
   (own ??= { scheduler: Md5Scheduler.create(undefined, SPACE_BYTES) }).scheduler;
 
-/** Memory whose bytes this thread's MD5 lanes hash without a copy, for a single owner. It is never freed. */
-export const md5Space = (): Buffer | undefined => ownScheduler()?.space;
+/** The kernel of this thread's MD5 lanes, for a single owner. Its memory is never freed. */
+export const ownMd5Kernel = (): Md5Kernel | undefined => ownScheduler()?.kernel;
 
 export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0 }: DigestOptions): Digest {
   if (threaded && names.length > 0) return openThreadedDigest(names, waitMs);

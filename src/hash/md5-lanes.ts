@@ -3,66 +3,67 @@ import { MD5_LANES_MAX, type Md5Kernel } from './md5-kernel.js';
 import type { Md5Stream } from './md5-stream.js';
 
 interface Job {
-  readonly stream: Md5Stream;
   readonly chunk: Uint8Array;
   readonly done: () => void;
 }
 
 export class Md5Lanes {
   readonly #kernel: Md5Kernel;
-  /** First come, first served. */
-  #waiting: Job[] = [];
-  /** At most one per stream. */
-  #active: Job[] = [];
+  /** Streams take turns: the first eight have the lanes. The first job of each stream has begun. */
+  readonly #jobs = new Map<Md5Stream, Job[]>();
 
   constructor(kernel: Md5Kernel) {
     this.#kernel = kernel;
   }
 
   get isIdle(): boolean {
-    return this.#active.length === 0 && this.#waiting.length === 0;
+    return this.#jobs.size === 0;
   }
 
-  /** The streams that have chunks to hash. */
-  get pending(): ReadonlySet<Md5Stream> {
-    return new Set([...this.#active, ...this.#waiting].map(({ stream }) => stream));
+  /** Its keys are the streams that have chunks to hash. */
+  get pending(): ReadonlyMap<Md5Stream, unknown> {
+    return this.#jobs;
   }
 
   /** `work` calls `done` when the chunk, which may be empty, and all before it are in the stream's state. */
   add(stream: Md5Stream, chunk: Uint8Array, done: () => void): void {
-    this.#waiting.push({ stream, chunk, done });
+    const jobs = this.#jobs.get(stream);
+    if (jobs === undefined) this.#enqueue(stream, [{ chunk, done }]);
+    else jobs.push({ chunk, done });
   }
 
   /** Abandons a stream and calls `done` for its pending chunks immediately. */
   drop(stream: Md5Stream): void {
-    const dropped = [...this.#active, ...this.#waiting].filter((job) => job.stream === stream);
-    this.#active = this.#active.filter((job) => job.stream !== stream);
-    this.#waiting = this.#waiting.filter((job) => job.stream !== stream);
-    for (const { done } of dropped) done();
+    for (const { done } of this.#dequeue(stream)) done();
   }
 
   /** Hashes at most `windowCount` windows of each active chunk, each of which takes about 200 microseconds. */
   work(windowCount = 1): void {
-    this.#fillLanes();
-    const lanes = this.#active.map(({ stream }) => stream).filter(({ bytes }) => bytes.length > 0);
-    if (lanes.length > 0) {
-      const byteCount = Math.min(windowCount * this.#kernel.windowSize, ...lanes.map(({ bytes }) => bytes.length));
-      this.#kernel.hash(lanes, byteCount);
-      for (const lane of lanes) lane.advance(byteCount);
+    const active: Md5Stream[] = [];
+    let byteCount = windowCount * this.#kernel.windowSize;
+    for (const stream of this.#jobs.keys()) {
+      byteCount = Math.min(byteCount, stream.bytes.length);
+      if (active.push(stream) === MD5_LANES_MAX) break;
     }
-    const finished = this.#active.filter(({ stream }) => stream.bytes.length === 0);
-    this.#active = this.#active.filter(({ stream }) => stream.bytes.length > 0);
-    for (const { done } of finished) done();
+    if (active.length > 0 && byteCount > 0) this.#kernel.hash(active, byteCount);
+    for (const stream of active) {
+      stream.advance(byteCount);
+      if (stream.bytes.length > 0) continue;
+      // The next chunk begins after the callback, which may read the stream's state.
+      this.#jobs.get(stream)?.shift()?.done();
+      this.#enqueue(stream, this.#dequeue(stream));
+    }
   }
 
-  #fillLanes(): void {
-    const streams = new Set(this.#active.map(({ stream }) => stream));
-    this.#waiting = this.#waiting.filter((job) => {
-      if (streams.has(job.stream) || streams.size === MD5_LANES_MAX) return true;
-      streams.add(job.stream);
-      job.stream.begin(job.chunk);
-      this.#active.push(job);
-      return false;
-    });
+  #enqueue(stream: Md5Stream, jobs: Job[]): void {
+    if (jobs[0] === undefined) return;
+    stream.begin(jobs[0].chunk);
+    this.#jobs.set(stream, jobs);
+  }
+
+  #dequeue(stream: Md5Stream): Job[] {
+    const jobs = this.#jobs.get(stream) ?? [];
+    this.#jobs.delete(stream);
+    return jobs;
   }
 }

@@ -29,7 +29,7 @@ export class Md5Scheduler {
   #isWorking = false;
 
   private constructor(
-    private readonly kernel: Md5Kernel,
+    readonly kernel: Md5Kernel,
     private readonly afterWork: () => void,
   ) {
     this.#lanes = new Md5Lanes(kernel);
@@ -41,11 +41,6 @@ export class Md5Scheduler {
     return kernel && new Md5Scheduler(kernel, afterWork);
   }
 
-  /** See `Md5Kernel.space`. */
-  get space(): Buffer {
-    return this.kernel.space;
-  }
-
   open(waitMs: number): ScheduledMd5 {
     const stream = new Md5Stream(this.kernel);
     let isFinished = false;
@@ -54,6 +49,8 @@ export class Md5Scheduler {
     return {
       update: (chunk, done) => {
         if (waitMs > 0) this.#expected.set(stream, waitMs);
+        // While lanes keep filling, the time goes to receiving their chunks.
+        if (!this.#lanes.pending.has(stream)) this.#waiting?.refresh();
         this.#lanes.add(stream, chunk, () => {
           if (++doneCount === neededCount) this.#hurried.delete(stream);
           done();
@@ -83,6 +80,7 @@ export class Md5Scheduler {
 
   #schedule(): void {
     if (this.#isWorking || this.#lanes.isIdle) return;
+    if (this.#waiting !== undefined && this.#shouldWait()) return;
     this.#isWorking = true;
     setImmediate(() => this.#work());
   }
@@ -92,7 +90,7 @@ export class Md5Scheduler {
     this.#isWorking = false;
     if (this.#lanes.isIdle) return;
     if (this.#shouldWait()) {
-      const waits = [...this.#lanes.pending].map((stream) => this.#expected.get(stream) ?? 0);
+      const waits = [...this.#lanes.pending.keys()].map((stream) => this.#expected.get(stream) ?? 0);
       this.#waiting ??= setTimeout(() => this.#stopWaiting(), Math.min(...waits));
       return;
     }
@@ -107,7 +105,9 @@ export class Md5Scheduler {
     const expected = this.#expected;
     if (expected.size === 0 || this.#hurried.size > 0) return false;
     const { pending } = this.#lanes;
-    return pending.size < Math.min(expected.size, MD5_LANES_MAX) && [...pending].every((md5) => expected.has(md5));
+    return (
+      pending.size < Math.min(expected.size, MD5_LANES_MAX) && [...pending.keys()].every((md5) => expected.has(md5))
+    );
   }
 
   #stopWaiting(): void {

@@ -2,6 +2,8 @@
 import { IdleRelease } from '../base/index.js';
 
 const BUFFER_BYTES = 1024 * 1024;
+/** Between given buffers, which are read in step: equal offsets in them would evict each other from the CPU's caches. */
+const GAP_BYTES = 4096 + 320;
 /** A body has two: the one that its reader has, and the socket's next. */
 let buffersMax = 18;
 
@@ -24,7 +26,7 @@ export class ReadBuffer {
   static useMemory(memory: Buffer): void {
     if (given !== undefined) return;
     given = { memory: memory.buffer, unused: [] };
-    for (let end = memory.length; end >= BUFFER_BYTES; end -= BUFFER_BYTES)
+    for (let end = memory.length; end >= BUFFER_BYTES; end -= BUFFER_BYTES + GAP_BYTES)
       given.unused.push(memory.subarray(end - BUFFER_BYTES, end));
     buffersMax = Math.max(buffersMax, given.unused.length);
   }

@@ -153,7 +153,7 @@ it('responses arrive intact, and their connections are reused', async () => {
 
 it('a reader that is behind holds two buffers, whose chunks are aligned and in the given memory', async () => {
   // Less than the next test needs, so that the pool also has buffers of its own.
-  const given = Buffer.alloc(4 * MIB + 5);
+  const given = Buffer.alloc(4.5 * MIB);
   ReadBuffer.useMemory(given);
   const [transport, freeCount] = [new Transport(), countFree()];
   onTestFinished(() => transport.close());

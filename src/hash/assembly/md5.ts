@@ -15,14 +15,14 @@ export const windowStride: i32 = 65536 + 320;
 export const windows: usize = memory.data(8 * 65856, 16);
 /** The address of each stream's bytes, which is its window or any other place in the memory. */
 export const inputs: usize = memory.data(8 * 4, 16);
-/** The states: for each group of four streams, for each of the words A, B, C, D, the four streams' words. */
-export const states: usize = memory.data(128, 16);
+/** The states: for each of the words A, B, C, D, the eight streams' words. */
+export const states: usize = memory.data(128, 32);
 
 /**
  * The words of a block: 32 bytes each, of which the first half belongs to streams 0 to 3, the second to streams 4 to 7. The first eleven
  * words are repeated at the end, so that rounds that begin in the middle of a block need not wrap around.
  */
-const words: usize = memory.data(27 * 32, 16);
+const words: usize = memory.data(27 * 32, 32);
 
 /** Written and never read. */
 const sink: usize = memory.data(32, 16);
@@ -119,7 +119,7 @@ function sine(at: usize): v128 {
 
 /** One stream, in lane 0. */
 export function hash1(blockCount: i32): void {
-  let a = load<i32>(states), b = load<i32>(states, 16), c = load<i32>(states, 32), d = load<i32>(states, 48);
+  let a = load<i32>(states), b = load<i32>(states, 32), c = load<i32>(states, 64), d = load<i32>(states, 96);
   const start = inputOf(0), end = start + (blockCount << 6);
   for (let block = start; block < end; block += 64) {
     const a0 = a, b0 = b, c0 = c, d0 = d;
@@ -154,9 +154,9 @@ export function hash1(blockCount: i32): void {
     d += d0;
   }
   store<i32>(states, a);
-  store<i32>(states, b, 16);
-  store<i32>(states, c, 32);
-  store<i32>(states, d, 48);
+  store<i32>(states, b, 32);
+  store<i32>(states, c, 64);
+  store<i32>(states, d, 96);
 }
 
 /** The word at an offset that is counted modulo the block's size. */
@@ -207,7 +207,7 @@ function layOutBlock(offset: i32, group: i32): void {
 
 /** Up to four streams, in lanes 0 to 3. */
 export function hash4(blockCount: i32): void {
-  let a = v128.load(states), b = v128.load(states, 16), c = v128.load(states, 32), d = v128.load(states, 48);
+  let a = v128.load(states), b = v128.load(states, 32), c = v128.load(states, 64), d = v128.load(states, 96);
   for (let offset = 0; offset < blockCount << 6; offset += 64) {
     layOutBlock(offset, 0);
     const aBefore = a, bBefore = b, cBefore = c, dBefore = d;
@@ -244,9 +244,9 @@ export function hash4(blockCount: i32): void {
     d = add(d, dBefore);
   }
   v128.store(states, a);
-  v128.store(states, b, 16);
-  v128.store(states, c, 32);
-  v128.store(states, d, 48);
+  v128.store(states, b, 32);
+  v128.store(states, c, 64);
+  v128.store(states, d, 96);
 }
 
 /** The steps that compute the arguments stay before the following ones. */
@@ -259,8 +259,24 @@ function keepOrder(first: v128, second: v128): void {
 
 /** Up to eight streams. */
 export function hash8(blockCount: i32): void {
-  let a0 = v128.load(states), b0 = v128.load(states, 16), c0 = v128.load(states, 32), d0 = v128.load(states, 48);
-  let a1 = v128.load(states, 64), b1 = v128.load(states, 80), c1 = v128.load(states, 96), d1 = v128.load(states, 112);
+  hashPairs(blockCount, true);
+}
+
+/**
+ * As `hash8`, for a compiler that joins each pair of vectors into one of 256 bits. It does so only if their loads and
+ * stores are adjacent in memory, and no store comes between their steps.
+ */
+export function hash8Wide(blockCount: i32): void {
+  hashPairs(blockCount, false);
+}
+
+// @ts-ignore
+@inline
+function hashPairs(blockCount: i32, isOrdered: bool): void {
+  let a0 = v128.load(states, 0), a1 = v128.load(states, 16);
+  let b0 = v128.load(states, 32), b1 = v128.load(states, 48);
+  let c0 = v128.load(states, 64), c1 = v128.load(states, 80);
+  let d0 = v128.load(states, 96), d1 = v128.load(states, 112);
   for (let offset = 0; offset < blockCount << 6; offset += 64) {
     layOutBlock(offset, 0);
     layOutBlock(offset, 1);
@@ -270,60 +286,60 @@ export function hash8(blockCount: i32): void {
     for (let i = words; i < words + 512; i += 128, k += 16) {
       a0 = stepF<v128>(a0, b0, c0, d0, add(v128.load(i), sine(k)), 7);
       a1 = stepF<v128>(a1, b1, c1, d1, add(v128.load(i, 16), sine(k)), 7);
-      keepOrder(a0, a1);
+      if (isOrdered) keepOrder(a0, a1);
       d0 = stepF<v128>(d0, a0, b0, c0, add(v128.load(i, 32), sine(k + 4)), 12);
       d1 = stepF<v128>(d1, a1, b1, c1, add(v128.load(i, 48), sine(k + 4)), 12);
-      keepOrder(d0, d1);
+      if (isOrdered) keepOrder(d0, d1);
       c0 = stepF<v128>(c0, d0, a0, b0, add(v128.load(i, 64), sine(k + 8)), 17);
       c1 = stepF<v128>(c1, d1, a1, b1, add(v128.load(i, 80), sine(k + 8)), 17);
-      keepOrder(c0, c1);
+      if (isOrdered) keepOrder(c0, c1);
       b0 = stepF<v128>(b0, c0, d0, a0, add(v128.load(i, 96), sine(k + 12)), 22);
       b1 = stepF<v128>(b1, c1, d1, a1, add(v128.load(i, 112), sine(k + 12)), 22);
-      keepOrder(b0, b1);
+      if (isOrdered) keepOrder(b0, b1);
     }
     for (let i = words; i < words + 512; i += 128, k += 16) {
       a0 = stepG<v128>(a0, b0, c0, d0, add(v128.load(i, 32), sine(k)), 5);
       a1 = stepG<v128>(a1, b1, c1, d1, add(v128.load(i, 48), sine(k)), 5);
-      keepOrder(a0, a1);
+      if (isOrdered) keepOrder(a0, a1);
       d0 = stepG<v128>(d0, a0, b0, c0, add(v128.load(i, 192), sine(k + 4)), 9);
       d1 = stepG<v128>(d1, a1, b1, c1, add(v128.load(i, 208), sine(k + 4)), 9);
-      keepOrder(d0, d1);
+      if (isOrdered) keepOrder(d0, d1);
       c0 = stepG<v128>(c0, d0, a0, b0, add(v128.load(i, 352), sine(k + 8)), 14);
       c1 = stepG<v128>(c1, d1, a1, b1, add(v128.load(i, 368), sine(k + 8)), 14);
-      keepOrder(c0, c1);
+      if (isOrdered) keepOrder(c0, c1);
       b0 = stepG<v128>(b0, c0, d0, a0, add(v128.load(i), sine(k + 12)), 20);
       b1 = stepG<v128>(b1, c1, d1, a1, add(v128.load(i, 16), sine(k + 12)), 20);
-      keepOrder(b0, b1);
+      if (isOrdered) keepOrder(b0, b1);
     }
     for (let i = 0; i > -512; i -= 128, k += 16) {
       const first = words + (i & 511);
       a0 = stepH<v128>(a0, b0, c0, d0, add(v128.load(first, 160), sine(k)), 4);
       a1 = stepH<v128>(a1, b1, c1, d1, add(v128.load(first, 176), sine(k)), 4);
-      keepOrder(a0, a1);
+      if (isOrdered) keepOrder(a0, a1);
       d0 = stepH<v128>(d0, a0, b0, c0, add(v128.load(first, 256), sine(k + 4)), 11);
       d1 = stepH<v128>(d1, a1, b1, c1, add(v128.load(first, 272), sine(k + 4)), 11);
-      keepOrder(d0, d1);
+      if (isOrdered) keepOrder(d0, d1);
       c0 = stepH<v128>(c0, d0, a0, b0, add(v128.load(first, 352), sine(k + 8)), 16);
       c1 = stepH<v128>(c1, d1, a1, b1, add(v128.load(first, 368), sine(k + 8)), 16);
-      keepOrder(c0, c1);
+      if (isOrdered) keepOrder(c0, c1);
       b0 = stepH<v128>(b0, c0, d0, a0, add(v128.load(first, 448), sine(k + 12)), 23);
       b1 = stepH<v128>(b1, c1, d1, a1, add(v128.load(first, 464), sine(k + 12)), 23);
-      keepOrder(b0, b1);
+      if (isOrdered) keepOrder(b0, b1);
     }
     for (let i = 0; i > -512; i -= 128, k += 16) {
       const first = words + (i & 511);
       a0 = stepI<v128>(a0, b0, c0, d0, add(v128.load(first), sine(k)), 6);
       a1 = stepI<v128>(a1, b1, c1, d1, add(v128.load(first, 16), sine(k)), 6);
-      keepOrder(a0, a1);
+      if (isOrdered) keepOrder(a0, a1);
       d0 = stepI<v128>(d0, a0, b0, c0, add(v128.load(first, 224), sine(k + 4)), 10);
       d1 = stepI<v128>(d1, a1, b1, c1, add(v128.load(first, 240), sine(k + 4)), 10);
-      keepOrder(d0, d1);
+      if (isOrdered) keepOrder(d0, d1);
       c0 = stepI<v128>(c0, d0, a0, b0, add(v128.load(first, 448), sine(k + 8)), 15);
       c1 = stepI<v128>(c1, d1, a1, b1, add(v128.load(first, 464), sine(k + 8)), 15);
-      keepOrder(c0, c1);
+      if (isOrdered) keepOrder(c0, c1);
       b0 = stepI<v128>(b0, c0, d0, a0, add(v128.load(first, 160), sine(k + 12)), 21);
       b1 = stepI<v128>(b1, c1, d1, a1, add(v128.load(first, 176), sine(k + 12)), 21);
-      keepOrder(b0, b1);
+      if (isOrdered) keepOrder(b0, b1);
     }
     a0 = add(a0, a0Before);
     b0 = add(b0, b0Before);
@@ -334,12 +350,12 @@ export function hash8(blockCount: i32): void {
     c1 = add(c1, c1Before);
     d1 = add(d1, d1Before);
   }
-  v128.store(states, a0);
-  v128.store(states, b0, 16);
-  v128.store(states, c0, 32);
-  v128.store(states, d0, 48);
-  v128.store(states, a1, 64);
-  v128.store(states, b1, 80);
-  v128.store(states, c1, 96);
+  v128.store(states, a0, 0);
+  v128.store(states, a1, 16);
+  v128.store(states, b0, 32);
+  v128.store(states, b1, 48);
+  v128.store(states, c0, 64);
+  v128.store(states, c1, 80);
+  v128.store(states, d0, 96);
   v128.store(states, d1, 112);
 }

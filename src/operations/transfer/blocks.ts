@@ -10,7 +10,7 @@ const MEMORY_BYTES = 16 * BLOCK_BYTES;
 /** With only one, the digest lanes would idle while a block is written, and the disk while it is hashed. */
 const HANDLING_MAX = 3;
 /** Copying a chunk of this size costs more than handling it by itself. */
-const UNCOPIED_BYTES_MIN = 128 * 1024;
+const UNCOPIED_BYTES_MIN = 256 * 1024;
 const WASM_PAGE_BYTES = 64 * 1024;
 
 /** Unused blocks. */
@@ -48,7 +48,7 @@ export class Blocks {
   async add(chunk: Uint8Array): Promise<void> {
     if (this.takesAnyMemory && chunk.length >= UNCOPIED_BYTES_MIN) {
       // The kernel receives the next one meanwhile.
-      await this.finish();
+      if (this.#filling !== undefined) await this.#handOn();
       await this.handle(chunk);
       return;
     }

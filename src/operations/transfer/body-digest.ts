@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { assert } from '../../base/index.js';
-import { createDigest, md5Space, type Digest, type DigestName } from '../../hash/index.js';
+import { createDigest, ownMd5Kernel, type Digest, type DigestName } from '../../hash/index.js';
 import { ReadBuffer } from '../../inbound/index.js';
 import { Blocks } from './blocks.js';
 import { partSize, type ByteRange } from './parts.js';
@@ -20,6 +20,17 @@ const LANES_WAIT_MS = 10;
 export interface Segment extends ByteRange {
   readonly name: DigestName;
   readonly hex: string;
+}
+
+let areLanesPrepared = false;
+
+function prepareLanes(): void {
+  const kernel = areLanesPrepared ? undefined : ownMd5Kernel();
+  areLanesPrepared = true;
+  if (kernel === undefined) return;
+  ReadBuffer.useMemory(kernel.space);
+  // These digests are only compared with stored ones, so a wrong one could not go unnoticed.
+  kernel.widen();
 }
 
 async function finishHex(digest: Digest): Promise<string> {
@@ -48,8 +59,7 @@ export class BodyDigest {
   ) {
     const sizeBytes = partSize(this.#range);
     this.#isInStep = takesBlocks && name === 'md5' && sizeBytes >= IN_STEP_BYTES.min && sizeBytes <= IN_STEP_BYTES.max;
-    const space = this.#isInStep ? md5Space() : undefined;
-    if (space !== undefined) ReadBuffer.useMemory(space);
+    if (this.#isInStep) prepareLanes();
     // CRC-32 is faster than any network.
     this.isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
     this.#position = this.#range.first;

@@ -53,6 +53,11 @@ export const stat = adaptive(
   (path) => promisify(fs.stat)(path, { bigint: true }),
 );
 
+export const statfs = adaptive(
+  (path: string) => fs.statfsSync(path),
+  (path) => promisify(fs.statfs)(path),
+);
+
 export const mkdirAll = adaptive(
   (path: string) => fs.mkdirSync(path, { recursive: true }),
   (path) => promisify(fs.mkdir)(path, { recursive: true }),

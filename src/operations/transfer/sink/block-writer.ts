@@ -1,9 +1,8 @@
 /** Writes large blocks to an open file, bypassing the page cache where that is faster. */
 import * as fs from 'node:fs';
-import { statfs } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { isErrno, Slots } from '../../../base/index.js';
-import { close, open } from '../quick-files.js';
+import { close, open, statfs } from '../quick-files.js';
 
 /** `f_type` of ext4 and XFS. Elsewhere direct I/O may be emulated, or cost a network round trip for each write. */
 const DIRECT_FILE_SYSTEMS = new Set([0xef53, 0x58465342]);
