@@ -154,7 +154,7 @@ describe.each(HAS_WIDE_VECTORS ? [128, 256] : [128])('MD5 in SIMD lanes of %i bi
     );
   });
 
-  it('gives every body a turn when there are more than lanes', () => {
+  it('gives every body a turn when there are more than MD5 lanes', () => {
     const lanes = new Md5Lanes(kernel);
     const served = new Set<number>();
     for (let body = 0; body < 2 * MD5_LANES_MAX; body++) {

@@ -12,7 +12,7 @@ function openBodies(count: number): ScheduledMd5[] {
   return Array.from({ length: count }, () => scheduler.open(WAIT_MS));
 }
 
-it('waits while lanes keep filling, and hashes as soon as all are full', () => {
+it('waits while MD5 lanes keep filling, and hashes as soon as all are full', () => {
   const done = vi.fn<() => void>();
   for (const body of openBodies(8)) {
     vi.advanceTimersByTime(0.8 * WAIT_MS);

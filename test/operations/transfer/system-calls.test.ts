@@ -238,7 +238,7 @@ it.runIf(process.platform === 'linux').each([
     (file) => file.close().then(() => true),
     () => false,
   );
-  onBuiltin(vi.spyOn(fs.promises, 'statfs')).mockResolvedValue({ type } as never);
+  onBuiltin(vi.spyOn(fs, 'statfsSync')).mockReturnValue({ type } as never);
   await using file = await fs.promises.open(path, 'w');
   const writer = new BlockWriter(file.fd);
   await writer.openDirect(path, size);
