@@ -13,6 +13,9 @@
 /** Four outputs and an input of this many bytes fit the first-level cache. */
 const TILE: i32 = 4096;
 
+/** Exported, so that it is no constant: V8 would rebuild a constant vector at each use, in three instructions. */
+export let halfMask: i32 = 15;
+
 /** `length` is at least 16. */
 export function multiply(inputs: usize, inputCount: i32, outputs: usize, outputCount: i32, plan: usize, length: i32): void {
   const whole = length & ~15;
@@ -70,7 +73,7 @@ function four(input: usize, outputs: usize, tables: usize, start: i32, end: i32,
   const low3 = v128.load(tables, 96), high3 = v128.load(tables, 112);
   const output0 = load<u32>(outputs), output1 = load<u32>(outputs, 4);
   const output2 = load<u32>(outputs, 8), output3 = load<u32>(outputs, 12);
-  const mask = i8x16.splat(15);
+  const mask = i8x16.splat(<i8>halfMask);
   if (isFirst) {
     for (let x = start; x < end; x += 16) {
       const bytes = v128.load(input + x);
@@ -96,7 +99,7 @@ function two(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
   const low0 = v128.load(tables), high0 = v128.load(tables, 16);
   const low1 = v128.load(tables, 32), high1 = v128.load(tables, 48);
   const output0 = load<u32>(outputs), output1 = load<u32>(outputs, 4);
-  const mask = i8x16.splat(15);
+  const mask = i8x16.splat(<i8>halfMask);
   if (isFirst) {
     for (let x = start; x < end; x += 16) {
       const bytes = v128.load(input + x);
@@ -117,7 +120,7 @@ function two(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
 function one(input: usize, outputs: usize, tables: usize, start: i32, end: i32, isFirst: bool): void {
   const low0 = v128.load(tables), high0 = v128.load(tables, 16);
   const output0 = load<u32>(outputs);
-  const mask = i8x16.splat(15);
+  const mask = i8x16.splat(<i8>halfMask);
   if (isFirst) {
     for (let x = start; x < end; x += 16) {
       const bytes = v128.load(input + x);
@@ -141,7 +144,7 @@ export function interpolate(inputs: usize, outputs: usize, outputCount: i32, pla
   const low1 = v128.load(tables, 32), high1 = v128.load(tables, 48);
   const first = load<u32>(inputs), second = load<u32>(inputs, 4);
   const output0 = load<u32>(outputs), output1 = load<u32>(outputs, 4);
-  const mask = i8x16.splat(15);
+  const mask = i8x16.splat(<i8>halfMask);
   // The last vector may overlap the one before, so it is read before anything is written.
   const last = length - 16;
   const lastA = v128.load(first + last), lastSum = v128.xor(lastA, v128.load(second + last));
