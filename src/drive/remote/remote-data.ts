@@ -14,6 +14,10 @@ export interface RemoteCalls {
   wroteOn(transaction: string, connection: number): void;
 }
 
+/** Short, because the data directory can be removed until it is open. */
+const OPEN_DEFER_MS = 20;
+const CLOSE_DEFER_MS = 100;
+
 let lastNumber = 0;
 
 /** Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once. */
@@ -126,7 +130,7 @@ export class RemoteDataReader implements DataReader {
     this.#connection = calls.connection ?? -1;
     // Not awaited: the first read reports a failure.
     this.#opening = this.#call('openData', [this.#number, volume, path, dataDir, onlyPart, isUnawaited], {
-      isDeferrable,
+      deferMs: isDeferrable ? OPEN_DEFER_MS : undefined,
     }).catch((error: unknown) => error);
   }
 
@@ -159,7 +163,7 @@ export class RemoteDataReader implements DataReader {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#call('closeData', [this.#number], { isDeferrable: true }).catch(() => undefined);
+    this.#call('closeData', [this.#number], { deferMs: CLOSE_DEFER_MS }).catch(() => undefined);
   }
 
   /** Awaits a read. If it fails, an error from opening takes precedence over its own. */

@@ -68,14 +68,14 @@ export class DialedConnection {
   }
 
   call(operation: string, payload: unknown, options: CallOptions & { readonly deadlineMs: number }): Promise<unknown> {
-    const { deadlineMs, signal, data, inOrder, isDeferrable } = options;
+    const { deadlineMs, signal, data, inOrder, deferMs } = options;
     const into = options.into instanceof Uint8Array ? [options.into] : (options.into ?? []);
     if (signal?.aborted === true) return Promise.reject(reasonOf(signal));
     if (this.#calls.size >= CALLS_MAX) return Promise.reject(this.#overloaded());
     return new Promise((resolve, reject) => {
       const id = this.#nextId();
       const head = encodeValue([operation, payload]);
-      if (!this.#channel.send({ kind: KIND.call, id, head, data, inOrder, isDeferrable })) {
+      if (!this.#channel.send({ kind: KIND.call, id, head, data, inOrder, deferMs })) {
         reject(this.#overloaded());
         return;
       }

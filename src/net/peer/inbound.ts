@@ -14,6 +14,9 @@ import { Channel, type ChannelOptions } from './wire/channel.js';
 import { CALLS_MAX, INCOMING_BYTES_MAX, KIND, ProtocolError, STREAMS_MAX, type MessageKind } from './wire/frames.js';
 import { decodeValue, encodeFailure, encodeValue } from './wire/values.js';
 
+/** How long a deferrable response waits for another message. */
+const RESPONSE_DEFER_MS = 100;
+
 export interface Handlers {
   readonly calls: ReadonlyMap<string, CallHandler>;
   readonly streams: ReadonlyMap<string, StreamHandler>;
@@ -215,7 +218,12 @@ export class InboundConnection {
         release: value.release,
       });
     else if (value instanceof DeferrableResponse)
-      isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value.value), isDeferrable: true });
+      isSent = this.#channel.send({
+        kind: KIND.answer,
+        id,
+        head: encodeValue(value.value),
+        deferMs: RESPONSE_DEFER_MS,
+      });
     else isSent = this.#channel.send({ kind: KIND.answer, id, head: encodeValue(value) });
     if (isSent) return;
     if (value instanceof DataResponse) value.release();

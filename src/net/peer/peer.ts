@@ -34,8 +34,8 @@ export interface CallOptions {
   readonly data?: readonly Uint8Array[];
   /** Keeps its place among the calls with data, though it has none. */
   readonly inOrder?: boolean;
-  /** Nobody waits for it, so it may be held back for some milliseconds to be sent together with a later call. */
-  readonly isDeferrable?: boolean;
+  /** Nobody waits for it, so it may be held back this long to be sent together with a later call. */
+  readonly deferMs?: number | undefined;
   /** Filled with the response's data, which must have exactly this length in all. */
   readonly into?: Uint8Array | readonly Uint8Array[];
   /** Makes the call on this connection or not at all: for state that the peer drops with the connection. */
@@ -100,7 +100,7 @@ export class DataResponse {
   ) {}
 }
 
-/** A response that the caller does not wait for; see `CallOptions.isDeferrable`. */
+/** A response that the caller does not wait for; see `CallOptions.deferMs`. */
 export class DeferrableResponse {
   constructor(readonly value: unknown) {}
 }

@@ -4,20 +4,19 @@
  */
 import type { Socket } from 'node:net';
 
-import { BULK_BYTES_MIN, freeMemory, scheduleAligned, type Clock } from '../../../base/index.js';
+import { BULK_BYTES_MIN, freeMemory, scheduleAligned, skipBytes, type Clock } from '../../../base/index.js';
 import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
 import { Outbox, type OutgoingMessage } from './outbox.js';
 import { readInPlace } from './read-in-place.js';
 import { RecordReader, RecordWriter, type SealKey } from './records.js';
+import { readNow, writeNow } from './socket-calls.js';
 
 /** Smaller buffers are not worth the call that frees them. */
 const FREED_BYTES_MIN = 16 * 1024;
 /** Handed to the kernel, or waiting for it: what a ping may have to wait behind, besides the kernel's own buffer. */
 const WRITING_BYTES_MAX = 1024 * 1024;
-/** How long a deferrable message waits for another one. */
-const DEFERRED_MS = 20;
 
 export interface ChannelOptions {
   readonly socket: Socket;
@@ -44,6 +43,7 @@ export class Channel {
   readonly #socket: Socket;
   #cancelCheck: () => void;
   #deferral: NodeJS.Timeout | undefined;
+  #deferredUntilMs = Infinity;
   #isPumping = false;
   #isHurried = false;
   #isClosed = false;
@@ -64,14 +64,14 @@ export class Channel {
       giveBack: (kind, memory) => events.giveBack(kind, memory),
     });
     this.#writer = new RecordWriter(keys.out);
-    this.#reader = new RecordReader(keys.in, (body) => this.#inbox.take(body));
+    this.#reader = new RecordReader(keys.in, this.#inbox);
     this.#heardMs = clock.monotonicMs();
     options.socket.setNoDelay(true);
     options.socket.setTimeout(0);
     const { socket } = options;
     readInPlace(socket, {
       space: () => this.#reader.space(),
-      filled: (count) => this.#receive(count),
+      filled: (count, isFull) => this.#receive(count, isFull),
       push: (chunk) => this.#receive(chunk),
     });
     this.#socket = socket;
@@ -94,7 +94,7 @@ export class Channel {
     if (this.#isClosed || this.#outbox.bytes > OUTGOING_BYTES_MAX) return false;
     this.#outbox.add(message);
     if (this.#outbox.bytes >= BULK_BYTES_MIN) this.flushSoon();
-    else if (message.isDeferrable === true) this.#defer();
+    else if (message.deferMs !== undefined) this.#defer(message.deferMs);
     else this.#schedule();
     return true;
   }
@@ -140,8 +140,12 @@ export class Channel {
     this.#socket.end(() => this.close(why));
   }
 
-  #defer(): void {
-    this.#deferral ??= setTimeout(() => this.#pump(), DEFERRED_MS);
+  #defer(delayMs: number): void {
+    const untilMs = this.options.clock.monotonicMs() + delayMs;
+    if (untilMs >= this.#deferredUntilMs) return;
+    clearTimeout(this.#deferral);
+    this.#deferredUntilMs = untilMs;
+    this.#deferral = setTimeout(() => this.#pump(), delayMs);
   }
 
   #schedule(): void {
@@ -157,11 +161,16 @@ export class Channel {
   #pump(): void {
     const socket = this.#socket;
     clearTimeout(this.#deferral);
-    this.#deferral = undefined;
+    this.#deferredUntilMs = Infinity;
     while (!this.#isClosed && socket.writableLength < WRITING_BYTES_MAX) {
       const batch = this.#outbox.take();
       if (batch === undefined) return;
-      const pieces = this.#writer.seal(batch.pieces);
+      const record = this.#writer.seal(batch.pieces);
+      const pieces = skipBytes(record, writeNow(socket, record));
+      if (pieces.length === 0) {
+        batch.release?.();
+        continue;
+      }
       const last = pieces.length - 1;
       socket.cork();
       for (let index = 0; index < last; index++) socket.write(pieces[index] ?? '');
@@ -172,11 +181,15 @@ export class Channel {
   }
 
   /** @param bytes a chunk, or the number of bytes that were read into the record reader's buffer */
-  #receive(bytes: Buffer | number): void {
+  #receive(bytes: Buffer | number, hasMore = false): void {
     this.#heardMs = this.options.clock.monotonicMs();
     if (this.#isClosed) return;
     try {
-      if (typeof bytes === 'number') return this.#reader.filled(bytes);
+      if (typeof bytes === 'number') {
+        this.#reader.filled(bytes);
+        if (hasMore) this.#reader.readTail((buffers) => readNow(this.#socket, buffers));
+        return;
+      }
       this.#reader.push(bytes);
       // All that is needed of it was copied out.
       if (bytes.length >= FREED_BYTES_MIN) freeMemory(bytes);

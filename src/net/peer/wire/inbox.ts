@@ -1,5 +1,5 @@
 /** Reassembles incoming frames into messages. */
-import { copyBytes } from '../../../base/index.js';
+import { copyBytes, firstBytes, skipBytes, totalLength } from '../../../base/index.js';
 import {
   DATA_BYTES_MAX,
   FRAME_HEADER_BYTES,
@@ -10,13 +10,17 @@ import {
   ProtocolError,
   type MessageKind,
 } from './frames.js';
+import type { RecordSink } from './records.js';
 
 export interface InboxEvents {
   /** A complete message. The listener owns `head`. */
   message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void;
   /** Any other frame but `more`. */
   frame(kind: number, id: number, body: Buffer): void;
-  /** The buffer for a new message's data; undefined to discard the data. A list is filled in order, and not returned. */
+  /**
+   * The buffer for a new message's data; undefined to discard the data. A list is filled in order, and not returned.
+   * Neither the arguments nor the data are authenticated before `message`.
+   */
   memoryFor(kind: MessageKind, id: number, dataBytes: number): Uint8Array | readonly Uint8Array[] | undefined;
   /** Returns the buffer of a message that will not be completed. */
   giveBack(kind: MessageKind, memory: Uint8Array): void;
@@ -24,11 +28,12 @@ export interface InboxEvents {
 
 interface Partial {
   readonly kind: MessageKind;
+  readonly id: number;
   /** Copied out of the record, whose memory is used again. */
   readonly head: Buffer;
   readonly data: Uint8Array | undefined;
   /** The memory that remains to be filled, head first. */
-  readonly unfilled: Uint8Array[];
+  unfilled: Uint8Array[];
   readonly totalBytes: number;
   filled: number;
 }
@@ -37,9 +42,11 @@ const NOTHING = new Uint8Array(0);
 /** Up to this size, `set` is faster than `copyBytes`. */
 const SET_BYTES_MAX = 1024;
 
-export class Inbox {
+export class Inbox implements RecordSink {
   readonly #partials = new Map<number, Partial>();
   #partialBytes = 0;
+  /** The message that the current record's tail belongs to, unless it was dropped. */
+  #tail: Partial | undefined;
 
   constructor(private readonly events: InboxEvents) {}
 
@@ -55,14 +62,50 @@ export class Inbox {
       if (at > body.length) throw new ProtocolError('a frame extends beyond its record');
       this.#frame(kind, id, body.subarray(from, at));
     }
+    const tail = this.#tail;
+    this.#tail = undefined;
+    if (tail !== undefined) this.#deliverIfComplete(tail);
+  }
+
+  beginTail(start: Buffer, bodyBytes: number): number | undefined {
+    const earlierIds: number[] = [];
+    for (let at = 0; start.length - at >= FRAME_HEADER_BYTES + MESSAGE_LENGTHS_BYTES;) {
+      const kind = start[at] ?? 0;
+      const id = start.readUInt32BE(at + 1);
+      const frameBytes = start.readUInt32BE(at + 5);
+      const from = at + FRAME_HEADER_BYTES;
+      if (from + frameBytes === bodyBytes) {
+        // The frames of one ID must be handled in order.
+        if (!isOfMessage(kind) || earlierIds.includes(id)) return undefined;
+        this.#tail = this.#store(kind, id, start.subarray(from), frameBytes);
+        return at;
+      }
+      earlierIds.push(id);
+      at = from + frameBytes;
+    }
+    return undefined;
+  }
+
+  tailSpace(count: number): Uint8Array[] {
+    const space = firstBytes(this.#tail?.unfilled ?? [], count);
+    // A message whose data is discarded has memory only for its head.
+    return totalLength(space) === count ? space : [];
+  }
+
+  fillTail(bytes: Buffer | number): void {
+    const tail = this.#tail;
+    if (tail === undefined) return;
+    if (typeof bytes !== 'number') return fill(tail, bytes);
+    tail.unfilled = skipBytes(tail.unfilled, bytes);
+    tail.filled += bytes;
   }
 
   /** Discards the partly received message with this ID. */
   drop(id: number): void {
     const partial = this.#partials.get(id);
     if (partial === undefined) return;
-    this.#partials.delete(id);
-    this.#partialBytes -= partial.totalBytes;
+    if (partial === this.#tail) this.#tail = undefined;
+    this.#forget(partial);
     if (partial.data !== undefined) this.events.giveBack(partial.kind, partial.data);
   }
 
@@ -71,21 +114,34 @@ export class Inbox {
   }
 
   #frame(kind: number, id: number, body: Buffer): void {
-    if (kind === KIND.more) this.#continue(id, body);
-    else if (kind >= KIND.call && kind < KIND.more) this.#begin(kind as MessageKind, id, body);
-    else if (kind <= KIND.pong && kind > KIND.more) this.events.frame(kind, id, body);
+    if (isOfMessage(kind)) {
+      const partial = this.#store(kind, id, body, body.length);
+      if (partial !== undefined) this.#deliverIfComplete(partial);
+    } else if (kind <= KIND.pong && kind > KIND.more) this.events.frame(kind, id, body);
     else throw new ProtocolError(`unknown frame type ${kind}`);
   }
 
-  #begin(kind: MessageKind, id: number, body: Buffer): void {
-    if (body.length < MESSAGE_LENGTHS_BYTES) throw new ProtocolError('a message has no length fields');
-    const headBytes = body.readUInt32BE(0);
-    const dataBytes = body.readUInt32BE(4);
+  /** Adds the first bytes of a frame of `frameBytes` to its message. */
+  #store(kind: number, id: number, start: Buffer, frameBytes: number): Partial | undefined {
+    if (kind !== KIND.more) return this.#begin(kind as MessageKind, id, start, frameBytes);
+    const partial = this.#partials.get(id);
+    // The rest of a message that this side dropped while it was in flight.
+    if (partial === undefined) return undefined;
+    if (frameBytes > partial.totalBytes - partial.filled)
+      throw new ProtocolError('a message exceeds its declared length');
+    fill(partial, start);
+    return partial;
+  }
+
+  #begin(kind: MessageKind, id: number, start: Buffer, frameBytes: number): Partial {
+    if (start.length < MESSAGE_LENGTHS_BYTES) throw new ProtocolError('a message has no length fields');
+    const headBytes = start.readUInt32BE(0);
+    const dataBytes = start.readUInt32BE(4);
     const totalBytes = headBytes + dataBytes;
-    const content = body.subarray(MESSAGE_LENGTHS_BYTES);
     if (headBytes > HEAD_BYTES_MAX || dataBytes > DATA_BYTES_MAX)
       throw new ProtocolError(`invalid message size of ${headBytes} + ${dataBytes} bytes`);
-    if (content.length > totalBytes) throw new ProtocolError('a message exceeds its declared length');
+    if (frameBytes - MESSAGE_LENGTHS_BYTES > totalBytes)
+      throw new ProtocolError('a message exceeds its declared length');
     if (this.#partials.has(id))
       throw new ProtocolError('a message started before the previous one with the same ID ended');
     if (this.#partialBytes + totalBytes > INCOMING_BYTES_MAX) throw new ProtocolError('too many unfinished messages');
@@ -93,28 +149,28 @@ export class Inbox {
     const data = memory instanceof Uint8Array ? memory : undefined;
     const head = Buffer.allocUnsafe(headBytes);
     const unfilled = memory instanceof Uint8Array ? [head, memory] : [head, ...(memory ?? [])];
-    const partial: Partial = { kind, head, data, unfilled, totalBytes, filled: 0 };
-    fill(partial, content);
-    if (partial.filled === totalBytes) {
-      this.events.message(kind, id, partial.head, data ?? NOTHING);
-      return;
+    const partial: Partial = { kind, id, head, data, unfilled, totalBytes, filled: 0 };
+    fill(partial, start.subarray(MESSAGE_LENGTHS_BYTES));
+    if (partial.filled < totalBytes) {
+      this.#partials.set(id, partial);
+      this.#partialBytes += totalBytes;
     }
-    this.#partials.set(id, partial);
-    this.#partialBytes += totalBytes;
+    return partial;
   }
 
-  #continue(id: number, body: Buffer): void {
-    const partial = this.#partials.get(id);
-    // The rest of a message that this side dropped while it was in flight.
-    if (partial === undefined) return;
-    if (body.length > partial.totalBytes - partial.filled)
-      throw new ProtocolError('a message exceeds its declared length');
-    fill(partial, body);
+  #deliverIfComplete(partial: Partial): void {
     if (partial.filled < partial.totalBytes) return;
-    this.#partials.delete(id);
-    this.#partialBytes -= partial.totalBytes;
-    this.events.message(partial.kind, id, partial.head, partial.data ?? NOTHING);
+    this.#forget(partial);
+    this.events.message(partial.kind, partial.id, partial.head, partial.data ?? NOTHING);
   }
+
+  #forget({ id, totalBytes }: Partial): void {
+    if (this.#partials.delete(id)) this.#partialBytes -= totalBytes;
+  }
+}
+
+function isOfMessage(kind: number): boolean {
+  return kind >= KIND.call && kind <= KIND.more;
 }
 
 function fill(partial: Partial, bytes: Buffer): void {

@@ -18,8 +18,8 @@ export interface OutgoingMessage {
   readonly data?: readonly Uint8Array[] | undefined;
   /** Queued in order with the long messages, however short it is. */
   readonly inOrder?: boolean | undefined;
-  /** Nobody waits for it, so it may be held back briefly to share a record with a later message. */
-  readonly isDeferrable?: boolean | undefined;
+  /** Nobody waits for it, so it may be held back this long to share a record with a later message. */
+  readonly deferMs?: number | undefined;
   /** Called once, when the connection needs the memory no longer. */
   readonly release?: (() => void) | undefined;
 }

@@ -6,8 +6,8 @@ import { readInto } from '../../../inbound/index.js';
 interface Receiver {
   /** Memory for the next read. */
   space(): Buffer;
-  /** So many bytes were read into it. */
-  filled(count: number): void;
+  /** So many bytes were read into it. If it is full, more have probably arrived. */
+  filled(count: number, isFull: boolean): void;
   /** Bytes that were read into other memory. */
   push(chunk: Buffer): void;
 }
@@ -21,8 +21,8 @@ export function readInPlace(socket: Socket, receiver: Receiver): void {
     (previous) =>
       previous ?? {
         buffer: () => receiver.space(),
-        callback: (count) => {
-          receiver.filled(count);
+        callback: (count, buffer) => {
+          receiver.filled(count, count === buffer.length);
           return true;
         },
       },

@@ -4,8 +4,9 @@
  * and injected records, at the cost of one pass at several GB/s. The bytes are not encrypted, as with S3 over HTTP. TLS
  * provides both integrity and encryption, so its records have no tag.
  */
-import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createSecretKey, type DecipherGCM, type KeyObject } from 'node:crypto';
 
+import { firstBytes } from '../../../base/index.js';
 import { FRAME_HEADER_BYTES, ProtocolError, RECORD_BYTES_MAX } from './frames.js';
 
 const CIPHER = 'aes-256-gcm';
@@ -13,6 +14,8 @@ const TAG_BYTES = 16;
 const LENGTH_BYTES = 4;
 /** Read beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
 const READ_AHEAD_BYTES = 32 * 1024;
+/** A shorter rest of a record is cheaper to copy than to read separately. */
+const TAIL_BYTES_MIN = 32 * 1024;
 const JOINED_BYTES_MAX = 2048;
 
 /** Key of one direction; undefined under TLS. */
@@ -57,20 +60,42 @@ export class RecordWriter {
   }
 }
 
+/**
+ * Receives the bodies of records. The *tail* of a large record is the content of its last frame, which is stored where it
+ * belongs while it arrives. Nothing may be done with it before `take`, because it is verified only then.
+ */
+export interface RecordSink {
+  /** A verified body, as a view that is valid until this returns. If it has a tail, only the frames before that one. */
+  take(body: Buffer): void;
+  /** Starts a tail, if the first bytes of a body include the header of its last frame. Returns the offset of that frame. */
+  beginTail(start: Buffer, bodyBytes: number): number | undefined;
+  /** The memory for the next `count` bytes of the tail; none if they are discarded. */
+  tailSpace(count: number): Uint8Array[];
+  /** @param bytes the next bytes of the tail, or the number of those that were read into `tailSpace` */
+  fillTail(bytes: Buffer | number): void;
+}
+
+interface Tail {
+  readonly decipher: DecipherGCM | undefined;
+  /** A copy of the record's other frames. */
+  readonly frames: Buffer;
+  leftBytes: number;
+}
+
 export class RecordReader {
   readonly #key: KeyObject | undefined;
   readonly #tagBytes: number;
   #count = 0;
-  /** Reused for all records, and as large as the largest so far. Starts with the incomplete record, if there is one. */
+  /** Reused for all records. Starts with the incomplete record, or with the incomplete tag after a tail. */
   #memory = Buffer.allocUnsafeSlow(READ_AHEAD_BYTES);
   #filledBytes = 0;
-  /** Size of the incomplete record, including its length and tag; 0 until its length has arrived. */
+  /** Size of the incomplete record in that memory, including its length and tag; 0 until its length has arrived. */
   #wantedBytes = 0;
+  #tail: Tail | undefined;
 
-  /** @param take receives each verified body, as a view that is valid until it returns */
   constructor(
     key: SealKey,
-    private readonly take: (body: Buffer) => void,
+    private readonly sink: RecordSink,
   ) {
     this.#key = key && createSecretKey(key);
     this.#tagBytes = key === undefined ? 0 : TAG_BYTES;
@@ -89,53 +114,116 @@ export class RecordReader {
 
   /** `count` bytes were read into `space`. Throws a ProtocolError if they are not what the other side sealed. */
   filled(count: number): void {
-    const memory = this.#memory;
     const end = this.#filledBytes + count;
     let at = 0;
-    this.#wantedBytes = 0;
-    while (end - at >= LENGTH_BYTES) {
-      const size = LENGTH_BYTES + this.#checkLength(memory.readUInt32BE(at));
-      if (end - at < size) {
-        this.#wantedBytes = size;
-        break;
-      }
-      this.#open(memory.subarray(at, at + size));
-      at += size;
+    while (at < end) {
+      const bytes = this.#memory.subarray(at, end);
+      const usedBytes = this.#tail === undefined ? this.#takeRecord(bytes) : this.#takeTail(this.#tail, bytes);
+      if (usedBytes === 0) break;
+      at += usedBytes;
     }
-    if (at > 0) memory.copyWithin(0, at, end);
+    if (at > 0) this.#memory.copyWithin(0, at, end);
     this.#filledBytes = end - at;
   }
 
   /** As `filled`, for bytes that were read into other memory. */
   push(chunk: Buffer): void {
     for (let at = 0; at < chunk.length;) {
+      if (this.#tail !== undefined && this.#tail.leftBytes > 0) {
+        at += this.#takeTail(this.#tail, chunk.subarray(at));
+        continue;
+      }
       const count = chunk.copy(this.space(), 0, at);
       at += count;
       this.filled(count);
     }
   }
 
-  #checkLength(length: number): number {
+  /**
+   * Reads as much of a tail as has arrived, without a copy. Its memory is never offered as `space`, because a call that
+   * is canceled before the next read takes that memory back.
+   * @param read fills the buffers without waiting, and returns the number of bytes
+   */
+  readTail(read: (buffers: readonly Uint8Array[]) => number): void {
+    const tail = this.#tail;
+    const targets = tail === undefined ? [] : this.sink.tailSpace(tail.leftBytes);
+    if (tail === undefined || targets.length === 0) return;
+    const count = read([...targets, this.#memory.subarray(0, this.#tagBytes)]);
+    const tailBytes = Math.min(count, tail.leftBytes);
+    for (const piece of firstBytes(targets, tailBytes)) tail.decipher?.setAAD(piece);
+    this.sink.fillTail(tailBytes);
+    this.#advance(tail, tailBytes);
+    this.filled(count - tailBytes);
+  }
+
+  /** Returns the number of bytes that it has used; 0 if it needs more. */
+  #takeRecord(bytes: Buffer): number {
+    if (bytes.length < LENGTH_BYTES) return 0;
+    const end = LENGTH_BYTES + this.#bodyBytesOf(bytes.readUInt32BE(0));
+    const size = end + this.#tagBytes;
+    if (bytes.length >= size) {
+      this.#wantedBytes = 0;
+      verify(this.#decipher(bytes.subarray(0, end)), bytes.subarray(end, size));
+      this.sink.take(bytes.subarray(LENGTH_BYTES, end));
+      return size;
+    }
+    const start = bytes.subarray(LENGTH_BYTES);
+    const leftBytes = end - bytes.length;
+    // One attempt per record, so that its frames are not parsed again after each read.
+    const mayBeTail = this.#wantedBytes === 0 && leftBytes >= TAIL_BYTES_MIN;
+    const offset = mayBeTail ? this.sink.beginTail(start, end - LENGTH_BYTES) : undefined;
+    if (offset === undefined) {
+      this.#wantedBytes = size;
+      return 0;
+    }
+    this.#tail = { decipher: this.#decipher(bytes), frames: Buffer.from(start.subarray(0, offset)), leftBytes };
+    return bytes.length;
+  }
+
+  /** As `#takeRecord`, for the rest of a tail or else its tag. */
+  #takeTail(tail: Tail, bytes: Buffer): number {
+    if (tail.leftBytes > 0) {
+      const piece = bytes.subarray(0, tail.leftBytes);
+      tail.decipher?.setAAD(piece);
+      this.sink.fillTail(piece);
+      this.#advance(tail, piece.length);
+      return piece.length;
+    }
+    if (bytes.length < TAG_BYTES) return 0;
+    verify(tail.decipher, bytes.subarray(0, TAG_BYTES));
+    this.#endTail(tail);
+    return TAG_BYTES;
+  }
+
+  #advance(tail: Tail, count: number): void {
+    tail.leftBytes -= count;
+    if (tail.leftBytes === 0 && this.#key === undefined) this.#endTail(tail);
+  }
+
+  #endTail({ frames }: Tail): void {
+    this.#tail = undefined;
+    this.sink.take(frames);
+  }
+
+  #bodyBytesOf(length: number): number {
     const body = length - this.#tagBytes;
     if (body < FRAME_HEADER_BYTES || body > RECORD_BYTES_MAX)
       throw new ProtocolError(
         `invalid record size of ${body} bytes, expected ${FRAME_HEADER_BYTES} to ${RECORD_BYTES_MAX}`,
       );
-    return length;
+    return body;
   }
 
-  #open(record: Buffer): void {
-    const end = record.length - this.#tagBytes;
-    if (this.#key !== undefined) {
-      const decipher = createDecipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS);
-      decipher.setAAD(record.subarray(0, end));
-      decipher.setAuthTag(record.subarray(end));
-      try {
-        decipher.final();
-      } catch {
-        throw new ProtocolError('a record was modified in transit');
-      }
-    }
-    this.take(record.subarray(LENGTH_BYTES, end));
+  /** Starts to authenticate the next record. */
+  #decipher(start: Buffer): DecipherGCM | undefined {
+    return this.#key && createDecipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS).setAAD(start);
+  }
+}
+
+function verify(decipher: DecipherGCM | undefined, tag: Buffer): void {
+  try {
+    decipher?.setAuthTag(tag).final();
+  } catch {
+    throw new ProtocolError('a record was modified in transit');
   }
 }

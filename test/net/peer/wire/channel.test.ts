@@ -36,8 +36,8 @@ function open(options: { readonly pings: boolean; readonly key?: Uint8Array; rea
       closed: () => options.closed?.(),
     },
   );
-  const send = (text: string, isDeferrable = false): boolean =>
-    channel.send({ kind: KIND.call, id: 1, head: Buffer.from(text), isDeferrable });
+  const send = (text: string, deferMs?: number): boolean =>
+    channel.send({ kind: KIND.call, id: 1, head: Buffer.from(text), deferMs });
   return { line, channel, records, send };
 }
 
@@ -56,19 +56,34 @@ it('a connection that goes silent right after a response is closed at the timeou
 it('deferrable messages share the record of the next message, or are sent 20 ms after the first', async () => {
   const { records, send } = open({ pings: false });
   const sent = (): unknown[] => records.map((record) => record.toString('latin1').match(/<\w>/g)?.join(''));
-  send('<a>', true);
+  send('<a>', 20);
   await vi.advanceTimersByTimeAsync(15);
   expect(sent()).toEqual([]);
   send('<b>');
   await vi.advanceTimersByTimeAsync(1);
   expect(sent()).toEqual(['<a><b>']);
   for (const text of ['<c>', '<d>']) {
-    send(text, true);
+    send(text, 20);
     await vi.advanceTimersByTimeAsync(9);
   }
   expect(sent()).toEqual(['<a><b>']);
   await vi.advanceTimersByTimeAsync(3);
   expect(sent()).toEqual(['<a><b>', '<c><d>']);
+});
+
+it.each([
+  [100, 20, 30],
+  [20, 100, 20],
+  [100, 100, 100],
+])('messages deferred by %i ms and, 10 ms later, by %i ms are sent after %i ms', async (firstMs, secondMs, sentMs) => {
+  const { records, send } = open({ pings: false });
+  send('a', firstMs);
+  await vi.advanceTimersByTimeAsync(10);
+  send('b', secondMs);
+  await vi.advanceTimersByTimeAsync(sentMs - 11);
+  expect(records).toHaveLength(0);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(records).toHaveLength(1);
 });
 
 it('keeps the data of a message until the socket has written it', async () => {

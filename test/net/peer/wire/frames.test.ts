@@ -57,7 +57,7 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
     },
     giveBack: () => {},
   });
-  const records = new RecordReader(key, (body) => inbox.take(body));
+  const records = new RecordReader(key, inbox);
   return { seen, push: (bytes) => records.push(bytes) };
 }
 

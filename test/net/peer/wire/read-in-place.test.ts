@@ -1,29 +1,28 @@
+// @module-tag node24
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 
+import { DataResponse } from '../../../../src/net/index.js';
+import { Inbox } from '../../../../src/net/peer/wire/inbox.js';
 import { readInPlace } from '../../../../src/net/peer/wire/read-in-place.js';
 import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
 import { listeningNode, connectionTo, stateOf } from '../peers.js';
+import { socketPair } from './socket-pair.js';
 
 afterEach(() => void vi.restoreAllMocks());
-
-async function socketPair(): Promise<readonly [Socket, Socket]> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [accepted] = (await once(server, 'connection')) as [Socket];
-  server.close();
-  return [client, accepted];
-}
 
 it('records of any size arrive intact through one reused buffer', async () => {
   const [client, accepted] = await socketPair();
   const key = new Uint8Array(32).fill(7);
   const bodies = [9, 700_000, 100, 32 * 1024, 1024 * 1024, 50, 40_000, 9].map((size) => randomBytes(size));
   const received: Buffer[] = [];
-  const reader = new RecordReader(key, (body) => received.push(Buffer.from(body)));
+  const reader = new RecordReader(key, {
+    take: (body) => received.push(Buffer.from(body)),
+    beginTail: () => undefined,
+    tailSpace: () => expect.unreachable(),
+    fillTail: () => expect.unreachable(),
+  });
   const push = vi.fn<(chunk: Buffer) => void>();
   readInPlace(accepted, { space: () => reader.space(), filled: (count) => reader.filled(count), push });
   const writer = new RecordWriter(key);
@@ -46,4 +45,29 @@ it('both sides of an internode connection read in place', async () => {
     await peer.close();
     await node.close();
   }
+});
+
+it('responses that exceed the socket buffers arrive intact, mostly without a copy, and release their memory once', async () => {
+  const fillTail = vi.spyOn(Inbox.prototype, 'fillTail');
+  const source = randomBytes(3_000_000);
+  const release = vi.fn((data: Buffer) => void data.fill(0));
+  const node = await listeningNode('node');
+  onTestFinished(() => node.close());
+  node.server.handle('read', ({ payload }) => {
+    const data = Buffer.from(source.subarray(payload as number));
+    return new DataResponse(null, data, () => release(data));
+  });
+  const peer = connectionTo(node);
+  onTestFinished(() => peer.close());
+  await stateOf(peer, 'connected');
+  const read = async (offset: number): Promise<void> => {
+    const into = Buffer.alloc(source.length - offset);
+    await peer.call('read', offset, { into });
+    expect(into).toEqual(source.subarray(offset));
+  };
+  await read(source.length - 10);
+  await Promise.all(Array.from({ length: 20 }, (_, index) => read(index * 100_001)));
+  await vi.waitFor(() => expect(release).toHaveBeenCalledTimes(21));
+  const directBytes = fillTail.mock.calls.reduce((sum, [bytes]) => sum + (typeof bytes === 'number' ? bytes : 0), 0);
+  expect(directBytes).toBeGreaterThan(20_000_000);
 });
