@@ -13,7 +13,7 @@
 /** Four outputs and an input of this many bytes fit the first-level cache. */
 const TILE: i32 = 4096;
 
-/** Exported, so that it is no constant: V8 would rebuild a constant vector at each use, in three instructions. */
+/** Exported, so that it is not a constant: V8 would rebuild a constant vector at each use, in three instructions. */
 export let halfMask: i32 = 15;
 
 /** `length` is at least 16. */

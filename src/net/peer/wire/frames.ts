@@ -44,7 +44,7 @@ export type MessageKind = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;
 
 export const FRAME_HEADER_BYTES = 9;
 export const MESSAGE_LENGTHS_BYTES = 8;
-/** Largest record body. A record is buffered in full before any of it is parsed. */
+/** Largest record body. None of its messages is delivered before all of it is verified. */
 export const RECORD_BYTES_MAX = 1024 * 1024;
 /** Short messages that are sealed together. */
 export const BATCH_BYTES = 64 * 1024;
