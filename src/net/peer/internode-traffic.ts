@@ -33,7 +33,7 @@ export function countSocket(socket: Socket): void {
 }
 
 /** Counts bytes that went through a socket's descriptor, which the socket does not notice. */
-export function countUnseen(socket: Socket, direction: 'receivedBytes' | 'sentBytes', bytes: number): void {
+export function countDirectBytes(socket: Socket, direction: 'receivedBytes' | 'sentBytes', bytes: number): void {
   if (open.has(socket)) totals[direction] += bytes;
 }
 

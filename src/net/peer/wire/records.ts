@@ -152,7 +152,7 @@ export class RecordReader {
     const tailBytes = Math.min(count, tail.leftBytes);
     for (const piece of firstBytes(targets, tailBytes)) tail.decipher?.setAAD(piece);
     this.sink.fillTail(tailBytes);
-    this.#advance(tail, tailBytes);
+    this.#advanceTail(tail, tailBytes);
     this.filled(count - tailBytes);
   }
 
@@ -163,7 +163,7 @@ export class RecordReader {
     const size = end + this.#tagBytes;
     if (bytes.length >= size) {
       this.#wantedBytes = 0;
-      verify(this.#decipher(bytes.subarray(0, end)), bytes.subarray(end, size));
+      verify(this.#nextDecipher(bytes.subarray(0, end)), bytes.subarray(end, size));
       this.sink.take(bytes.subarray(LENGTH_BYTES, end));
       return size;
     }
@@ -176,7 +176,7 @@ export class RecordReader {
       this.#wantedBytes = size;
       return 0;
     }
-    this.#tail = { decipher: this.#decipher(bytes), frames: Buffer.from(start.subarray(0, offset)), leftBytes };
+    this.#tail = { decipher: this.#nextDecipher(bytes), frames: Buffer.from(start.subarray(0, offset)), leftBytes };
     return bytes.length;
   }
 
@@ -186,7 +186,7 @@ export class RecordReader {
       const piece = bytes.subarray(0, tail.leftBytes);
       tail.decipher?.setAAD(piece);
       this.sink.fillTail(piece);
-      this.#advance(tail, piece.length);
+      this.#advanceTail(tail, piece.length);
       return piece.length;
     }
     if (bytes.length < TAG_BYTES) return 0;
@@ -195,7 +195,7 @@ export class RecordReader {
     return TAG_BYTES;
   }
 
-  #advance(tail: Tail, count: number): void {
+  #advanceTail(tail: Tail, count: number): void {
     tail.leftBytes -= count;
     if (tail.leftBytes === 0 && this.#key === undefined) this.#endTail(tail);
   }
@@ -215,7 +215,7 @@ export class RecordReader {
   }
 
   /** Starts to authenticate the next record. */
-  #decipher(start: Buffer): DecipherGCM | undefined {
+  #nextDecipher(start: Buffer): DecipherGCM | undefined {
     return this.#key && createDecipheriv(CIPHER, this.#key, nonceOf(this.#count++), CIPHER_OPTIONS).setAAD(start);
   }
 }

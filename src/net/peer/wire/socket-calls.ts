@@ -6,12 +6,12 @@ import { readvSync, writevSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
 import { isErrno, toError } from '../../../base/index.js';
-import { countUnseen } from '../internode-traffic.js';
+import { countDirectBytes } from '../internode-traffic.js';
 
 /** Reads the bytes that have already arrived, and returns their number. The stream must have none buffered. */
 export function readNow(socket: Socket, buffers: readonly Uint8Array[]): number {
   const count = transfer(socket, readvSync, buffers);
-  countUnseen(socket, 'receivedBytes', count);
+  countDirectBytes(socket, 'receivedBytes', count);
   return count;
 }
 
@@ -19,7 +19,7 @@ export function readNow(socket: Socket, buffers: readonly Uint8Array[]): number 
 export function writeNow(socket: Socket, buffers: readonly Uint8Array[]): number {
   if (!socket.writable || socket.writableLength > 0) return 0;
   const count = transfer(socket, writevSync, buffers);
-  countUnseen(socket, 'sentBytes', count);
+  countDirectBytes(socket, 'sentBytes', count);
   return count;
 }
 
