@@ -18,7 +18,8 @@ const timedOut = (syscall: string): Error => Object.assign(new Error('timed out'
 const trafficOf = (socket: Socket): number => socket.bytesRead + socket.bytesWritten - socket.writableLength;
 
 const isClientBusy = ({ isAwaitingSource, response }: Activity): boolean =>
-  isAwaitingSource || (response !== undefined && (response.complete || response.readableLength > 0));
+  isAwaitingSource ||
+  (response !== undefined && (response.complete || response.readableLength > 0 || response.socket.isPaused()));
 
 export function limitConnecting(outgoing: ClientRequest, socket: Socket, limitMs = CONNECT_TIMEOUT_MS): void {
   if (limitMs === 0) return;

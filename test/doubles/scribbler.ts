@@ -18,11 +18,20 @@ function scribbled(slab: Slab): Slab {
   return { bytes: slab.bytes, release };
 }
 
+// eslint-disable-next-line @typescript-eslint/unbound-method -- called on its instances below
+const releaseReadBuffer = ReadBuffer.prototype.release;
+
+/** The memory that the pool would hand out now. */
+export function freeReadBuffers(): Buffer[] {
+  const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake()).filter((buffer) => buffer !== undefined);
+  for (const buffer of taken.toReversed()) releaseReadBuffer.call(buffer);
+  return taken.map(({ bytes }) => bytes);
+}
+
 /** Overwrites memory as it returns to its pool, so that a release that comes too early shows. */
 export function scribbleOnFreeMemory(): Disposable {
   /* eslint-disable @typescript-eslint/unbound-method -- called on their instances below */
   const { give } = SharedMemory.prototype;
-  const { release } = ReadBuffer.prototype;
   const { tryAcquire } = Arena.prototype;
   /* eslint-enable @typescript-eslint/unbound-method */
   const spies = [
@@ -31,8 +40,8 @@ export function scribbleOnFreeMemory(): Disposable {
       give.call(this, bytes);
     }),
     vi.spyOn(ReadBuffer.prototype, 'release').mockImplementation(function (this: ReadBuffer) {
-      scribble(this.bytes);
-      release.call(this);
+      releaseReadBuffer.call(this);
+      freeReadBuffers().forEach(scribble);
     }),
     vi.spyOn(Arena.prototype, 'tryAcquire').mockImplementation(function (this: Arena, size) {
       const slab = tryAcquire.call(this, size);

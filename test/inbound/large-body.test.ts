@@ -8,7 +8,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Transport } from '../../src/client/index.js';
 import { discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
-import { scribbleOnFreeMemory } from '../doubles/scribbler.js';
+import { freeReadBuffers, scribbleOnFreeMemory } from '../doubles/scribbler.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(8 * MIB);
@@ -100,12 +100,8 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
 
 const POOL_SIZE = 18;
 
-function countFree(): number {
-  const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake()).filter((buffer) => buffer !== undefined);
-  for (const buffer of taken) buffer.release();
-  // A buffer that was released twice counts once.
-  return new Set(taken.map(({ bytes }) => bytes)).size;
-}
+/** A buffer that was released twice counts once. */
+const countFree = (): number => new Set(freeReadBuffers()).size;
 
 /** The pool has all its buffers back. */
 const expectFullPool = (): Promise<void> => expect.poll(countFree).toBe(POOL_SIZE);
@@ -173,6 +169,20 @@ it('a reader that is behind holds two buffers, whose chunks are aligned and in t
   // At first, the message may have read ahead.
   expect(Math.max(...heldCounts.slice(2))).toBeOneOf([1, 2]);
   await expectFullPool();
+});
+
+it('a reader that pauses in a large response does not cause a timeout', async () => {
+  const transport = new Transport({ idleTimeoutMs: 500 });
+  onTestFinished(() => transport.close());
+  const path = pathOf({ offset: 0, size: 8 * MIB, pace: 'slow', share: 1 });
+  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
+  const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
+  let at = 0;
+  for await (const { length } of new MessageReader(message, () => new Error('interrupted'))) {
+    if (at < 4 * MIB && at + length >= 4 * MIB) await sleep(1500);
+    at += length;
+  }
+  expect(at).toBe(8 * MIB);
 });
 
 it('stalled senders exhaust the pool without holding up others, and their disconnects refill it', async () => {
