@@ -19,6 +19,7 @@ const isolated = [
   'test/inbound/large-body.test.ts',
   'test/net/peer/wire/channel.test.ts',
   'test/operations/mirror/watch.test.ts',
+  'test/operations/transfer/large-downloads.test.ts',
   'test/s3/access-log/buffer.test.ts',
   'test/server/housekeeping.test.ts',
   'test/store/large-transfers.test.ts',

@@ -7,7 +7,7 @@ import type { MessagePort } from 'node:worker_threads';
 let closedPort: MessagePort | undefined;
 
 function createClosedPort(): MessagePort {
-  const { port1, port2 } = new (process.getBuiltinModule('node:worker_threads').MessageChannel)();
+  const { port1, port2 } = new MessageChannel();
   port1.close();
   return port2;
 }

@@ -6,11 +6,13 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { ReadBuffer } from './read-buffers.js';
-import { readInto, type SocketReads } from './read-into.js';
+import { readInto, readPaused, type SocketReads } from './read-into.js';
 
 const BODY_BYTES_MIN = 512 * 1024;
 /** The size of an ordinary read. A sender that does not fill it is too slow to gain from a larger buffer. */
 const SMALL_READ_BYTES = 64 * 1024;
+/** After this many reads of a paused socket, the event loop gets a turn even if the reader never waits. */
+const PAUSED_READS_MAX = 16;
 
 type Parser = Record<number, unknown> & {
   readonly constructor: { readonly kOnBody?: number };
@@ -34,11 +36,13 @@ export class LargeBody {
   #isStopped = false;
   /** The socket is paused until the reader asks for more. */
   #isWaiting = false;
+  #pausedReadCount = 0;
 
   private constructor(
     private readonly message: IncomingMessage,
     readonly sizeBytes: number,
     private readonly onBody: number,
+    private readonly reads: ConnectionReads,
   ) {
     this.#unemittedBytes = sizeBytes;
   }
@@ -52,7 +56,7 @@ export class LargeBody {
     const onBody = parserOf(socket)?.constructor.kOnBody;
     if (onBody === undefined) return undefined;
     const reads = connections.get(socket) ?? ConnectionReads.install(socket);
-    return reads && (reads.body = new LargeBody(message, sizeBytes, onBody));
+    return reads && (reads.body = new LargeBody(message, sizeBytes, onBody, reads));
   }
 
   /** The bytes of the body that the socket has yet to read; 0 unless they may go straight to the message. */
@@ -88,10 +92,30 @@ export class LargeBody {
     }
   }
 
-  /** The reader has no chunk left. */
+  /** False while something else has paused the socket. */
+  get takesBytes(): boolean {
+    return this.#isWaiting || !this.message.socket.isPaused();
+  }
+
+  /**
+   * The reader waits for a chunk, and may get it during this call. Responses that are hashed together thus also read
+   * together, while that code is in the CPU's caches. Requests do not, because a server's limits need the socket's counters.
+   */
   resume(): void {
+    const { socket, statusCode } = this.message;
+    const mayRead = this.#isWaiting && typeof statusCode === 'number' && this.#pausedReadCount < PAUSED_READS_MAX;
+    if (mayRead && this.reads.isBehind && this.expectedBytes > 0) {
+      const unemittedBytes = this.#unemittedBytes;
+      this.#pausedReadCount++;
+      readPaused(socket, this.reads);
+      if (this.#unemittedBytes < unemittedBytes) return;
+    }
     // At the end of a message, the parser resumes the socket.
-    if (this.#isWaiting && !this.message.complete) this.message.socket.resume();
+    if (this.#isWaiting && !this.message.complete) {
+      if (this.#pausedReadCount > 0) socket.setTimeout(socket.timeout ?? 0);
+      socket.resume();
+    }
+    this.#pausedReadCount = 0;
     this.#isWaiting = false;
   }
 
@@ -111,6 +135,8 @@ export class LargeBody {
 /** Stays on a connection from its first large body, because Node.js cannot take `onread` off a socket. */
 class ConnectionReads implements SocketReads {
   body: LargeBody | undefined;
+  /** The last read filled its buffer, so more bytes have probably arrived. */
+  isBehind = false;
   /** The buffer of the next read, if it is one of the pool. */
   #next: ReadBuffer | undefined;
   #isFast = false;
@@ -151,7 +177,8 @@ class ConnectionReads implements SocketReads {
     const [next, { body }] = [this.#next, this];
     this.#next = undefined;
     this.#isFast = count >= Math.min(SMALL_READ_BYTES, buffer.length);
-    const isBody = body !== undefined && body.expectedBytes >= count && !this.socket.isPaused();
+    this.isBehind = count === buffer.length;
+    const isBody = body !== undefined && body.expectedBytes >= count && body.takesBytes;
     if (isBody && next !== undefined && this.#isFast) {
       body.deliver(next, count);
       return true;

@@ -67,9 +67,9 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     if (this.#failure) return Promise.reject(this.#failure);
     if (this.#hasEnded) return Promise.resolve({ done: true, value: undefined });
     if (this.#message.isPaused()) this.#message.resume();
-    this.#large?.resume();
     return new Promise((resolve, reject) => {
       this.#waiter = { resolve, reject };
+      this.#large?.resume();
     });
   }
 

@@ -11,6 +11,8 @@ let buffersMax = 18;
 const unused: Buffer[] = [];
 /** See `useMemory`. */
 let given: { readonly memory: ArrayBufferLike; readonly unused: Buffer[] } | undefined;
+/** The latest use of each buffer in the given memory. */
+const takenByOffset = new Map<number, ReadBuffer>();
 let countedBuffers = 0;
 const idle = new IdleRelease(
   () => countedBuffers > 0,
@@ -19,8 +21,11 @@ const idle = new IdleRelease(
 
 export class ReadBuffer {
   #isCounted = true;
+  #holderCount = 1;
 
-  private constructor(readonly bytes: Buffer) {}
+  private constructor(readonly bytes: Buffer) {
+    if (bytes.buffer === given?.memory) takenByOffset.set(bytes.byteOffset, this);
+  }
 
   /** From now on this memory belongs to the pool, which uses it first and grows to its size. Only the first call counts. */
   static useMemory(memory: Buffer): void {
@@ -40,14 +45,22 @@ export class ReadBuffer {
     return new ReadBuffer(reused ?? Buffer.allocUnsafeSlow(BUFFER_BYTES + 1).subarray(0, BUFFER_BYTES));
   }
 
+  /** Makes the caller another holder of the buffer that a valid chunk starts, if that is in the memory of `useMemory`. */
+  static retain(chunk: Uint8Array): ReadBuffer | undefined {
+    const buffer = chunk.buffer === given?.memory ? takenByOffset.get(chunk.byteOffset) : undefined;
+    if (buffer !== undefined) buffer.#holderCount++;
+    return buffer;
+  }
+
   /** Lets the pool replace a buffer whose holder may never release it. */
   writeOff(): void {
     if (this.#isCounted) countedBuffers--;
     this.#isCounted = false;
   }
 
-  /** Its holder calls this once. */
+  /** Each holder calls this once. */
   release(): void {
+    if (--this.#holderCount > 0) return;
     this.writeOff();
     if (this.bytes.buffer === given?.memory) given.unused.push(this.bytes);
     else if (countedBuffers + unused.length < buffersMax) unused.push(this.bytes);

@@ -2,7 +2,10 @@
  * The `onread` option for a socket that is already open. Without it, Node.js allocates a buffer for each read of at most
  * 64 KiB. It accepts the option only in the constructor, which a server calls itself, so this sets the same fields.
  */
+import { readvSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { assert } from '../base/index.js';
+import { transferNow } from './transfer-now.js';
 
 export interface SocketReads {
   /** Memory for the next read. It is requested right after each `callback`. */
@@ -16,6 +19,8 @@ type Fields = Record<symbol, unknown> & {
 };
 
 const FIELD_NAMES = ['kBuffer', 'kBufferCb', 'kBufferGen'];
+/** The field with the memory of a socket's next read. */
+let currentKey: symbol | undefined;
 
 /**
  * Makes the socket read through what `create` returns, which gets the socket's `onread` option if it has one. The next
@@ -28,6 +33,7 @@ export function readInto(socket: Socket, create: (previous: SocketReads | undefi
   const symbols = Object.getOwnPropertySymbols(socket);
   const [current, callback, next] = FIELD_NAMES.map((name) => symbols.find(({ description }) => description === name));
   if (!current || !callback || !next || handle?.useUserBuffer === undefined || 'encrypted' in socket) return false;
+  currentKey = current;
   const buffer = fields[current] as Uint8Array | null;
   const reads = create(
     buffer === null
@@ -41,4 +47,15 @@ export function readInto(socket: Socket, create: (previous: SocketReads | undefi
   fields[next] = reads.buffer.bind(reads);
   if (buffer === null) handle.useUserBuffer((fields[current] = reads.buffer()));
   return true;
+}
+
+/** Reads once from a paused socket for which `readInto` has installed `reads`, if bytes have arrived. */
+export function readPaused(socket: Socket, reads: SocketReads): void {
+  assert(currentKey !== undefined, 'the socket reads into a given buffer');
+  const fields = socket as unknown as Fields;
+  const buffer = fields[currentKey] as Uint8Array;
+  const count = transferNow(socket, readvSync, [buffer]);
+  if (count === 0) return;
+  reads.callback(count, buffer);
+  fields._handle?.useUserBuffer?.((fields[currentKey] = reads.buffer()));
 }

@@ -6,6 +6,7 @@ import { BodyDigest, type Segment } from './body-digest.js';
 import { partSize, type ByteRange } from './parts.js';
 import { throttled, type RateLimit } from './rate-limit.js';
 import type { Source } from './source/source.js';
+import { WriteBehind } from './write-behind.js';
 
 interface ReaderOptions {
   readonly digestName: DigestName;
@@ -67,12 +68,13 @@ export class RangeReader {
   async blocks(store: (block: Uint8Array, position: number) => Promise<void>, areAligned: boolean): Promise<void> {
     const pass = this.#begin({ takesBlocks: true });
     let position = this.range.first;
+    const writes = new WriteBehind();
     const blocks = new Blocks(
       async (block) => {
         const at = position;
         position += block.length;
         // Neither may still be reading the block when it is filled again.
-        const ends = await Promise.allSettled([store(block, at), pass.digest.addBlock(block)]);
+        const ends = await Promise.allSettled([writes.add(block, store(block, at)), pass.digest.addBlock(block)]);
         for (const end of ends) if (end.status === 'rejected') throw end.reason;
       },
       this.source.isRemote && !areAligned && !pass.digest.isThreaded,
@@ -83,8 +85,9 @@ export class RangeReader {
         await blocks.add(chunk);
       }
       await blocks.finish();
+      await writes.finish();
     } catch (error) {
-      await blocks.drop();
+      await Promise.allSettled([blocks.drop(), writes.finish()]);
       throw error;
     }
     await this.#end(pass);

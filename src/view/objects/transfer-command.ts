@@ -61,7 +61,7 @@ export const bulkFlags = {
   }),
   'max-workers': Flags.integer({
     min: 0,
-    description: 'number of objects to transfer concurrently [default: 8 large ones, or up to 128 small ones]',
+    description: 'number of objects to transfer concurrently [default: 10 large ones, or up to 128 small ones]',
   }),
 };
 

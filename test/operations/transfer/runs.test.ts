@@ -45,7 +45,7 @@ it.each<[number, Partial<RunOptions>, number]>([
   [1, { itemParallel: 5, ...KEEP }, 5],
   [1, { itemParallel: 5, prepare: () => Promise.resolve() }, 5],
   [SMALL_BYTES_MAX, KEEP, 32],
-  [SMALL_BYTES_MAX + 1, KEEP, 8],
+  [SMALL_BYTES_MAX + 1, KEEP, 10],
   [SMALL_BYTES_MAX + 1, { itemParallel: 20, ...KEEP }, 16],
 ])('starts items of %i bytes with %j, %i at once', async (sizeBytes, options, expected) => {
   expect(Math.max(...(await inFlight(new Scene(), sizeBytes, options)).slice(0, 40))).toBe(expected);

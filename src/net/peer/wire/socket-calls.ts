@@ -5,12 +5,12 @@
 import { readvSync, writevSync } from 'node:fs';
 import type { Socket } from 'node:net';
 
-import { isErrno, toError } from '../../../base/index.js';
+import { transferNow } from '../../../inbound/index.js';
 import { countDirectBytes } from '../internode-traffic.js';
 
 /** Reads the bytes that have already arrived, and returns their number. The stream must have none buffered. */
 export function readNow(socket: Socket, buffers: readonly Uint8Array[]): number {
-  const count = transfer(socket, readvSync, buffers);
+  const count = transferNow(socket, readvSync, buffers);
   countDirectBytes(socket, 'receivedBytes', count);
   return count;
 }
@@ -18,24 +18,7 @@ export function readNow(socket: Socket, buffers: readonly Uint8Array[]): number 
 /** Writes the bytes that the kernel has room for, and returns their number. They never overtake those of the stream. */
 export function writeNow(socket: Socket, buffers: readonly Uint8Array[]): number {
   if (!socket.writable || socket.writableLength > 0) return 0;
-  const count = transfer(socket, writevSync, buffers);
+  const count = transferNow(socket, writevSync, buffers);
   countDirectBytes(socket, 'sentBytes', count);
   return count;
-}
-
-function transfer(
-  socket: Socket,
-  call: (fd: number, buffers: readonly Uint8Array[]) => number,
-  buffers: readonly Uint8Array[],
-): number {
-  // Not cached: once the socket is destroyed, the number may belong to another file.
-  const fd = (socket as { _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;
-  if (fd < 0 || 'encrypted' in socket) return 0;
-  try {
-    return call(fd, buffers);
-  } catch (error) {
-    // The kernel reports the error of a connection only once.
-    if (!isErrno(error, 'EAGAIN')) socket.destroy(toError(error));
-    return 0;
-  }
 }

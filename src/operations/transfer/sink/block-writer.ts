@@ -1,7 +1,7 @@
 /** Writes large blocks to an open file, bypassing the page cache where that is faster. */
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
-import { isErrno, Slots } from '../../../base/index.js';
+import { isErrno } from '../../../base/index.js';
 import { close, open, statfs } from '../quick-files.js';
 
 /** `f_type` of ext4 and XFS. Elsewhere direct I/O may be emulated, or cost a network round trip for each write. */
@@ -22,8 +22,6 @@ export async function writeFully(fd: number, chunk: Uint8Array, position?: numbe
 }
 
 export class BlockWriter {
-  /** The kernel writes to a file's page cache one call at a time. A second keeps it busy, and more would only spin. */
-  readonly #turns = new Slots(2);
   #directFd: number | undefined;
   #isDirect = false;
   #writingBack: Promise<void> | undefined;
@@ -57,7 +55,7 @@ export class BlockWriter {
         this.#isDirect = false;
       }
     }
-    await this.#turns.run(() => writeFully(this.fd, block, at));
+    await writeFully(this.fd, block, at);
   }
 
   /** Starts a sync to shorten the final one. */
