@@ -4,6 +4,7 @@ import { Failure, failureSentence } from '../../src/view/cli/failure.js';
 
 it.each([
   [{ code: 'ENOSPC' }, 'The disk is full: free some space or inodes.'],
+  [{ code: 'EFBIG' }, 'The target file exceeds the size limit of its file system or of `ulimit -f`.'],
   [
     { code: 'EROFS', path: '/mnt/a' },
     '`/mnt/a` is on a read-only file system: remount it read-write or use another location.',

@@ -71,6 +71,7 @@ function fileReason(error: unknown): string | undefined {
   // Writes use a file descriptor, so the error has no path.
   if (code === 'ENOSPC') return 'The disk is full: free some space or inodes';
   if (code === 'EDQUOT') return 'The disk quota is exceeded: free some space or increase the quota';
+  if (code === 'EFBIG') return 'The target file exceeds the size limit of its file system or of `ulimit -f`';
   if (typeof path !== 'string') return undefined;
   switch (code) {
     case 'EROFS':
