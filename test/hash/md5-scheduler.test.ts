@@ -32,3 +32,15 @@ it('waits once for a stalled body, however many chunks another one adds', () => 
   }
   expect(done).toHaveBeenCalledTimes(3);
 });
+
+it('stops waiting for a body that stalls after an earlier wait was cut short', async () => {
+  // Unlike a real timer, a fake one can be refreshed after it was cleared.
+  vi.useRealTimers();
+  const [fast, stalling] = openBodies(2);
+  const done = vi.fn<() => void>();
+  for (const body of [fast, stalling, fast]) {
+    body!.update(chunk, done);
+    await new Promise((resume) => setImmediate(resume));
+  }
+  await expect.poll(() => done.mock.calls.length).toBe(3);
+});

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
@@ -14,6 +14,7 @@ import type { Peer } from '../../../src/net/index.js';
 import { describeDrive } from '../../contracts/drive.js';
 import { bytesOf, keysOf, putOf, putWithParts, readPart, refusal } from '../../contracts/drive-samples.js';
 import { driveAt } from '../../doubles/kept-threads.js';
+import { scribbleOnFreeMemory } from '../../doubles/scribbler.js';
 import { faultyLine, type FaultyLine } from '../../net/peer/faulty-line.js';
 import { listeningNode, connectionTo, stateOf, type TestNode } from '../../net/peer/peers.js';
 
@@ -180,6 +181,26 @@ describe('RemoteDrive over a faulty connection', () => {
     expect([...target]).toEqual([...bytesOf('good')]);
     await refusal(reader.readFrames(1, 36, [target]), 'frame-corrupt');
     reader.close();
+  });
+
+  it('keeps the memory of responses until a congested connection has sent them', async () => {
+    using _scribbler = scribbleOnFreeMemory();
+    // The short timeouts of the other tests would close a busy connection.
+    const owner = await listeningNode('owner:9000');
+    onTestFinished(() => owner.close());
+    serveDrives(owner.server, { find: () => own, openUnattached: (path) => new LocalDrive(path) });
+    const direct = connectionTo(owner);
+    onTestFinished(() => direct.close());
+    await stateOf(direct, 'connected');
+    const remote = new RemoteDrive({ peer: direct, endpoint: `http://owner:9000${folder}`, path: folder });
+    onTestFinished(() => remote.close());
+    const piece = randomBytes(3 * 1024 * 1024);
+    const frame = Buffer.concat([highwayHash256(piece), piece]);
+    const reader = remote.openData('bucket', 'large', await putWithParts(own, 'bucket', 'large', frame));
+    const targets = Array.from({ length: 16 }, () => new Uint8Array(new SharedArrayBuffer(piece.length)));
+    await Promise.all(targets.map((target) => reader.readFrames(1, 0, [target])));
+    reader.close();
+    expect(targets.filter((target) => !piece.equals(target)).length).toBe(0);
   });
 
   it('counts no drive failure if a complete part file is aborted', async () => {
