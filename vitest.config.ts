@@ -24,6 +24,7 @@ const isolated = [
   'test/server/housekeeping.test.ts',
   'test/store/large-transfers.test.ts',
   'test/store/read/runs.test.ts',
+  'test/store/read/shard-race.test.ts',
 ];
 
 /** Tests against a real MinIO: `npm run test:minio`. */

@@ -13,7 +13,8 @@ export async function acquireSlab(size: number): Promise<Slab> {
 /** A slab without a wait, for callers whose number is limited. */
 export const takeSlab = (size: number): Slab => tryAcquireSlab(size) ?? pooledSlab(size);
 
-function pooledSlab(size: number): Slab {
+/** A slab outside the arena, whose memory the process frees when it is idle. */
+export function pooledSlab(size: number): Slab {
   const bytes = sharedMemory.take(size);
   let isHeld = true;
   const release = (): void => {

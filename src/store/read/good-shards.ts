@@ -10,6 +10,8 @@ import type { ShardSource } from './shard-source.js';
 /** By 0-based index, data first; undefined where there is none. */
 export type Shards = (Uint8Array | undefined)[];
 
+const LARGE_BLOCK_BYTES = 512 * 1024;
+
 type Shape = Pick<ErasureLayout, 'dataShards' | 'parityShards'>;
 
 /**
@@ -24,7 +26,8 @@ export async function readShards(
   latency: Latency,
 ): Promise<Shards[]> {
   const able = sources.filter((source) => source.mayHave(block.partNumber));
-  const good = await raceShards(dataShards, able, (source) => source.read(block, memories), latency);
+  const isLarge = dataShards * block.shardSize >= LARGE_BLOCK_BYTES;
+  const good = await raceShards(dataShards, able, (source) => source.read(block, memories), latency, isLarge);
   return memories.map((_, index) => {
     const shards: Shards = new Array<Uint8Array | undefined>(dataShards + parityShards).fill(undefined);
     for (const { shard, pieces } of good) shards[shard] = pieces[index];

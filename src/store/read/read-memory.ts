@@ -1,10 +1,13 @@
 /** Memory for reading: a slab divided into a buffer per block in flight, each with its data shards contiguous. */
+import { getOrInsert } from '../../base/index.js';
 import { HungCallError } from '../../drive/index.js';
 import { trySpareSlab, type Slab } from '../../erasure/index.js';
-import { acquireSlab } from '../slabs.js';
+import { acquireSlab, pooledSlab } from '../slabs.js';
 
 export class ReadMemory {
   readonly #free: Uint8Array[] = [];
+  /** Pieces that did not fit into the buffer of their block. */
+  readonly #extras = new Map<BlockMemory, Slab[]>();
   #pending = 0;
   #isReleased = false;
 
@@ -46,9 +49,17 @@ export class ReadMemory {
     return new BlockMemory(this, this.#free.pop(), shardSize);
   }
 
-  /** Returns a buffer to the free list once nothing writes into it. */
-  giveBack(buffer: Uint8Array): void {
-    this.#free.push(buffer);
+  /** Memory for one more piece, which is freed together with the block's buffer. */
+  extra(block: BlockMemory): Uint8Array {
+    const slab = pooledSlab(block.shardSize);
+    getOrInsert(this.#extras, block, () => []).push(slab);
+    return slab.bytes;
+  }
+
+  /** Frees the memory of a block once nothing writes into it. */
+  giveBack(block: BlockMemory): void {
+    if (block.buffer !== undefined) this.#free.push(block.buffer);
+    this.#releaseExtras(block);
   }
 
   /** Keeps the memory until `readEnded`. */
@@ -67,7 +78,14 @@ export class ReadMemory {
   }
 
   #releaseUnused(): void {
-    if (this.#isReleased && this.#pending === 0) this.slab.release();
+    if (!this.#isReleased || this.#pending > 0) return;
+    this.slab.release();
+    for (const block of this.#extras.keys()) this.#releaseExtras(block);
+  }
+
+  #releaseExtras(block: BlockMemory): void {
+    for (const slab of this.#extras.get(block) ?? []) slab.release();
+    this.#extras.delete(block);
   }
 }
 
@@ -89,7 +107,7 @@ export class BlockMemory {
 
   /**
    * The buffer to read a shard's piece into: a data shard's own, or for a parity shard that of a data shard it
-   * replaces. Allocates a new one if it is taken or released. The drive has it until `readEnded`.
+   * replaces. Takes an extra one if it is taken or released. The drive has it until `readEnded`.
    */
   lend(shard: number): Uint8Array {
     this.#pending++;
@@ -97,7 +115,7 @@ export class BlockMemory {
     if (this.#isReleased || this.memory.isReleased) this.#unused.length = 0;
     const at = shard < this.memory.dataShards.length ? this.#unused.indexOf(shard) : this.#unused.length - 1;
     const [taken] = at < 0 ? [] : this.#unused.splice(at, 1);
-    return this.#ownPlace(taken) ?? new Uint8Array(new SharedArrayBuffer(this.shardSize));
+    return this.#ownPlace(taken) ?? this.memory.extra(this);
   }
 
   /** The buffer to reconstruct a data shard in: its own, which may hold one of the input pieces. */
@@ -134,8 +152,8 @@ export class BlockMemory {
   }
 
   #giveBack(): void {
-    if (!this.#isReleased || this.#pending > 0 || this.#isGivenBack || this.buffer === undefined) return;
+    if (!this.#isReleased || this.#pending > 0 || this.#isGivenBack) return;
     this.#isGivenBack = true;
-    this.memory.giveBack(this.buffer);
+    this.memory.giveBack(this);
   }
 }

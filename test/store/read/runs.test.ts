@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
+import { sharedMemory } from '../../../src/base/index.js';
 import { HungCallError } from '../../../src/drive/index.js';
 import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../src/erasure/index.js';
 import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/store/read/block-copier.js';
@@ -209,3 +210,20 @@ it('does not reconstruct a shard in memory that a late read still has', async ()
   for (let count = 0; count < 3; count++) block.readEnded(undefined);
   memory.release();
 });
+
+it.each(['block', 'reader'])(
+  'pools the memory of a hedged read when its %s and all reads have ended',
+  async (ended) => {
+    const memory = await ReadMemory.open([0, 1], 100, 1);
+    const block = memory.block(100);
+    const [, , extra] = [0, 1, 2].map((shard) => block.lend(shard));
+    (ended === 'block' ? block : memory).release();
+    for (let count = 0; count < 3; count++) {
+      expect(sharedMemory.take(100).buffer).not.toBe(extra!.buffer);
+      block.readEnded(undefined);
+    }
+    expect(sharedMemory.take(100).buffer).toBe(extra!.buffer);
+    memory.release();
+    expect(sharedMemory.take(100).buffer).not.toBe(extra!.buffer);
+  },
+);
