@@ -45,7 +45,7 @@ function printServerRow({ load, result, processor, floor }: ServerRow): void {
 
 function printReactionRow({ what, mts, minio }: ReactionRow): void {
   const time = (ms = Infinity): string =>
-    ms === Infinity ? 'over a minute' : ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(1)} s`;
+    ms === Infinity ? 'over a minute' : ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
   const cell = (times: readonly number[]): string =>
     times.length < 10
       ? times.map((ms) => time(ms)).join(', ')
