@@ -305,7 +305,8 @@ class HttpListener implements Listener, ConnectionServer {
     exchange.idleMs = bytes === exchange.bytes ? exchange.idleMs + this.#server.timeout : this.#server.timeout;
     exchange.bytes = bytes;
     // A body that is not being read is held back by the server, not by the client.
-    const waitsForBody = !request.complete && request.readableFlowing !== false && request.readableLength === 0;
+    const isReading = request.readableFlowing !== false && request.readableLength === 0 && !socket.isPaused();
+    const waitsForBody = !request.complete && isReading;
     const waitsForReader = response.writableLength > 0;
     const limitMs = waitsForReader ? this.#limits.downloadIdleMs : waitsForBody ? this.#limits.uploadIdleMs : Infinity;
     if (exchange.idleMs >= limitMs) socket.destroy();

@@ -5,9 +5,11 @@ import { connect, createServer, type Socket } from 'node:net';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 
 import { UsageError } from '../../src/base/index.js';
+import { MessageReader } from '../../src/inbound/index.js';
 import {
   certificateFault,
   listen,
@@ -20,6 +22,7 @@ import {
 import { reservePort } from '../ports.js';
 import { one, two } from './test-certificates.js';
 
+const MIB = 1024 * 1024;
 const cleanups: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
@@ -150,6 +153,23 @@ describe('a listener and bad clients', () => {
     const held = await raw(listener, 'PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 4\r\n\r\nsome');
     expect(await whole.answer).toMatch(/^HTTP\/1.1 200 /);
     expect(await held.answer).toMatch(/^HTTP\/1.1 200 /);
+  });
+
+  it.each([
+    { sentBytes: 8 * MIB, expected: /^HTTP\/1.1 200 /, name: 'does not time out a large body whose reader pauses' },
+    { sentBytes: 6 * MIB, expected: /^$/, name: 'times out a large body whose sender stalls' },
+  ])('$name', async ({ sentBytes, expected }) => {
+    const read = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+      let at = 0;
+      for await (const { length } of new MessageReader(request, () => new Error('interrupted'))) {
+        await sleep(at < 2 * MIB && at + length >= 2 * MIB ? 2500 : 2);
+        at += length;
+      }
+      response.end();
+    };
+    const listener = await open((...exchange) => void read(...exchange).catch(() => {}), { uploadIdleMs: 1000 });
+    const head = `PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${8 * MIB}\r\n\r\n`;
+    expect(await (await raw(listener, head + 'x'.repeat(sentBytes))).answer).toMatch(expected);
   });
 
   it('times out a download that the client does not read', async () => {
