@@ -70,13 +70,13 @@ export class LargeBody {
     this.#unemittedBytes -= length;
   }
 
-  /** Makes the first `count` bytes of the buffer the next chunk of the message. */
-  deliver(buffer: ReadBuffer, count: number): void {
+  /** Makes the bytes the next chunk of the message. They are copied unless they are in a buffer of the pool. */
+  deliver(bytes: Uint8Array, buffer: ReadBuffer | undefined): void {
     const { message, onBody } = this;
     const { socket } = message;
     const parser = parserOf(socket) as Parser;
-    const chunk = buffer.bytes.subarray(0, count);
-    this.#buffers.set(chunk, buffer);
+    const chunk = buffer?.bytes.subarray(0, bytes.length) ?? Buffer.from(bytes);
+    if (buffer !== undefined) this.#buffers.set(chunk, buffer);
     if (message.readableFlowing === true && message.readableLength === 0) {
       // After a `push`, the message would read into one more buffer. The kernel reads ahead anyway.
       this.#isWaiting = true;
@@ -179,8 +179,8 @@ class ConnectionReads implements SocketReads {
     this.#isFast = count >= Math.min(SMALL_READ_BYTES, buffer.length);
     this.isBehind = count === buffer.length;
     const isBody = body !== undefined && body.expectedBytes >= count && body.takesBytes;
-    if (isBody && next !== undefined && this.#isFast) {
-      body.deliver(next, count);
+    if (isBody && this.#isFast) {
+      body.deliver(buffer.subarray(0, count), next);
       return true;
     }
     // The parser copies bytes of a body, but passes on others, such as those after an upgrade request.

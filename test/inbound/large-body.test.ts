@@ -171,6 +171,26 @@ it('a reader that is behind holds two buffers, whose chunks are aligned and in t
   await expectFullPool();
 });
 
+it('a reader that is behind and gets no large buffer leaves the following bytes in the kernel', async () => {
+  const taken = Array.from({ length: POOL_SIZE }, () => ReadBuffer.tryTake());
+  const transport = new Transport();
+  onTestFinished(() => transport.close());
+  onTestFinished(() => taken.forEach((buffer) => buffer?.release()));
+  const path = pathOf({ offset: 0, size: 4 * MIB, pace: 'slow', share: 1 });
+  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
+  const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
+  const { socket } = message;
+  const aheadBytes: number[] = [];
+  let at = 0;
+  for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
+    await sleep(2);
+    expect(chunk).toEqual(DATA.subarray(at, (at += chunk.length)));
+    aheadBytes.push(socket.bytesRead - at);
+  }
+  // The response's head counts too.
+  expect(aheadBytes.filter((bytes) => bytes < 1000).length).toBeGreaterThan(aheadBytes.length / 2);
+});
+
 it('a reader that pauses in a large response does not cause a timeout', async () => {
   const transport = new Transport({ idleTimeoutMs: 500 });
   onTestFinished(() => transport.close());
