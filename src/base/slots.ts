@@ -37,6 +37,11 @@ export class Slots {
     }
   }
 
+  /** Waits for a slot as `run` does. The returned function frees it, and is idempotent. */
+  take(priority = 0): Promise<() => void> {
+    return new Promise((resolve, reject) => void this.run(() => new Promise<void>(resolve), priority).catch(reject));
+  }
+
   /** Rejects the tasks that are waiting; running ones continue. */
   refuseWaiting(refusal: () => Error): void {
     for (const { refuse } of this.#waiting.splice(0)) refuse(refusal());

@@ -48,7 +48,8 @@ export async function writePart(
   context.uploads.add(writers, set);
   let isDone = false;
   try {
-    const { size, digests } = await writeStripes(reader, body, erasure, writers);
+    const target = { set, layout: erasure, writers };
+    const { size, digests } = await writeStripes(context.uploads.stripes, reader, body, target);
     const bodyMetadata = options.finalize(digests, size);
     await writers.close();
     const meta: PartMeta = {

@@ -2,8 +2,9 @@
  * Reads for clients that got no slab of their own. They share a few block buffers and receive small copies, so a buffer
  * can be taken from a client that has stalled. Its block is read again when it continues.
  */
-import { copyBytes, Slots } from '../../base/index.js';
+import { copyBytes } from '../../base/index.js';
 import { takeSlab } from '../slabs.js';
+import { DRIVE_STALL_MS, Turns, type Turn } from '../turns.js';
 import type { BlockRead } from './block-plan.js';
 import { ReadMemory } from './read-memory.js';
 
@@ -19,50 +20,9 @@ export const FULL_COPIES_MAX = 128;
 const SMALL_COPY_SIZE = 32 * 1024;
 /** A client that takes longer for one copy loses its buffer if another reader needs it. */
 const CLIENT_STALL_MS = 10;
-/** A read that takes longer no longer counts, so that hung drives do not delay the readers of other sets. */
-const DRIVE_STALL_MS = 1000;
 
-const turns = new Slots(BUFFER_COUNT);
-/** Readers that hold or wait for a turn. */
-let demand = 0;
-/** Longest stalled first. */
-const stalled = new Set<Turn>();
+const turns = new Turns(BUFFER_COUNT);
 let fullCopyCount = 0;
-
-/** The right to use one buffer. */
-class Turn {
-  #timer: NodeJS.Timeout | undefined;
-  #isOver = false;
-  #revoke = (): void => this.end();
-
-  private constructor(private readonly free: () => void) {}
-
-  static take(): Promise<Turn> {
-    const [longestStalled] = stalled;
-    if (++demand > BUFFER_COUNT && longestStalled !== undefined) longestStalled.#revoke();
-    return new Promise((resolve) => void turns.run(() => new Promise<void>((free) => resolve(new Turn(free)))));
-  }
-
-  /**
-   * After `ms` without another call, `revoke` is called as soon as another reader waits, or at once if the turn is over.
-   * It must end the turn.
-   */
-  keep(ms: number, revoke: () => void): void {
-    stalled.delete(this);
-    clearTimeout(this.#timer);
-    this.#revoke = revoke;
-    this.#timer = setTimeout(() => (this.#isOver || demand > BUFFER_COUNT ? revoke() : stalled.add(this)), ms);
-  }
-
-  end(): void {
-    stalled.delete(this);
-    clearTimeout(this.#timer);
-    if (this.#isOver) return;
-    this.#isOver = true;
-    demand--;
-    this.free();
-  }
-}
 
 /** Reads the wanted bytes of a block into the memory. */
 type ReadBlock = (block: BlockRead, memory: ReadMemory) => Promise<readonly Uint8Array[]>;
@@ -93,7 +53,7 @@ export class BlockCopier {
   /** Reads a block and keeps it for `copies`, as long as no other reader needs the buffer. */
   async load(block: BlockRead): Promise<void> {
     this.#release();
-    const turn = await Turn.take();
+    const turn = await turns.take();
     turn.keep(DRIVE_STALL_MS, () => turn.end());
     const memory = new ReadMemory(takeSlab(BUFFER_SIZE), this.dataShards, 1);
     try {

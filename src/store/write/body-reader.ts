@@ -5,13 +5,16 @@ import type { Body } from '../types.js';
 
 /** Memory for a small body whose length is not known. */
 const PIECE_BYTES = 64 * 1024;
+const NO_BYTES = new Uint8Array();
 
 export class BodyReader {
   readonly #body: Body;
   readonly #iterator: AsyncIterator<Uint8Array>;
   readonly #named: Named;
   readonly #signal: AbortSignal | undefined;
-  #rest: Uint8Array = new Uint8Array();
+  #rest: Uint8Array = NO_BYTES;
+  #target: Uint8Array = NO_BYTES;
+  #filledBytes = 0;
   #size = 0;
   #isDone = false;
 
@@ -27,19 +30,32 @@ export class BodyReader {
     return this.#size;
   }
 
+  /** The progress of the current `fill`. */
+  get filledBytes(): number {
+    return this.#filledBytes;
+  }
+
+  /** Continues the current `fill` in a copy of its target, which must have the same length. */
+  moveTo(target: Uint8Array): void {
+    copyBytes(this.#target, target.subarray(0, this.#filledBytes));
+    this.#target = target;
+  }
+
   /**
    * Fills `target` and returns the number of bytes, which is short only at the end of the body.
    * Throws size-mismatch, aborted, or what the body's stream throws.
    */
   async fill(target: Uint8Array): Promise<number> {
+    this.#target = target;
     let filled = 0;
     for (;;) {
       if (this.#rest.length > 0) {
         const taken = Math.min(this.#rest.length, target.length - filled);
-        if (taken > 0) copyBytes(this.#rest, target.subarray(filled, filled + taken));
+        if (taken > 0) copyBytes(this.#rest, this.#target.subarray(filled, filled + taken));
         this.#rest = this.#rest.subarray(taken);
         filled += taken;
       }
+      this.#filledBytes = filled;
       // Read past the last byte: a trailer or an excess byte can still invalidate the body.
       const isComplete = this.#size + filled === this.#body.size;
       if (this.#isDone || (filled === target.length && !isComplete)) break;
