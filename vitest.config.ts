@@ -25,6 +25,7 @@ const isolated = [
   'test/store/large-transfers.test.ts',
   'test/store/read/runs.test.ts',
   'test/store/read/shard-race.test.ts',
+  'test/store/write/stripe-pool-waits.test.ts',
   'test/store/write/stripe-pool.test.ts',
 ];
 
