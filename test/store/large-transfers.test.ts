@@ -84,12 +84,13 @@ async function transfer(context: StoreContext, key: string, bytes: Buffer, plan:
 }
 
 /** True if the drive has the object. Its part file must then be complete and intact. */
-function checkShard(drive: string, key: string, size: number): boolean {
+function checkShard(drive: string, key: string, size: number, lastBytes: unknown[]): boolean {
   const directory = join(drive, BUCKET, key);
   if (!existsSync(join(directory, 'xl.meta'))) return false;
   for (const dataDir of readdirSync(directory).filter((name) => name !== 'xl.meta')) {
     const file = readFileSync(join(directory, dataDir, 'part.1'));
     expect(file.length).toBe(Math.ceil(size / 2) + 32 * Math.ceil(size / MIB));
+    lastBytes.push(file.at(-1));
     for (let at = 0; at < file.length; at += FRAME_BYTES)
       expect(hex(highwayHash256(file.subarray(at + 32, at + FRAME_BYTES)))).toBe(hex(file.subarray(at, at + 32)));
   }
@@ -137,7 +138,10 @@ it('every transfer ends with the right bytes, leaves intact shards, and frees it
       // A drive that is still late would be a second unreliable one in the next case.
       await expect.poll(() => drives.some((one) => context.driveQueues.isOverdue(one!))).toBe(false);
       for (const { key, size, breaksOff } of plans) {
-        const holders = testSet.paths.filter((path) => checkShard(path, key, size));
+        const lastBytes: unknown[] = [];
+        const holders = testSet.paths.filter((path) => checkShard(path, key, size, lastBytes));
+        if (size % 2 === 1 && holders.length === 4)
+          expect(lastBytes, 'the padding of the last data shard').toContain(0);
         expect(holders.length).toBeOneOf(breaksOff ? [0] : [3, 4]);
         for (const path of holders) rmSync(join(path, BUCKET, key), { recursive: true });
       }

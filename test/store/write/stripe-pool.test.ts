@@ -15,7 +15,7 @@ const MIB = 1024 * 1024;
 const CHUNK_BYTES = 100_000;
 /** With spare slabs. */
 const SLABS_MAX = 40;
-const source = content(4 * MIB);
+const source = content(8 * MIB);
 
 /** Counts the slabs of the arena that are in use. */
 function watchSlabs(): Disposable & { held: number; peak: number } {
@@ -44,15 +44,18 @@ async function upload(
   before: (chunk: number) => Promise<unknown> = () => nextTurn(),
 ): Promise<Buffer> {
   const bytes = source.subarray(id, id + size);
+  let hasEnded = false;
   async function* stream(): AsyncGenerator<Uint8Array> {
     for (let at = 0; at < size; at += CHUNK_BYTES) {
       await before(at / CHUNK_BYTES);
       yield bytes.subarray(at, at + CHUNK_BYTES);
     }
+    hasEnded = true;
   }
   const body = { size: isDeclared ? size : undefined, stream: stream(), digests: ['md5' as const] };
   const options = { versioning: 'unversioned', metaUser: new Map(), finalize: finalizeWithMd5 } as const;
   expect((await putObject(context, BUCKET, `key-${id}`, body, options)).metaUser.get('etag')).toBe(md5(bytes));
+  expect(hasEnded, 'the body was read to its trailers').toBe(true);
   return bytes;
 }
 
@@ -120,4 +123,15 @@ it('hung drives of one set neither block the uploads to another nor collect more
   for (const drive of hung.faulty) drive.behave();
   await Promise.all(waiting);
   expect(slabs.peak).toBeLessThanOrEqual(SLABS_MAX);
+});
+
+it('an upload returns its slabs if the drives fail while its client pauses', async () => {
+  await using testSet = await TestSet.begin(4);
+  using slabs = watchSlabs();
+  for (const drive of testSet.faulty) drive.misbehave('writePart', { fail: 'drive-faulty' });
+  const uploaded = upload(testSet.context, { id: 0, size: 8 * MIB }, (chunk) =>
+    chunk === 68 ? sleep(700) : Promise.resolve(),
+  );
+  await expect(uploaded).rejects.toMatchObject({ code: 'write-quorum' });
+  await expect.poll(() => slabs.held).toBe(0);
 });
