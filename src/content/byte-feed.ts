@@ -4,9 +4,15 @@ import { copyBytes } from '../base/index.js';
 export class ByteFeed {
   readonly #buffers: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array();
+  #isWaiting = false;
 
   constructor(stream: AsyncIterable<Uint8Array>) {
     this.#buffers = stream[Symbol.asyncIterator]();
+  }
+
+  /** True while the stream has yet to deliver a requested buffer. */
+  get isWaiting(): boolean {
+    return this.#isWaiting;
   }
 
   /** Fills `target` until it is full or the stream ends. Returns the number of bytes copied. */
@@ -18,7 +24,7 @@ export class ByteFeed {
       this.#rest = this.#rest.subarray(taken.length);
       filled += taken.length;
       if (filled === target.length) return filled;
-      const step = await this.#buffers.next();
+      const step = await this.#next();
       if (step.done === true) return filled;
       this.#rest = step.value;
     }
@@ -27,7 +33,7 @@ export class ByteFeed {
   /** Waits for the next byte, or the end. */
   async hasEnded(): Promise<boolean> {
     while (this.#rest.length === 0) {
-      const step = await this.#buffers.next();
+      const step = await this.#next();
       if (step.done === true) return true;
       this.#rest = step.value;
     }
@@ -61,5 +67,12 @@ export class ByteFeed {
   async close(): Promise<void> {
     this.#rest = new Uint8Array();
     await this.#buffers.return?.();
+  }
+
+  async #next(): Promise<IteratorResult<Uint8Array>> {
+    this.#isWaiting = true;
+    const step = await this.#buffers.next();
+    this.#isWaiting = false;
+    return step;
   }
 }

@@ -37,6 +37,8 @@ export interface Body {
   readonly stream: AsyncIterable<Uint8Array>;
   /** Digests of the bytes to compute (the MD5 for the etag is one of them). */
   readonly digests: readonly DigestName[];
+  /** True while the stream waits for the server's encryption or compression, and not for its client. */
+  readonly isEncoding?: () => boolean;
 }
 
 /** Called after the last byte and before anything becomes visible; throwing aborts the write. */

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import {
   clientEtag,
   clientSize,
@@ -12,6 +12,7 @@ import {
   type ContentEncoding,
 } from '../../src/content/index.js';
 import { CHECKSUM_RECORD_KEY } from '../../src/format/index.js';
+import { scribbleOnFreeMemory } from '../doubles/scribbler.js';
 import { streamOf } from './sealing.js';
 
 const NAME = { bucket: 'bucket', key: 'folder/ключ <&>' };
@@ -40,7 +41,7 @@ async function store(
   expect(kept.body.clientSize).toBe(size);
   const bodyMetadata = kept.finalize(new Map(), stored.length);
   expect(bodyMetadata).toMatchObject({ reported: bytes.length, clientSize: bytes.length });
-  return { stored, bodyMetadata };
+  return { stored, bodyMetadata, chunks };
 }
 
 async function readAll(content: Content, stored: Buffer, range?: { start: number; length: number }): Promise<Buffer> {
@@ -184,3 +185,43 @@ it.each<ContentEncoding>([{ isCompressed: true }, { ...sealed, isCompressed: tru
     expect(await readAll(content, stored, { start: 290_000, length: 100 })).toEqual(bytes.subarray(290_000, 290_100));
   },
 );
+
+it('more concurrent bodies than there are large blocks are encrypted in small ones', async () => {
+  using _scribbler = scribbleOnFreeMemory();
+  const source = randomBytes(2_000_000);
+  const pieceSizes = new Set<number>();
+  const roundTrip = async (_: unknown, index: number): Promise<void> => {
+    const bytes = source.subarray(index, index + (index + 1) * 49_152);
+    const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' } }, NAME, kms);
+    const { stored, bodyMetadata, chunks } = await store(content, bytes, { piece: 70_000, isSizeKnown: index % 3 > 0 });
+    for (const { length } of chunks.slice(0, -1)) pieceSizes.add(length);
+    const object = {
+      size: stored.length,
+      parts: [{ number: 1, size: stored.length, actualSize: bytes.length }],
+      metaSys: bodyMetadata.metaSys,
+      metaUser: new Map([['etag', bodyMetadata.etag]]),
+    };
+    expect(await readAll(await Content.open(object, NAME, keys), stored)).toEqual(bytes);
+    expect(await clientEtag(object, NAME, keys)).toBe(md5(bytes));
+  };
+  await Promise.all(Array.from({ length: 40 }, roundTrip));
+  expect(pieceSizes).toEqual(new Set([3 * 65_568, 8 * 65_568]));
+});
+
+it.each([false, true])('a body that waits for its client is not encoding (compressed: %s)', async (isCompressed) => {
+  const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed }, NAME, kms);
+  const paused = vi.fn<(resume: () => void) => void>();
+  async function* stream(): AsyncGenerator<Uint8Array> {
+    await new Promise<void>(paused);
+    yield randomBytes(2_000_000);
+  }
+  const { body } = content.keep({ size: 2_000_000, stream: stream(), digests: ['md5'] }, finalize);
+  const pieces = body.stream[Symbol.asyncIterator]();
+  const first = pieces.next();
+  await expect.poll(() => paused).toHaveBeenCalled();
+  expect(body.isEncoding?.()).toBe(false);
+  paused.mock.calls[0]![0]();
+  await first;
+  expect(body.isEncoding?.()).toBe(true);
+  await pieces.return?.();
+});

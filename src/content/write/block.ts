@@ -1,46 +1,48 @@
 /**
- * Memory for one block of a body and its encrypted packages. All but small blocks are slots in one shared buffer, which
- * threads can access and whose pages are faulted in once instead of for each body.
+ * Memory for one block of a body and its encrypted packages. Large blocks are slots in one shared buffer, which threads
+ * can access and whose pages are faulted in once instead of for each body.
  */
+import { sharedMemory } from '../../base/index.js';
 import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
 
-export const BLOCK_BYTES = 8 * PAYLOAD_BYTES;
+const LARGE_BYTES = 8 * PAYLOAD_BYTES;
+/** With or without the packages' overhead, it fits 256 KiB of the general pool. */
+const SMALL_BYTES = 3 * PAYLOAD_BYTES;
+const SLOT_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
+const SLOT_COUNT = 16;
 
-const MEMORY_BYTES = BLOCK_BYTES + sealedSize(BLOCK_BYTES);
-const SHARED_BYTES_MIN = PAYLOAD_BYTES;
-/** More than the concurrent bodies on a busy server hold. If no slot is free, a block allocates its own memory. */
-const SHARED_MAX = 24;
+let freeSlots: Uint8Array[] | undefined;
 
-let shared: SharedArrayBuffer | undefined;
-const free: Uint8Array[] = [];
-
-function takeShared(): Uint8Array {
-  if (shared === undefined) {
-    shared = new SharedArrayBuffer(SHARED_MAX * MEMORY_BYTES);
-    for (let i = SHARED_MAX; i > 0; i--) free.push(new Uint8Array(shared, (i - 1) * MEMORY_BYTES, MEMORY_BYTES));
-  }
-  return free.pop() ?? new Uint8Array(new SharedArrayBuffer(MEMORY_BYTES));
+function createSlots(): Uint8Array[] {
+  const shared = new SharedArrayBuffer(SLOT_COUNT * SLOT_BYTES);
+  return Array.from({ length: SLOT_COUNT }, (_, i) => new Uint8Array(shared, i * SLOT_BYTES, SLOT_BYTES));
 }
 
 export class Block {
-  /** For the plaintext. */
-  readonly plain: Uint8Array;
-  /** For the encrypted packages. */
-  readonly #sealed: Uint8Array;
-  readonly #memory: Uint8Array;
   /** Resolves when no thread works on it. */
   #unused: Promise<unknown> = Promise.resolve();
 
-  /** @param size of the plaintext */
-  constructor(size: number) {
-    this.#memory = size < SHARED_BYTES_MIN ? new Uint8Array(size + sealedSize(size)) : takeShared();
-    this.plain = this.#memory.subarray(0, size);
-    this.#sealed = this.#memory.subarray(size);
+  private constructor(
+    readonly plain: Uint8Array,
+    private readonly sealed: Uint8Array,
+    private readonly free: () => void,
+  ) {}
+
+  /** Undefined if a small block holds the whole body, or all slots are in use. */
+  static tryLarge(bodySize: number): Block | undefined {
+    const slot = bodySize > SMALL_BYTES ? (freeSlots ??= createSlots()).pop() : undefined;
+    return slot && new Block(slot.subarray(0, LARGE_BYTES), slot.subarray(LARGE_BYTES), () => freeSlots?.push(slot));
+  }
+
+  static small(bodySize: number): Block {
+    const size = Math.min(bodySize, SMALL_BYTES);
+    const [plain, sealed] = [sharedMemory.take(size), sharedMemory.take(sealedSize(size))];
+    return new Block(plain, sealed, () => [plain, sealed].forEach((bytes) => sharedMemory.give(bytes)));
   }
 
   /** The buffer for the packages of `length` plaintext bytes. */
   packagesOf(length: number): Uint8Array {
-    return this.#sealed.subarray(0, sealedSize(length));
+    return this.sealed.subarray(0, sealedSize(length));
   }
 
   /** Registers work on the block, which may be running in a thread. */
@@ -54,12 +56,8 @@ export class Block {
     await this.#unused;
   }
 
-  /** Returns the slot to the pool once it is unused, unless a thread has failed. */
+  /** Returns the memory to its pool once it is unused, unless a thread has failed. */
   release(): void {
-    if (this.#memory.buffer === shared)
-      this.#unused.then(
-        () => free.push(this.#memory),
-        () => undefined,
-      );
+    this.#unused.then(this.free, () => undefined);
   }
 }

@@ -1,5 +1,5 @@
 /** Hashes an upload as it arrives and compresses it into S2 chunks. */
-import { freeMemory, StorageError } from '../../base/index.js';
+import { freeMemory, sharedMemory, StorageError } from '../../base/index.js';
 import { createDigest, type DigestValues } from '../../hash/index.js';
 import { ByteFeed } from '../byte-feed.js';
 import { encodeChunk, padding, STREAM_BEGIN } from './s2/chunk.js';
@@ -22,6 +22,8 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
   digests: DigestValues = new Map();
   /** Uncompressed bytes read so far. */
   size = 0;
+  /** The input, once the stream is being read. */
+  feed: ByteFeed | undefined;
   #compressedSize = 0;
   readonly #entries: number[] = [];
 
@@ -36,7 +38,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array, void> {
-    const feed = new ByteFeed(this.bytes.stream);
+    const feed = (this.feed = new ByteFeed(this.bytes.stream));
     const chunks = this.#chunks(feed);
     return {
       next: () => chunks.next(),
@@ -60,8 +62,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
       if (digested instanceof Promise) digested.catch(() => undefined);
       return { memory, bytes, digested };
     };
-    const memory = (): Uint8Array =>
-      new Uint8Array(isLarge ? new SharedArrayBuffer(chunkSize) : new ArrayBuffer(chunkSize));
+    const memory = (): Uint8Array => (isLarge ? sharedMemory.take(chunkSize) : new Uint8Array(chunkSize));
     try {
       let chunk: Chunk = await read(memory());
       let spare: Uint8Array | undefined;
@@ -82,6 +83,8 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
         spare = chunk.memory;
         chunk = next;
       }
+      // Not after a failure, when a thread may still use them.
+      for (const used of [chunk.memory, spare]) if (used !== undefined) sharedMemory.give(used);
       this.#checkSize();
       if (this.options.isPadded) yield this.#counted(padding(this.#compressedSize, PADDED_BYTES));
       this.digests = await digest.finish();

@@ -41,7 +41,7 @@ type Finalize<V extends ContentMetadata> = (digests: DigestValues, size: number)
 
 /** The bytes to store, and the callback that produces their metadata. */
 export interface EncodedContent<V extends ContentMetadata> {
-  readonly body: ClientBytes & { readonly clientSize?: number | undefined };
+  readonly body: ClientBytes & { readonly clientSize?: number | undefined; readonly isEncoding?: () => boolean };
   readonly finalize: Finalize<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
 }
 
@@ -109,6 +109,7 @@ export class NewContent {
         clientSize: bytes.size,
         stream: sealed ?? packed.stream,
         digests: [],
+        isEncoding: () => reader.feed?.isWaiting === false,
       },
       finalize: () => {
         const { size } = reader;

@@ -3,7 +3,7 @@ import { createDigest, type DigestName, type DigestValues } from '../../hash/ind
 import { ByteFeed } from '../byte-feed.js';
 import { sealInThread } from '../cipher-pool.js';
 import { PAYLOAD_BYTES } from '../dare.js';
-import { Block, BLOCK_BYTES } from './block.js';
+import { Block } from './block.js';
 import { newStreamNonce, sealInto } from './packages.js';
 
 /** Encrypting a shorter body is faster than passing it to a thread. */
@@ -23,6 +23,8 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
   digests: DigestValues = new Map();
   /** Plaintext bytes read so far. */
   size = 0;
+  /** The input, once the stream is being read. */
+  feed: ByteFeed | undefined;
 
   constructor(
     private readonly bytes: ClientBytes,
@@ -30,7 +32,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
   ) {}
 
   [Symbol.asyncIterator](): AsyncIterator<Uint8Array, void> {
-    const feed = new ByteFeed(this.bytes.stream);
+    const feed = (this.feed = new ByteFeed(this.bytes.stream));
     const packages = this.#packages(feed);
     return {
       next: () => packages.next(),
@@ -43,38 +45,40 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
   }
 
   async *#packages(feed: ByteFeed): AsyncGenerator<Uint8Array, void> {
-    const blockSize = Math.max(1, Math.min(this.bytes.size ?? BLOCK_BYTES, BLOCK_BYTES));
-    const isThreaded = blockSize >= THREADED_BYTES_MIN;
+    const size = Math.max(1, this.bytes.size ?? Infinity);
+    const isThreaded = size >= THREADED_BYTES_MIN;
     const digest = createDigest(this.bytes.digests, { threaded: isThreaded });
     const position = { key: this.key, streamNonce: newStreamNonce() };
-    /** One block is filled while the other is encrypted. */
-    const blocks: Block[] = [];
-    const read = async (i: number): Promise<Sealing> => {
-      const block = (blocks[i % 2] ??= new Block(blockSize));
+    let current = Block.tryLarge(size) ?? Block.small(size);
+    /** If there is one, it is filled while the current block is encrypted. */
+    let other: Block | undefined;
+    const read = async (block: Block): Promise<Sealing> => {
       await block.whenUnused();
       const bytes = block.plain.subarray(0, await feed.fill(block.plain));
+      const number = this.size / PAYLOAD_BYTES;
       this.size += bytes.length;
       if (bytes.length > 0) block.use(digest.update(bytes));
       const isEnd = await feed.hasEnded();
       const packages = block.packagesOf(bytes.length);
-      const number = (i * BLOCK_BYTES) / PAYLOAD_BYTES;
       const sealed = (isThreaded ? sealInThread : sealInto)(packages, bytes, { ...position, number, isEnd });
       block.use(sealed);
       return { packages, isEnd, sealed };
     };
     try {
-      let block = await read(0);
-      for (let i = 1; ; i++) {
-        const next = block.isEnd ? undefined : await read(i);
-        await block.sealed;
-        if (block.packages.length > 0) yield block.packages;
-        if (next === undefined) break;
-        block = next;
+      for (let sealing = await read(current); ;) {
+        if (!sealing.isEnd) other ??= Block.tryLarge(size);
+        const next = sealing.isEnd || other === undefined ? undefined : await read(other);
+        await sealing.sealed;
+        if (sealing.packages.length > 0) yield sealing.packages;
+        if (sealing.isEnd) break;
+        if (other !== undefined) [current, other] = [other, current];
+        sealing = next ?? (await read(current));
       }
       this.digests = await digest.finish();
     } finally {
       digest.close();
-      for (const block of blocks) block.release();
+      current.release();
+      other?.release();
       await feed.close();
     }
   }

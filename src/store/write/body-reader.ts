@@ -35,6 +35,11 @@ export class BodyReader {
     return this.#filledBytes;
   }
 
+  /** See `Body`. */
+  get isEncoding(): boolean {
+    return this.#body.isEncoding?.() === true;
+  }
+
   /** Continues the current `fill` in a copy of its target, which must have the same length. */
   moveTo(target: Uint8Array): void {
     copyBytes(this.#target, target.subarray(0, this.#filledBytes));

@@ -47,7 +47,7 @@ export class StripePool {
     let moved: Uint8Array | undefined;
     let stepCount = -GRACE_STEPS;
     const step = (): void => {
-      if (reader.filledBytes >= ++stepCount * STEP_BYTES) return slab.turn.keep(STEP_MS, step);
+      if (reader.isEncoding || reader.filledBytes >= ++stepCount * STEP_BYTES) return slab.turn.keep(STEP_MS, step);
       moved = allocateBytes(blockSize);
       reader.moveTo(moved);
       slab.release();

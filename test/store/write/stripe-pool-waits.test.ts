@@ -21,7 +21,7 @@ interface Plan {
   readonly set: { readonly poolIndex: number; readonly setIndex: number };
   readonly blockCount: number;
   /** What the client does in its last block. */
-  readonly ending: 'sends' | 'trickles' | 'stalls' | 'breaks off';
+  readonly ending: 'sends' | 'pauses' | 'trickles' | 'stalls' | 'breaks off';
   /** The time that the drives take for the last block. */
   readonly writeMs: number;
 }
@@ -31,6 +31,7 @@ async function upload(pool: StripePool, id: number, { set, blockCount, ending, w
   async function* stream(): AsyncGenerator<Uint8Array> {
     let at = bytes.length - BLOCK_SIZE + CHUNK_BYTES;
     yield bytes.subarray(0, at);
+    if (ending === 'pauses') await sleep(200);
     if (ending === 'stalls' || ending === 'breaks off') await sleep(STALL_MS);
     if (ending === 'breaks off') throw new Error('broken off');
     for (; at < bytes.length; at += CHUNK_BYTES) {
@@ -60,7 +61,7 @@ const slowClients = fc.record({
 const hungDrives = fc.record({
   set: otherSet,
   blockCount,
-  ending: fc.constant('sends'),
+  ending: fc.constantFrom('sends', 'pauses'),
   writeMs: fc.constant(STALL_MS),
 });
 const group = fc.record({ count: fc.constantFrom(5, 23, 24, 25, 28, 40), plan: fc.oneof(slowClients, hungDrives) });
@@ -89,4 +90,24 @@ it('a fast upload to healthy drives waits less than 50 ms, and all others end', 
     }),
     { numRuns: scaled(20, 300), endOnFailure: true, unbiased: true },
   );
+});
+
+it('a body that waits for encryption keeps its slab, so that no further ones are read', async () => {
+  const pool = new StripePool();
+  let startedCount = 0;
+  async function* stream(): AsyncGenerator<Uint8Array> {
+    startedCount++;
+    await sleep(500);
+    yield source.subarray(0, BLOCK_SIZE);
+  }
+  const uploads = Array.from({ length: 40 }, async () => {
+    const body = { size: BLOCK_SIZE, stream: stream(), digests: [], isEncoding: () => true };
+    const reader = new BodyReader(body, { bucket: 'bucket', key: 'key' }, undefined);
+    const { slab } = await pool.receive({ reader, set: HEALTHY_SET, blockSize: BLOCK_SIZE, slabSize: 2 * BLOCK_SIZE });
+    slab.release();
+  });
+  await vi.advanceTimersByTimeAsync(400);
+  expect(startedCount).toBe(24);
+  await vi.advanceTimersByTimeAsync(1000);
+  await Promise.all(uploads);
 });
