@@ -135,7 +135,8 @@ class Runs {
     }
     // If the client pauses within a block, the blocks before it are written, which frees their slabs.
     let previous: Promise<unknown> | undefined;
-    const timer = this.#filling.frames.length > 0 ? setTimeout(() => (previous = this.#send()), RUN_MS_MAX) : undefined;
+    const flush = (): void => void (previous = this.#send());
+    const timer = this.#filling.frames.length > 0 ? setTimeout(flush, RUN_MS_MAX) : undefined;
     const block = await (spare ?? this.pool.receive(source)).finally(() => clearTimeout(timer));
     this.#filling.slabs.push(block.slab);
     this.#filling.hasOwnSlab ||= spare === undefined;
