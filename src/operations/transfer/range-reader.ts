@@ -9,6 +9,8 @@ import type { Source } from './source/source.js';
 import { WriteBehind } from './write-behind.js';
 
 interface ReaderOptions {
+  /** Opens the range instead of the source. */
+  readonly input?: Pick<Source, 'open'>;
   readonly digestName: DigestName;
   /** The parts of the range that get a digest each. */
   readonly segments: readonly ByteRange[];
@@ -133,7 +135,8 @@ export class RangeReader {
   }
 
   #open(): AsyncIterable<Uint8Array> {
-    return throttled(this.source.open(this.range), this.options.limit, this.options.signal);
+    const { input = this.source, limit, signal } = this.options;
+    return throttled(input.open(this.range), limit, signal);
   }
 
   #count(pass: Pass, { length }: Uint8Array): void {

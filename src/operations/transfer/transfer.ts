@@ -4,6 +4,7 @@ import { isTransient } from '../../client/index.js';
 import { digestOfBytes, type Segment } from './body-digest.js';
 import type { TransferContext } from './context.js';
 import { Repeatable } from './errors.js';
+import { planRuns, RunReader } from './part-runs.js';
 import { choosePartSize, partSize, planParts, SMALL_BYTES_MAX, type PartRange } from './parts.js';
 import { RangeReader } from './range-reader.js';
 import type { CopyingSink, Sink } from './sink/sink.js';
@@ -146,10 +147,14 @@ async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<M
   };
   const segments = [...resumed.values()];
   for (const segment of segments) count(partSize(segment));
-  const write = async (range: PartRange): Promise<void> => {
+  const write = async (range: PartRange, input: RunReader): Promise<void> => {
     signal.throwIfAborted();
     if (!isSingle && !source.hasRanges) throw new Repeatable(`The server of \`${source.name}\` ignores ranges.`);
-    const reader = new RangeReader(source, range, { ...options, segments: isSingle ? verification.units : [range] });
+    const reader = new RangeReader(source, range, {
+      ...options,
+      input,
+      segments: isSingle ? verification.units : [range],
+    });
     try {
       await sink.write(range, reader);
       segments.push(...(await reader.segments()));
@@ -159,8 +164,21 @@ async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<M
       reader.close();
     }
   };
+  let hasFailed = false;
+  const writeRun = async (run: readonly PartRange[]): Promise<void> => {
+    const input = new RunReader(source, run);
+    try {
+      for (const range of run) if (!hasFailed) await write(range, input);
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    } finally {
+      await input.close();
+    }
+  };
   const missing = ranges.filter(({ number }) => !resumed.has(number));
-  await forEachParallel(missing, context.partParallel, (range) => context.slots.run(() => write(range)));
+  const runs = sink.isRemote ? missing.map((range) => [range]) : planRuns(missing, context.partParallel);
+  await forEachParallel(runs, context.partParallel, (run) => context.slots.run(() => writeRun(run)));
   segments.sort((a, b) => a.first - b.first);
   if (!isSingle) await verification.verify(segments, sink.readBack);
   return { segments, state: await sink.commit() };
