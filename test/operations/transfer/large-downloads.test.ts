@@ -58,6 +58,8 @@ const server = createServer((request, response) => {
   response.writeHead(200, { 'content-length': wanted.size }).flushHeaders();
   void send();
 });
+// On a busy machine, it could close a connection that the client is about to reuse.
+server.keepAliveTimeout = 0;
 beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => server.close().closeAllConnections());
 
