@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteFeed } from '../../src/content/byte-feed.js';
+import { ByteFeed } from '../../src/base/index.js';
 import { decodeBlock } from '../../src/content/read/s2/block.js';
 import { decodeFrames } from '../../src/content/read/s2/frames.js';
 import { findInIndex } from '../../src/content/read/s2/seek.js';

@@ -2,9 +2,8 @@
  * Reads the original content of an object that is stored compressed, encrypted or both (compressed first). Each part is
  * a separate stream. Range reads fetch only the stored bytes that they need.
  */
-import { StorageError, unlessStorageError } from '../../base/index.js';
+import { ByteFeed, StorageError, unlessStorageError } from '../../base/index.js';
 import { findName, CHECKSUM_RECORD_KEY } from '../../format/index.js';
-import { ByteFeed } from '../byte-feed.js';
 import { packagesOf } from '../dare.js';
 import { clientParts, isCompressed, type ClientPart, type StoredObject } from '../content-info.js';
 import {

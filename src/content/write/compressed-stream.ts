@@ -1,7 +1,6 @@
 /** Hashes an upload as it arrives and compresses it into S2 chunks. */
-import { freeMemory, sharedMemory, StorageError } from '../../base/index.js';
+import { ByteFeed, freeMemory, sharedMemory, StorageError } from '../../base/index.js';
 import { createDigest, type DigestValues } from '../../hash/index.js';
-import { ByteFeed } from '../byte-feed.js';
 import { encodeChunk, padding, STREAM_BEGIN } from './s2/chunk.js';
 import { encodeIndex, ENTRY_DISTANCE } from './s2/seek.js';
 import type { ClientBytes } from './sealed-stream.js';

@@ -2,7 +2,7 @@
  * Downloads adjacent parts with one request. Parts that are hashed together also end together, so all connections would
  * wait for their next responses at once. Each part is still hashed, written and resumed by itself.
  */
-import { assert } from '../../base/index.js';
+import { assert, ByteFeed } from '../../base/index.js';
 import { PART_PARALLEL_DEFAULT, partSize, type ByteRange, type PartRange } from './parts.js';
 import type { Source } from './source/source.js';
 
@@ -31,8 +31,7 @@ export class RunReader {
   readonly #last: number;
   /** Undefined while a part is being read, and once one was left incomplete. */
   #position: number | undefined;
-  #chunks: AsyncIterator<Uint8Array> | undefined;
-  #rest: Uint8Array = new Uint8Array();
+  #feed: ByteFeed | undefined;
 
   constructor(
     private readonly source: Pick<Source, 'open'>,
@@ -49,24 +48,14 @@ export class RunReader {
   }
 
   async close(): Promise<void> {
-    await this.#chunks?.return?.();
+    await this.#feed?.close();
   }
 
   async *#read(part: ByteRange): AsyncGenerator<Uint8Array> {
-    const chunks = (this.#chunks ??= this.source.open({ first: part.first, last: this.#last })[Symbol.asyncIterator]());
-    for (let left = partSize(part); left > 0;) {
-      if (this.#rest.length === 0) {
-        const step = await chunks.next();
-        if (step.done === true) return;
-        this.#rest = step.value;
-      }
-      const piece = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(piece.length);
-      left -= piece.length;
-      yield piece;
-    }
+    const feed = (this.#feed ??= new ByteFeed(this.source.open({ first: part.first, last: this.#last })));
+    yield* feed.take(partSize(part));
     if (part.last < this.#last) this.#position = part.last + 1;
     // The source checks the end of its response.
-    else assert(this.#rest.length === 0 && (await chunks.next()).done === true, 'a source yields exactly its range');
+    else assert(await feed.hasEnded(), 'a source yields exactly its range');
   }
 }

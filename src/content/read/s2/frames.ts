@@ -10,9 +10,8 @@
  *
  * The mask: the CRC rotated right by 15 bits, plus a282ead8.
  */
-import { freeMemory } from '../../../base/index.js';
+import { type ByteFeed, freeMemory } from '../../../base/index.js';
 import { crc } from '../../../hash/index.js';
-import type { ByteFeed } from '../../byte-feed.js';
 import { BlockDecoder } from './block-decoder.js';
 import { damaged } from './block.js';
 

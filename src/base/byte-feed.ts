@@ -1,5 +1,5 @@
 /** Reads a stream of buffers, each valid until the next is requested, in pieces of any size. */
-import { copyBytes } from '../base/index.js';
+import { copyBytes } from './copy-bytes.js';
 
 export class ByteFeed {
   readonly #buffers: AsyncIterator<Uint8Array>;
