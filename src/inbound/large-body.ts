@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { ReadBuffer } from './read-buffers.js';
-import { readInto, readPaused, type SocketReads } from './read-into.js';
+import { readInto, readPaused, renewBuffer, type SocketReads } from './read-into.js';
 
 const BODY_BYTES_MIN = 512 * 1024;
 /** The size of an ordinary read. A sender that does not fill it is too slow to gain from a larger buffer. */
@@ -36,6 +36,8 @@ export class LargeBody {
   #isStopped = false;
   /** The socket is paused until the reader asks for more. */
   #isWaiting = false;
+  /** The reader has a chunk and has not asked for the next, which can therefore reuse that chunk's buffer. */
+  #isReaderBusy = false;
   #pausedReadCount = 0;
 
   private constructor(
@@ -66,6 +68,11 @@ export class LargeBody {
     return isNext && parserOf(message.socket)?.incoming === message ? this.#unemittedBytes - message.readableLength : 0;
   }
 
+  /** The expected bytes, unless no read comes before `resume`. */
+  get wantedBytes(): number {
+    return this.#isReaderBusy ? 0 : this.expectedBytes;
+  }
+
   emitted({ length }: Uint8Array): void {
     this.#unemittedBytes -= length;
   }
@@ -79,7 +86,7 @@ export class LargeBody {
     if (buffer !== undefined) this.#buffers.set(chunk, buffer);
     if (message.readableFlowing === true && message.readableLength === 0) {
       // After a `push`, the message would read into one more buffer. The kernel reads ahead anyway.
-      this.#isWaiting = true;
+      this.#isWaiting = this.#isReaderBusy = true;
       socket.pause();
       message.emit('data', chunk);
     } else if (!message.push(chunk)) socket.pause();
@@ -103,6 +110,10 @@ export class LargeBody {
    */
   resume(): void {
     const { socket, statusCode } = this.message;
+    if (this.#isReaderBusy) {
+      this.#isReaderBusy = false;
+      if (this.expectedBytes > 0) renewBuffer(socket, this.reads);
+    }
     const mayRead = this.#isWaiting && typeof statusCode === 'number' && this.#pausedReadCount < PAUSED_READS_MAX;
     if (mayRead && this.reads.isBehind && this.expectedBytes > 0) {
       const unemittedBytes = this.#unemittedBytes;
@@ -163,7 +174,7 @@ class ConnectionReads implements SocketReads {
   }
 
   buffer(): Uint8Array {
-    const expectedBytes = this.#isFast && !this.socket.destroyed ? (this.body?.expectedBytes ?? 0) : 0;
+    const expectedBytes = this.#isFast && !this.socket.destroyed ? (this.body?.wantedBytes ?? 0) : 0;
     this.#next = expectedBytes >= SMALL_READ_BYTES ? ReadBuffer.tryTake() : undefined;
     if (this.#next === undefined) return this.ordinary.buffer();
     // A full read ends at a round offset of the body, so that bodies are hashed in step and written in whole pages.

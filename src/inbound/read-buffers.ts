@@ -4,7 +4,7 @@ import { IdleRelease } from '../base/index.js';
 const BUFFER_BYTES = 1024 * 1024;
 /** Between given buffers, which are read in step: equal offsets in them would evict each other from the CPU's caches. */
 const GAP_BYTES = 4096 + 320;
-/** A body has two: the one that its reader has, and the socket's next. */
+/** A body has one, or two while a chunk is queued or still being written. */
 let buffersMax = 18;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */

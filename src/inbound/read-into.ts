@@ -49,13 +49,19 @@ export function readInto(socket: Socket, create: (previous: SocketReads | undefi
   return true;
 }
 
+/** Replaces the memory of the next read of a socket for which `readInto` has installed `reads`. */
+export function renewBuffer(socket: Socket, reads: SocketReads): void {
+  assert(currentKey !== undefined, 'the socket reads into a given buffer');
+  const fields = socket as unknown as Fields;
+  fields._handle?.useUserBuffer?.((fields[currentKey] = reads.buffer()));
+}
+
 /** Reads once from a paused socket for which `readInto` has installed `reads`, if bytes have arrived. */
 export function readPaused(socket: Socket, reads: SocketReads): void {
   assert(currentKey !== undefined, 'the socket reads into a given buffer');
-  const fields = socket as unknown as Fields;
-  const buffer = fields[currentKey] as Uint8Array;
+  const buffer = (socket as unknown as Fields)[currentKey] as Uint8Array;
   const count = transferNow(socket, readvSync, [buffer]);
   if (count === 0) return;
   reads.callback(count, buffer);
-  fields._handle?.useUserBuffer?.((fields[currentKey] = reads.buffer()));
+  renewBuffer(socket, reads);
 }

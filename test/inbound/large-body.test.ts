@@ -147,7 +147,7 @@ it('responses arrive intact, and their connections are reused', async () => {
   await expectFullPool();
 });
 
-it('a reader that is behind holds two buffers, whose chunks are aligned and in the given memory', async () => {
+it('a reader that is behind holds one buffer, whose chunks are aligned and in the given memory', async () => {
   // Less than the next test needs, so that the pool also has buffers of its own.
   const given = Buffer.alloc(4.5 * MIB);
   ReadBuffer.useMemory(given);
@@ -167,7 +167,7 @@ it('a reader that is behind holds two buffers, whose chunks are aligned and in t
     expect([chunk.buffer === given.buffer, Math.floor((at - 1) / MIB)]).toEqual([true, Math.floor(start / MIB)]);
   }
   // At first, the message may have read ahead.
-  expect(Math.max(...heldCounts.slice(2))).toBeOneOf([1, 2]);
+  expect(Math.max(...heldCounts.slice(2))).toBe(1);
   await expectFullPool();
 });
 
