@@ -5,7 +5,7 @@ const BUFFER_BYTES = 1024 * 1024;
 /** Between given buffers, which are read in step: equal offsets in them would evict each other from the CPU's caches. */
 const GAP_BYTES = 4096 + 320;
 /** A body has one, or two while a chunk is queued or still being written. */
-let buffersMax = 18;
+let buffersMax = 12;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];

@@ -98,7 +98,7 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
   return [...(await socket.toArray()).join('').matchAll(/<(.*?)>/g)].map(([, result]) => result!);
 }
 
-const POOL_SIZE = 18;
+const POOL_SIZE = 12;
 
 /** A buffer that was released twice counts once. */
 const countFree = (): number => new Set(freeReadBuffers()).size;
