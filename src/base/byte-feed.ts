@@ -1,16 +1,26 @@
 /** Reads a stream of buffers, each valid until the next is requested, in pieces of any size. */
 import { copyBytes } from './copy-bytes.js';
 
-export class ByteFeed {
+export interface FeedProgress {
+  /** True while the stream has yet to deliver a requested buffer. */
+  readonly isWaiting: boolean;
+  readonly receivedBytes: number;
+}
+
+export class ByteFeed implements FeedProgress {
   readonly #buffers: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array();
   #isWaiting = false;
+  #receivedBytes = 0;
 
   constructor(stream: AsyncIterable<Uint8Array>) {
     this.#buffers = stream[Symbol.asyncIterator]();
   }
 
-  /** True while the stream has yet to deliver a requested buffer. */
+  get receivedBytes(): number {
+    return this.#receivedBytes;
+  }
+
   get isWaiting(): boolean {
     return this.#isWaiting;
   }
@@ -73,6 +83,7 @@ export class ByteFeed {
     this.#isWaiting = true;
     const step = await this.#buffers.next();
     this.#isWaiting = false;
+    if (step.done !== true) this.#receivedBytes += step.value.length;
     return step;
   }
 }

@@ -2,7 +2,7 @@
  * base: errors, limits, clock, logging and key order, shared by all modules. It does no I/O and imports no other
  * module.
  */
-export { ByteFeed } from './byte-feed.js';
+export { ByteFeed, type FeedProgress } from './byte-feed.js';
 export * from './clock.js';
 export * from './closest.js';
 export * from './content-type.js';

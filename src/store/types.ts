@@ -1,6 +1,7 @@
 /**
  * The interface of the store. Object codes of StorageError are all that it throws.
  */
+import type { FeedProgress } from '../base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../bucket/index.js';
 import type { DigestName } from '../hash/index.js';
 import type { BriefObject, DeleteMarker, ObjectVersion, PartMeta, TierLocation } from '../format/index.js';
@@ -37,8 +38,8 @@ export interface Body {
   readonly stream: AsyncIterable<Uint8Array>;
   /** Digests of the bytes to compute (the MD5 for the etag is one of them). */
   readonly digests: readonly DigestName[];
-  /** True while the stream waits for the server's encryption or compression, and not for its client. */
-  readonly isEncoding?: () => boolean;
+  /** If the server encrypts or compresses the stream: the client's bytes, once they are being read. */
+  readonly input?: () => FeedProgress | undefined;
 }
 
 /** Called after the last byte and before anything becomes visible; throwing aborts the write. */

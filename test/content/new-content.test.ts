@@ -208,20 +208,26 @@ it('more concurrent bodies than there are large blocks are encrypted in small on
   expect(pieceSizes).toEqual(new Set([3 * 65_568, 8 * 65_568]));
 });
 
-it.each([false, true])('a body that waits for its client is not encoding (compressed: %s)', async (isCompressed) => {
+it.each([
+  { isCompressed: true, earlyBytes: 100 },
+  { isCompressed: false, earlyBytes: 100 },
+  // The client pauses between two blocks.
+  { isCompressed: false, earlyBytes: 512 * 1024 },
+])('a body reports the progress of its client: %o', async ({ isCompressed, earlyBytes }) => {
   const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed }, NAME, kms);
   const paused = vi.fn<(resume: () => void) => void>();
   async function* stream(): AsyncGenerator<Uint8Array> {
+    yield randomBytes(earlyBytes);
     await new Promise<void>(paused);
-    yield randomBytes(2_000_000);
+    yield randomBytes(2_000_000 - earlyBytes);
   }
   const { body } = content.keep({ size: 2_000_000, stream: stream(), digests: ['md5'] }, finalize);
   const pieces = body.stream[Symbol.asyncIterator]();
   const first = pieces.next();
   await expect.poll(() => paused).toHaveBeenCalled();
-  expect(body.isEncoding?.()).toBe(false);
+  expect(body.input?.()).toMatchObject({ isWaiting: true, receivedBytes: earlyBytes });
   paused.mock.calls[0]![0]();
   await first;
-  expect(body.isEncoding?.()).toBe(true);
+  expect(body.input?.()).toMatchObject({ isWaiting: false, receivedBytes: 2_000_000 });
   await pieces.return?.();
 });

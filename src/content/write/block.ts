@@ -6,7 +6,7 @@ import { sharedMemory } from '../../base/index.js';
 import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
 
 const LARGE_BYTES = 8 * PAYLOAD_BYTES;
-/** With or without the packages' overhead, it fits 256 KiB of the general pool. */
+/** With the packages' overhead, it fits 256 KiB of the general pool. */
 const SMALL_BYTES = 3 * PAYLOAD_BYTES;
 const SLOT_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
 const SLOT_COUNT = 16;
@@ -26,6 +26,8 @@ export class Block {
     readonly plain: Uint8Array,
     private readonly sealed: Uint8Array,
     private readonly free: () => void,
+    /** The packages overwrite the plaintext. */
+    readonly isInPlace = false,
   ) {}
 
   /** Undefined if a small block holds the whole body, or all slots are in use. */
@@ -36,8 +38,8 @@ export class Block {
 
   static small(bodySize: number): Block {
     const size = Math.min(bodySize, SMALL_BYTES);
-    const [plain, sealed] = [sharedMemory.take(size), sharedMemory.take(sealedSize(size))];
-    return new Block(plain, sealed, () => [plain, sealed].forEach((bytes) => sharedMemory.give(bytes)));
+    const sealed = sharedMemory.take(sealedSize(size));
+    return new Block(sealed.subarray(sealed.length - size), sealed, () => sharedMemory.give(sealed), true);
   }
 
   /** The buffer for the packages of `length` plaintext bytes. */

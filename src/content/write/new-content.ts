@@ -3,7 +3,7 @@
  * encrypted, or compressed and then encrypted. Its ETag and checksum cover the original bytes and are encrypted with
  * it.
  */
-import { StorageError } from '../../base/index.js';
+import { StorageError, type FeedProgress } from '../../base/index.js';
 import type { DigestValues } from '../../hash/index.js';
 import { CHECKSUM_RECORD_KEY } from '../../format/index.js';
 import { openedSize, sealedSize } from '../dare.js';
@@ -41,7 +41,10 @@ type Finalize<V extends ContentMetadata> = (digests: DigestValues, size: number)
 
 /** The bytes to store, and the callback that produces their metadata. */
 export interface EncodedContent<V extends ContentMetadata> {
-  readonly body: ClientBytes & { readonly clientSize?: number | undefined; readonly isEncoding?: () => boolean };
+  readonly body: ClientBytes & {
+    readonly clientSize?: number | undefined;
+    readonly input?: () => FeedProgress | undefined;
+  };
   readonly finalize: Finalize<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
 }
 
@@ -109,7 +112,7 @@ export class NewContent {
         clientSize: bytes.size,
         stream: sealed ?? packed.stream,
         digests: [],
-        isEncoding: () => reader.feed?.isWaiting === false,
+        input: () => reader.feed,
       },
       finalize: () => {
         const { size } = reader;

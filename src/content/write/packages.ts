@@ -17,7 +17,10 @@ export function newStreamNonce(): Uint8Array {
   return streamNonceOf(randomBytes(HEADER_BYTES));
 }
 
-/** Encrypts a payload into `target`, which needs `sealedSize` bytes. Only the stream's last package may be short. */
+/**
+ * Encrypts a payload into `target`, which needs `sealedSize` bytes. Only the stream's last package may be short. The two
+ * may overlap if the payload does not end before the target.
+ */
 export function sealInto(
   target: Uint8Array,
   payload: Uint8Array,

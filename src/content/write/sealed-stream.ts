@@ -59,6 +59,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
       this.size += bytes.length;
       if (bytes.length > 0) block.use(digest.update(bytes));
       const isEnd = await feed.hasEnded();
+      if (block.isInPlace) await block.whenUnused();
       const packages = block.packagesOf(bytes.length);
       const sealed = (isThreaded ? sealInThread : sealInto)(packages, bytes, { ...position, number, isEnd });
       block.use(sealed);

@@ -30,14 +30,14 @@ export class BodyReader {
     return this.#size;
   }
 
-  /** The progress of the current `fill`. */
-  get filledBytes(): number {
-    return this.#filledBytes;
+  /** Bytes taken from the client so far. Encryption and compression read ahead of `fill`. */
+  get receivedBytes(): number {
+    return this.#body.input?.()?.receivedBytes ?? this.#size + this.#filledBytes;
   }
 
-  /** See `Body`. */
+  /** True while the body waits for encryption or compression, and not for its client. */
   get isEncoding(): boolean {
-    return this.#body.isEncoding?.() === true;
+    return this.#body.input?.()?.isWaiting === false;
   }
 
   /** Continues the current `fill` in a copy of its target, which must have the same length. */
@@ -67,6 +67,7 @@ export class BodyReader {
       await this.#next(filled);
     }
     this.#size += filled;
+    this.#filledBytes = 0;
     return filled;
   }
 

@@ -46,8 +46,11 @@ export class StripePool {
     let slab = await this.#take(source);
     let moved: Uint8Array | undefined;
     let stepCount = -GRACE_STEPS;
+    const earlierBytes = reader.receivedBytes;
     const step = (): void => {
-      if (reader.isEncoding || reader.filledBytes >= ++stepCount * STEP_BYTES) return slab.turn.keep(STEP_MS, step);
+      // Limited, because a compressed block can take any number of bytes.
+      const receivedBytes = Math.min(reader.receivedBytes - earlierBytes, 2 * blockSize);
+      if (reader.isEncoding || receivedBytes >= ++stepCount * STEP_BYTES) return slab.turn.keep(STEP_MS, step);
       moved = allocateBytes(blockSize);
       reader.moveTo(moved);
       slab.release();

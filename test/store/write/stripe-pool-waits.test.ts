@@ -92,7 +92,12 @@ it('a fast upload to healthy drives waits less than 50 ms, and all others end', 
   );
 });
 
-it('a body that waits for encryption keeps its slab, so that no further ones are read', async () => {
+it.each([
+  { state: 'waits for encryption', isWaiting: false, bytesPerMs: 0, ms: 400, expected: 24 },
+  { state: 'reads ahead from a fast client', isWaiting: true, bytesPerMs: 65_536, ms: 25, expected: 24 },
+  { state: 'reads ahead from a slow client', isWaiting: true, bytesPerMs: 1000, ms: 25, expected: 40 },
+  { state: 'compresses a fast client to nothing', isWaiting: true, bytesPerMs: 65_536, ms: 50, expected: 40 },
+])('if each encoder $state, $expected of 40 bodies are read', async ({ isWaiting, bytesPerMs, ms, expected }) => {
   const pool = new StripePool();
   let startedCount = 0;
   async function* stream(): AsyncGenerator<Uint8Array> {
@@ -101,13 +106,14 @@ it('a body that waits for encryption keeps its slab, so that no further ones are
     yield source.subarray(0, BLOCK_SIZE);
   }
   const uploads = Array.from({ length: 40 }, async () => {
-    const body = { size: BLOCK_SIZE, stream: stream(), digests: [], isEncoding: () => true };
+    const input = () => ({ isWaiting, receivedBytes: BLOCK_SIZE + performance.now() * bytesPerMs });
+    const body = { size: BLOCK_SIZE, stream: stream(), digests: [], input };
     const reader = new BodyReader(body, { bucket: 'bucket', key: 'key' }, undefined);
     const { slab } = await pool.receive({ reader, set: HEALTHY_SET, blockSize: BLOCK_SIZE, slabSize: 2 * BLOCK_SIZE });
     slab.release();
   });
-  await vi.advanceTimersByTimeAsync(400);
-  expect(startedCount).toBe(24);
+  await vi.advanceTimersByTimeAsync(ms);
+  expect(startedCount).toBe(expected);
   await vi.advanceTimersByTimeAsync(1000);
   await Promise.all(uploads);
 });

@@ -1,6 +1,7 @@
 // @module-tag long
 /** More uploads at once than there are stripes for them. The oracle is the data that was sent. */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
@@ -134,4 +135,15 @@ it('an upload returns its slabs if the drives fail while its client pauses', asy
   );
   await expect(uploaded).rejects.toMatchObject({ code: 'write-quorum' });
   await expect.poll(() => slabs.held).toBe(0);
+});
+
+it('an upload that breaks off closes its digest', async () => {
+  await using testSet = await TestSet.begin(4);
+  using post = vi.spyOn(Worker.prototype, 'postMessage');
+  const uploaded = upload(testSet.context, { id: 0, size: 3 * MIB }, (chunk) =>
+    chunk === 15 ? Promise.reject(new Error('broken off')) : nextTurn(),
+  );
+  await expect(uploaded).rejects.toThrow('broken off');
+  const requests = (): unknown[] => post.mock.calls.flatMap(([message]): unknown => message);
+  await expect.poll(requests).toContainEqual(expect.objectContaining({ kind: 'close' }));
 });
