@@ -21,6 +21,7 @@ const isolated = [
   'test/operations/mirror/watch.test.ts',
   'test/operations/transfer/large-downloads.test.ts',
   'test/s3/access-log/buffer.test.ts',
+  'test/s3/response/threaded-send.test.ts',
   'test/server/housekeeping.test.ts',
   'test/store/large-transfers.test.ts',
   'test/store/read/runs.test.ts',

@@ -2,4 +2,4 @@
 export { discardBody, MessageReader } from './message-reader.js';
 export { ReadBuffer } from './read-buffers.js';
 export { readInto } from './read-into.js';
-export { transferNow } from './transfer-now.js';
+export { descriptorOf, transferNow } from './transfer-now.js';

@@ -1,6 +1,7 @@
 /** Writes a response: small bodies in one write with the headers, streams with backpressure. */
 import type { ServerResponse } from 'node:http';
 import type { S3Response, StreamedBody } from '../handler.js';
+import { trySendInThread } from './threaded-send.js';
 
 /** The client disconnected before the response was complete, so nothing more can be sent. */
 export class ClientDisconnected extends Error {
@@ -70,10 +71,16 @@ async function sendStream(
     const firstByteMs = options.monotonicMs();
     let sent = 0;
     while (!step.done) {
-      sent += step.value.length;
+      const piece = step.value;
+      const hasSentHeaders = sent > 0;
+      sent += piece.length;
       if (sent > body.length) break;
-      await flush(response, step.value, options.isLast && sent === body.length);
-      if (sent === body.length) break;
+      const isFinal = sent === body.length;
+      // The last byte stays with the stream, so that the response ends before the client can disconnect.
+      const sending = hasSentHeaders ? trySendInThread(response, isFinal ? piece.subarray(0, -1) : piece) : undefined;
+      const rest = sending === undefined ? piece : piece.subarray(await sending);
+      if (sending === undefined || rest.length > 0) await flush(response, rest, options.isLast && isFinal);
+      if (isFinal) break;
       step = await iterator.next();
     }
     if (sent !== body.length) throw new Error(`the store returned ${sent} of ${body.length} bytes`);

@@ -10,6 +10,8 @@ import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
 import { rateLimitedLog } from './rate-limited-log.js';
+import { arenaMemory } from '../../erasure/index.js';
+import { useSendThread } from '../../s3/index.js';
 import { StoppedError } from '../node/stopping.js';
 import { openServer, type OpenServer } from '../server.js';
 import { VERSION } from '../version.js';
@@ -76,6 +78,8 @@ export async function runServer(options: RunOptions): Promise<number> {
     }
     const { server, certificate } = opened;
     const endLimits = limitHeaps();
+    // Request workers have none, because they already use the other cores.
+    useSendThread(arenaMemory());
     const unfollow = certificate && followCertificate(server, { ...certificate, log });
     const why = await Promise.race([stop.first.then(() => 'signal' as const), server.asked]);
     unfollow?.();

@@ -1,0 +1,188 @@
+/** Responses whose bytes a thread writes, over real connections. The oracle is the data that the handler was given. */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { fstatSync } from 'node:fs';
+import { createServer, type ServerResponse } from 'node:http';
+import { connect, type AddressInfo, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
+import fc from 'fast-check';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { descriptorOf } from '../../../src/inbound/index.js';
+import { send } from '../../../src/s3/response/send.js';
+import { useSendThread } from '../../../src/s3/response/threaded-send.js';
+import { scaled } from '../../soak.js';
+
+const MIB = 1024 * 1024;
+const DATA = randomBytes(17 * MIB);
+const SLAB_BYTES = 2 * MIB;
+const CONNECTIONS_MAX = 8;
+const memory = new SharedArrayBuffer(2 * CONNECTIONS_MAX * SLAB_BYTES);
+const slabs = Array.from({ length: 2 * CONNECTIONS_MAX }, (_, i) => Buffer.from(memory, i * SLAB_BYTES, SLAB_BYTES));
+
+/** A slice of DATA, and the pieces in which the handler yields it. */
+interface Body {
+  readonly offset: number;
+  readonly pieces: readonly { readonly size: number; readonly isShared: boolean }[];
+}
+
+const LARGE: Body = { offset: 0, pieces: Array.from({ length: 8 }, () => ({ size: SLAB_BYTES, isShared: true })) };
+const sizeOf = ({ pieces }: Body): number => pieces.reduce((sum, { size }) => sum + size, 0);
+
+/** All pieces share one slab, which is overwritten as soon as the next is requested. */
+async function* streamOf({ offset, pieces }: Body): AsyncGenerator<Uint8Array> {
+  const slab = await Promise.resolve(slabs.pop()!);
+  try {
+    let at = offset;
+    for (const { size, isShared } of pieces) {
+      const bytes = DATA.subarray(at, (at += size));
+      yield isShared ? slab.subarray(0, size).fill(bytes) : bytes;
+    }
+  } finally {
+    slabs.push(slab.fill(0));
+  }
+}
+
+const outcomes: Promise<string>[] = [];
+const sockets = new Set<Socket>();
+let latest: ServerResponse;
+const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
+  const wanted = JSON.parse(decodeURIComponent(request.url!.slice(1))) as Body;
+  const body = { length: sizeOf(wanted), stream: streamOf(wanted) };
+  const sent = send((latest = response), { status: 200, body }, {}, { isLast: true, monotonicMs: () => 0 });
+  outcomes.push(sent.then(({ bytes }) => `sent ${bytes}`, String));
+}).on('connection', (socket) => sockets.add(socket.on('close', () => sockets.delete(socket))));
+
+beforeAll(async () => {
+  useSendThread(memory, 0);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+});
+afterAll(() => server.close().closeAllConnections());
+
+const open = (): Socket => connect((server.address() as AddressInfo).port, '127.0.0.1');
+const pathOf = (body: Body): string => `/${encodeURIComponent(JSON.stringify(body))}`;
+
+/** Requests the bodies over one connection, and disconnects at the last byte. Resolves to the number of complete ones. */
+async function download(bodies: readonly Body[], onBytes?: (socket: Socket) => unknown): Promise<number> {
+  const socket = open();
+  const chunks = socket[Symbol.asyncIterator]() as AsyncIterator<Buffer, undefined>;
+  try {
+    for (const [index, body] of bodies.entries()) {
+      socket.write(`GET ${pathOf(body)} HTTP/1.1\r\nHost: h\r\n\r\n`);
+      const expected = DATA.subarray(body.offset, body.offset + sizeOf(body));
+      for (let at = 0, isHead = true; at < expected.length; isHead = false) {
+        const { value } = await chunks.next().catch(() => ({ value: undefined }));
+        if (value === undefined) return index;
+        if (isHead) expect(value.toString('latin1', 0, 12)).toBe('HTTP/1.1 200');
+        const bytes = isHead ? value.subarray(value.indexOf('\r\n\r\n') + 4) : value;
+        if (!bytes.equals(expected.subarray(at, (at += bytes.length)))) throw new Error(`wrong bytes before ${at}`);
+        await onBytes?.(socket);
+      }
+    }
+    return bodies.length;
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** The outcomes of all responses since the last call, once their connections have closed. */
+async function settle(): Promise<string[]> {
+  await expect.poll(() => sockets.size, { interval: 2 }).toBe(0);
+  return Promise.all(outcomes.splice(0));
+}
+
+const post = vi.spyOn(Worker.prototype, 'postMessage');
+
+// The event loop writes everything until the thread has started.
+beforeEach(async () => {
+  post.mockClear();
+  await expect.poll(() => download([LARGE]).then(() => post.mock.calls.length)).toBeGreaterThan(1);
+  await settle();
+});
+
+const piece = fc.record({
+  size: fc.oneof(fc.constantFrom(1, 70_000, MIB / 2, SLAB_BYTES), fc.integer({ min: MIB / 2, max: SLAB_BYTES })),
+  isShared: fc.constantFrom(true, true, true, false),
+});
+const body = fc.record({ offset: fc.nat(MIB), pieces: fc.array(piece, { minLength: 1, maxLength: 8 }) });
+const client = fc.record({
+  bodies: fc.array(body, { minLength: 1, maxLength: 3 }),
+  event: fc.constantFrom('none', 'pause', 'pause', 'reset', 'half-close', 'server closes'),
+  atChunk: fc.nat(80),
+});
+
+it('each client gets its own bytes in order, while others pause and disconnect', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(client, { minLength: 1, maxLength: CONNECTIONS_MAX }), async (clients) => {
+      const completed = clients.map(async ({ bodies, event, atChunk }) => {
+        let chunkCount = 0;
+        const count = await download(bodies, async (socket) => {
+          if (chunkCount++ !== atChunk) return;
+          if (event === 'pause') await sleep(30);
+          if (event === 'reset') socket.resetAndDestroy();
+          if (event === 'half-close') socket.end();
+          if (event === 'server closes') [...sockets].find((own) => own.remotePort === socket.localPort)?.destroy();
+        });
+        if (event !== 'none' && event !== 'pause') return [];
+        expect(count).toBe(bodies.length);
+        return bodies.map((one) => `sent ${sizeOf(one)}`);
+      });
+      const expected = (await Promise.all(completed)).flat();
+      const actual = await settle();
+      expect(actual).toEqual(expect.arrayContaining(expected));
+      for (const outcome of actual) expect(outcome).toMatch(/^sent |^ClientDisconnected/);
+    }),
+    { numRuns: scaled(25, 500), endOnFailure: true, unbiased: true },
+  );
+});
+
+/** Keeps the next request from the thread. */
+const holdNextWrite = (): Promise<{ worker: Worker; request: unknown }> =>
+  new Promise((resolve) => {
+    post.mockImplementationOnce(function (this: Worker, request: unknown) {
+      resolve({ worker: this, request });
+    });
+  });
+
+it.each(['destroy', 'resetAndDestroy'] as const)('%s keeps the descriptor until the thread is done', async (close) => {
+  const [held, count] = [holdNextWrite(), download([LARGE])];
+  const { worker, request } = await held;
+  const socket = latest.socket!;
+  const fd = descriptorOf(socket)!;
+  const { ino } = fstatSync(fd);
+  socket[close]();
+  await sleep(20);
+  expect(fstatSync(fd).ino).toBe(ino);
+  worker.postMessage(request);
+  expect([await count, await settle()]).toEqual([0, ['ClientDisconnected']]);
+});
+
+it('the event loop writes the last byte, so that the client cannot finish before the response has ended', async () => {
+  post.mockClear();
+  await download([{ offset: 0, pieces: LARGE.pieces.slice(0, 2) }]);
+  expect(post.mock.calls).toEqual([[expect.objectContaining({ length: SLAB_BYTES - 1 })]]);
+});
+
+it('a response to HEAD has no body', async () => {
+  const socket = open();
+  socket.write(`HEAD ${pathOf(LARGE)} HTTP/1.0\r\n\r\n`);
+  expect((await socket.toArray()).join('').slice(0, 1000)).toMatch(/^HTTP.*\r\n\r\n$/s);
+});
+
+it('a process that sends less than the limit does not use the thread', async () => {
+  useSendThread(memory, 2 * sizeOf(LARGE));
+  post.mockClear();
+  await download([LARGE]);
+  useSendThread(memory, 0);
+  expect(post).not.toHaveBeenCalled();
+});
+
+it('if the thread fails, its connections are closed and later responses are sent without it', async () => {
+  const [held, count] = [holdNextWrite(), download([LARGE])];
+  await (await held).worker.terminate();
+  expect([await count, await settle()]).toEqual([0, ['Error: a send thread exited']]);
+  post.mockClear();
+  expect(await download([LARGE, LARGE])).toBe(2);
+  useSendThread(memory, 0);
+  expect(post).not.toHaveBeenCalled();
+});
