@@ -4,14 +4,14 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 
 import { EXAMPLE_CREDENTIALS, type Log } from '../../base/index.js';
+import { arenaMemory } from '../../erasure/index.js';
 import { loadCaCertificates, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
+import { useSendThread } from '../../s3/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
 import { humanLog, jsonLog } from './logs.js';
 import { rateLimitedLog } from './rate-limited-log.js';
-import { arenaMemory } from '../../erasure/index.js';
-import { useSendThread } from '../../s3/index.js';
 import { StoppedError } from '../node/stopping.js';
 import { openServer, type OpenServer } from '../server.js';
 import { VERSION } from '../version.js';

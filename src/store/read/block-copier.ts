@@ -12,11 +12,11 @@ import { ReadMemory } from './read-memory.js';
 export const COPIED_BLOCK_SIZE_MAX = 1024 * 1024;
 /** Each data shard is rounded up by less than a byte. */
 const BUFFER_SIZE = COPIED_BLOCK_SIZE_MAX + 16;
-export const BUFFER_COUNT = 16;
+export const BUFFER_COUNT = 12;
 /** The memory that a stalled client keeps. */
 const COPY_SIZE = 96 * 1024;
 /** Readers beyond this number get smaller copies, which cost more writes. */
-export const FULL_COPIES_MAX = 128;
+export const FULL_COPIES_MAX = 64;
 const SMALL_COPY_SIZE = 32 * 1024;
 /** A client that takes longer for one copy loses its buffer if another reader needs it. */
 const CLIENT_STALL_MS = 10;
