@@ -1,20 +1,22 @@
 /** Responses whose bytes a thread writes, over real connections. The oracle is the data that the handler was given. */
-import { randomBytes } from 'node:crypto';
+import { randomFillSync } from 'node:crypto';
 import { once } from 'node:events';
 import { fstatSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { TLSSocket } from 'node:tls';
 import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { descriptorOf } from '../../../src/inbound/index.js';
 import { send } from '../../../src/s3/response/send.js';
 import { useSendThread } from '../../../src/s3/response/threaded-send.js';
 import { scaled } from '../../soak.js';
 
 const MIB = 1024 * 1024;
-const DATA = randomBytes(17 * MIB);
+/** Shared, like the buffers of the general pool, but not the thread's memory. */
+const DATA = randomFillSync(Buffer.from(new SharedArrayBuffer(17 * MIB)));
 const SLAB_BYTES = 2 * MIB;
 const CONNECTIONS_MAX = 8;
 const memory = new SharedArrayBuffer(2 * CONNECTIONS_MAX * SLAB_BYTES);
@@ -23,10 +25,10 @@ const slabs = Array.from({ length: 2 * CONNECTIONS_MAX }, (_, i) => Buffer.from(
 /** A slice of DATA, and the pieces in which the handler yields it. */
 interface Body {
   readonly offset: number;
-  readonly pieces: readonly { readonly size: number; readonly isShared: boolean }[];
+  readonly pieces: readonly { readonly size: number; readonly isInSlab: boolean }[];
 }
 
-const LARGE: Body = { offset: 0, pieces: Array.from({ length: 8 }, () => ({ size: SLAB_BYTES, isShared: true })) };
+const LARGE: Body = { offset: 0, pieces: Array.from({ length: 8 }, () => ({ size: SLAB_BYTES, isInSlab: true })) };
 const sizeOf = ({ pieces }: Body): number => pieces.reduce((sum, { size }) => sum + size, 0);
 
 /** All pieces share one slab, which is overwritten as soon as the next is requested. */
@@ -34,9 +36,9 @@ async function* streamOf({ offset, pieces }: Body): AsyncGenerator<Uint8Array> {
   const slab = await Promise.resolve(slabs.pop()!);
   try {
     let at = offset;
-    for (const { size, isShared } of pieces) {
+    for (const { size, isInSlab } of pieces) {
       const bytes = DATA.subarray(at, (at += size));
-      yield isShared ? slab.subarray(0, size).fill(bytes) : bytes;
+      yield isInSlab ? slab.subarray(0, size).fill(bytes) : bytes;
     }
   } finally {
     slabs.push(slab.fill(0));
@@ -102,7 +104,7 @@ beforeEach(async () => {
 
 const piece = fc.record({
   size: fc.oneof(fc.constantFrom(1, 70_000, MIB / 2, SLAB_BYTES), fc.integer({ min: MIB / 2, max: SLAB_BYTES })),
-  isShared: fc.constantFrom(true, true, true, false),
+  isInSlab: fc.constantFrom(true, true, true, false),
 });
 const body = fc.record({ offset: fc.nat(MIB), pieces: fc.array(piece, { minLength: 1, maxLength: 8 }) });
 const client = fc.record({
@@ -169,12 +171,42 @@ it('a response to HEAD has no body', async () => {
   expect((await socket.toArray()).join('').slice(0, 1000)).toMatch(/^HTTP.*\r\n\r\n$/s);
 });
 
-it('a process that sends less than the limit does not use the thread', async () => {
+it('the thread is used for 20 s after a busy second', async () => {
+  using now = vi.spyOn(performance, 'now');
+  const usesThreadAt = async (ms: number): Promise<boolean> => {
+    now.mockReturnValue(ms);
+    post.mockClear();
+    await download([LARGE]);
+    return post.mock.calls.length > 1;
+  };
   useSendThread(memory, 2 * sizeOf(LARGE));
+  onTestFinished(() => useSendThread(memory, 0));
+  for (const ms of [0, 900, 1000, 1900, 2000]) {
+    await usesThreadAt(ms);
+    expect(post).not.toHaveBeenCalled();
+  }
+  await expect.poll(() => usesThreadAt(2500)).toBe(true);
+  expect([await usesThreadAt(22_000), await usesThreadAt(23_000)]).toEqual([true, false]);
+});
+
+it('no response waits for the thread to start, or fails if it cannot', async () => {
+  useSendThread(memory, 0);
+  const held = holdNextWrite();
+  expect(await download([LARGE])).toBe(1);
+  await (await held).worker.terminate();
   post.mockClear();
-  await download([LARGE]);
+  expect(await download([LARGE])).toBe(1);
   useSendThread(memory, 0);
   expect(post).not.toHaveBeenCalled();
+});
+
+it('a TLS socket has no descriptor to write to', async () => {
+  const socket = open();
+  await once(socket, 'connect');
+  const secure = new TLSSocket(socket);
+  const descriptors = [descriptorOf(socket), descriptorOf(secure)];
+  secure.destroy();
+  expect(descriptors).toEqual([expect.any(Number), undefined]);
 });
 
 it('if the thread fails, its connections are closed and later responses are sent without it', async () => {

@@ -43,6 +43,7 @@ async function upload(pool: StripePool, id: number, { set, blockCount, ending, w
   const reader = new BodyReader(body, { bucket: 'bucket', key: `key-${id}` }, undefined);
   for (let at = 0; at < bytes.length; at += BLOCK_SIZE) {
     const { slab, size } = await pool.receive({ reader, set, blockSize: BLOCK_SIZE, slabSize: 2 * BLOCK_SIZE });
+    expect(reader.receivedBytes).toBe(at + size);
     if (reader.size === bytes.length) await sleep(writeMs);
     expect(bytes.subarray(at, at + BLOCK_SIZE).equals(slab.bytes.subarray(0, size))).toBe(true);
     slab.release();
@@ -106,7 +107,7 @@ it.each([
     yield source.subarray(0, BLOCK_SIZE);
   }
   const uploads = Array.from({ length: 40 }, async () => {
-    const input = () => ({ isWaiting, receivedBytes: BLOCK_SIZE + performance.now() * bytesPerMs });
+    const input = () => ({ isWaiting, receivedBytes: 4 * BLOCK_SIZE + performance.now() * bytesPerMs });
     const body = { size: BLOCK_SIZE, stream: stream(), digests: [], input };
     const reader = new BodyReader(body, { bucket: 'bucket', key: 'key' }, undefined);
     const { slab } = await pool.receive({ reader, set: HEALTHY_SET, blockSize: BLOCK_SIZE, slabSize: 2 * BLOCK_SIZE });
