@@ -2,8 +2,9 @@
 import { randomFillSync } from 'node:crypto';
 import { once } from 'node:events';
 import { fstatSync } from 'node:fs';
-import { createServer, type ServerResponse } from 'node:http';
+import { createServer, get, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TLSSocket } from 'node:tls';
 import { Worker } from 'node:worker_threads';
@@ -11,7 +12,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { descriptorOf } from '../../../src/inbound/index.js';
 import { send } from '../../../src/s3/response/send.js';
-import { useSendThread } from '../../../src/s3/response/threaded-send.js';
+import { useSendThread, type SendRequest } from '../../../src/s3/response/threaded-send.js';
 import { scaled } from '../../soak.js';
 
 const MIB = 1024 * 1024;
@@ -25,6 +26,7 @@ const slabs = Array.from({ length: 2 * CONNECTIONS_MAX }, (_, i) => Buffer.from(
 /** A slice of DATA, and the pieces in which the handler yields it. */
 interface Body {
   readonly offset: number;
+  readonly isChunked?: boolean;
   readonly pieces: readonly { readonly size: number; readonly isInSlab: boolean }[];
 }
 
@@ -50,7 +52,7 @@ const sockets = new Set<Socket>();
 let latest: ServerResponse;
 const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
   const wanted = JSON.parse(decodeURIComponent(request.url!.slice(1))) as Body;
-  const body = { length: sizeOf(wanted), stream: streamOf(wanted) };
+  const body = { length: wanted.isChunked === true ? undefined : sizeOf(wanted), stream: streamOf(wanted) };
   const sent = send((latest = response), { status: 200, body }, {}, { isLast: true, monotonicMs: () => 0 });
   outcomes.push(sent.then(({ bytes }) => `sent ${bytes}`, String));
 }).on('connection', (socket) => sockets.add(socket.on('close', () => sockets.delete(socket))));
@@ -139,9 +141,9 @@ it('each client gets its own bytes in order, while others pause and disconnect',
 });
 
 /** Keeps the next request from the thread. */
-const holdNextWrite = (): Promise<{ worker: Worker; request: unknown }> =>
+const holdNextWrite = (): Promise<{ worker: Worker; request: SendRequest }> =>
   new Promise((resolve) => {
-    post.mockImplementationOnce(function (this: Worker, request: unknown) {
+    post.mockImplementationOnce(function (this: Worker, request: SendRequest) {
       resolve({ worker: this, request });
     });
   });
@@ -163,6 +165,22 @@ it('the event loop writes the last byte, so that the client cannot finish before
   post.mockClear();
   await download([{ offset: 0, pieces: LARGE.pieces.slice(0, 2) }]);
   expect(post.mock.calls).toEqual([[expect.objectContaining({ length: SLAB_BYTES - 1 })]]);
+});
+
+it.each([1, 2, MIB, SLAB_BYTES])('the event loop writes the %i bytes that did not fit', async (leftBytes) => {
+  const [held, count] = [holdNextWrite(), download([LARGE])];
+  const { worker, request } = await held;
+  // The client empties the socket meanwhile.
+  await sleep(50);
+  worker.postMessage({ ...request, length: request.length - leftBytes });
+  expect(await count).toBe(1);
+});
+
+it('a response of unknown length keeps its chunked encoding', async () => {
+  const { port } = server.address() as AddressInfo;
+  const request = get({ host: '127.0.0.1', port, path: pathOf({ ...LARGE, isChunked: true }), agent: false });
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  expect(await buffer(response)).toEqual(DATA.subarray(0, sizeOf(LARGE)));
 });
 
 it('a response to HEAD has no body', async () => {
