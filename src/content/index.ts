@@ -20,7 +20,6 @@ export { openDocument, sealDocument, sealOf, type DocumentKeys } from './system-
 export { Content } from './read/content.js';
 export { clientEtag, etagOpener } from './read/etag.js';
 export { decodeFrames } from './read/s2/frames.js';
-export { ByteFeed } from '../base/index.js';
 export { loadSnappy } from './snappy.js';
 export { NewContent, type ContentEncoding } from './write/new-content.js';
 export type { Encryption } from './write/object-key.js';

@@ -1,6 +1,6 @@
 /** Hashes an upload as it arrives and encrypts it into DARE packages. */
-import { createDigest, type DigestName, type DigestValues } from '../../hash/index.js';
 import { ByteFeed } from '../../base/index.js';
+import { createDigest, type DigestName, type DigestValues } from '../../hash/index.js';
 import { sealInThread } from '../cipher-pool.js';
 import { PAYLOAD_BYTES } from '../dare.js';
 import { Block } from './block.js';

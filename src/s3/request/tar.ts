@@ -3,8 +3,8 @@ import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import type { Header } from 'tar-stream';
-import { toError } from '../../base/index.js';
-import { ByteFeed, decodeFrames } from '../../content/index.js';
+import { ByteFeed, toError } from '../../base/index.js';
+import { decodeFrames } from '../../content/index.js';
 import { S3Error } from '../errors.js';
 
 export interface TarEntry {
