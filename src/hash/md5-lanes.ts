@@ -40,14 +40,20 @@ export class Md5Lanes {
   /** Hashes at most `windowCount` windows of each active chunk, each of which takes about 200 microseconds. */
   work(windowCount = 1): void {
     const active: Md5Stream[] = [];
-    let byteCount = windowCount * this.#kernel.windowSize;
-    for (const stream of this.#jobs.keys()) {
-      byteCount = Math.min(byteCount, stream.bytes.length);
+    const chunkSizes = new Set<number | undefined>();
+    for (const [stream, jobs] of this.#jobs) {
+      chunkSizes.add(jobs[0]?.chunk.length);
       if (active.push(stream) === MD5_LANES_MAX) break;
     }
-    if (active.length > 0 && byteCount > 0) this.#kernel.hash(active, byteCount);
+    for (let lanes = active, budget = windowCount * this.#kernel.windowSize; lanes.length > 0 && budget > 0;) {
+      const byteCount = Math.min(budget, ...lanes.map(({ bytes }) => bytes.length));
+      if (byteCount > 0) this.#kernel.hash(lanes, byteCount);
+      for (const stream of lanes) stream.advance(byteCount);
+      budget -= byteCount;
+      // Streams with chunks of one size catch up, or they would stay out of step and each chunk would need its own call.
+      lanes = chunkSizes.size === 1 ? lanes.filter(({ bytes }) => bytes.length > 0) : [];
+    }
     for (const stream of active) {
-      stream.advance(byteCount);
       if (stream.bytes.length > 0) continue;
       // The next chunk begins after the callback, which may read the stream's state.
       this.#jobs.get(stream)?.shift()?.done();
