@@ -18,7 +18,7 @@ export interface DigestOptions {
 }
 
 /** Only pages that are used take memory. */
-const SPACE_BYTES = 32 * 1024 * 1024;
+const SPACE_BYTES = 37 * 1024 * 1024;
 
 let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
 const ownScheduler = (): Md5Scheduler | undefined =>

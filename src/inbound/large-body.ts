@@ -5,14 +5,13 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { readAhead, type ReadAhead } from './read-ahead.js';
 import { ReadBuffer } from './read-buffers.js';
-import { readInto, readPaused, renewBuffer, type SocketReads } from './read-into.js';
+import { readInto, renewBuffer, type SocketReads } from './read-into.js';
 
 const BODY_BYTES_MIN = 512 * 1024;
 /** The size of an ordinary read. A sender that does not fill it is too slow to gain from a larger buffer. */
 const SMALL_READ_BYTES = 64 * 1024;
-/** After this many reads of a paused socket, the event loop gets a turn even if the reader never waits. */
-const PAUSED_READS_MAX = 16;
 
 type Parser = Record<number, unknown> & {
   readonly constructor: { readonly kOnBody?: number };
@@ -38,11 +37,11 @@ export class LargeBody {
   #isWaiting = false;
   /** The reader has a chunk and has not asked for the next, which can therefore reuse that chunk's buffer. */
   #isReaderBusy = false;
-  #pausedReadCount = 0;
+  #ahead: ReadAhead | undefined;
 
   private constructor(
     private readonly message: IncomingMessage,
-    readonly sizeBytes: number,
+    private readonly sizeBytes: number,
     private readonly onBody: number,
     private readonly reads: ConnectionReads,
   ) {
@@ -104,30 +103,48 @@ export class LargeBody {
     return this.#isWaiting || !this.message.socket.isPaused();
   }
 
-  /**
-   * The reader waits for a chunk, and may get it during this call. Responses that are hashed together thus also read
-   * together, while that code is in the CPU's caches. Requests do not, because a server's limits need the socket's counters.
-   */
+  /** The reader waits for a chunk. */
   resume(): void {
-    const { socket, statusCode } = this.message;
+    const { socket } = this.message;
+    if (this.#ahead !== undefined) return this.#takeAhead();
     if (this.#isReaderBusy) {
       this.#isReaderBusy = false;
       if (this.expectedBytes > 0) renewBuffer(socket, this.reads);
     }
-    const mayRead = this.#isWaiting && typeof statusCode === 'number' && this.#pausedReadCount < PAUSED_READS_MAX;
-    if (mayRead && this.reads.isBehind && this.expectedBytes > 0) {
-      const unemittedBytes = this.#unemittedBytes;
-      this.#pausedReadCount++;
-      readPaused(socket, this.reads);
-      if (this.#unemittedBytes < unemittedBytes) return;
-    }
     // At the end of a message, the parser resumes the socket.
-    if (this.#isWaiting && !this.message.complete) {
-      if (this.#pausedReadCount > 0) socket.setTimeout(socket.timeout ?? 0);
-      socket.resume();
-    }
-    this.#pausedReadCount = 0;
+    if (this.#isWaiting && !this.message.complete) socket.resume();
     this.#isWaiting = false;
+  }
+
+  /** Requests are not read ahead, because a server's limits need the socket's counters. */
+  readAhead(): void {
+    const { socket, statusCode } = this.message;
+    if (this.#isReaderBusy && typeof statusCode === 'number' && this.expectedBytes > 0)
+      this.#ahead = readAhead(socket, (buffer) => this.targetIn(buffer));
+  }
+
+  #takeAhead(): void {
+    const [ahead, { socket }] = [this.#ahead, this.message];
+    // `stop` may follow `resume`.
+    this.#ahead = ignore;
+    ahead?.((count, target, buffer) => {
+      this.#ahead = undefined;
+      const unemittedBytes = this.#unemittedBytes;
+      if (count === 0) buffer.release();
+      else {
+        socket.setTimeout(socket.timeout ?? 0);
+        this.reads.accept(count, target, buffer);
+      }
+      if (this.#unemittedBytes === unemittedBytes) this.resume();
+    });
+  }
+
+  /** A full read ends at a round offset of the body, so that bodies are hashed in step and written in whole pages. */
+  targetIn({ bytes }: ReadBuffer): Uint8Array {
+    const { expectedBytes } = this;
+    const oddBytes = (this.sizeBytes - expectedBytes) % bytes.length;
+    // What follows the body belongs to the next message.
+    return bytes.subarray(0, Math.min(bytes.length - oddBytes, expectedBytes));
   }
 
   release(chunk: Uint8Array): void {
@@ -146,8 +163,6 @@ export class LargeBody {
 /** Stays on a connection from its first large body, because Node.js cannot take `onread` off a socket. */
 class ConnectionReads implements SocketReads {
   body: LargeBody | undefined;
-  /** The last read filled its buffer, so more bytes have probably arrived. */
-  isBehind = false;
   /** The buffer of the next read, if it is one of the pool. */
   #next: ReadBuffer | undefined;
   #isFast = false;
@@ -176,22 +191,24 @@ class ConnectionReads implements SocketReads {
   buffer(): Uint8Array {
     const expectedBytes = this.#isFast && !this.socket.destroyed ? (this.body?.wantedBytes ?? 0) : 0;
     this.#next = expectedBytes >= SMALL_READ_BYTES ? ReadBuffer.tryTake() : undefined;
-    if (this.#next === undefined) return this.ordinary.buffer();
-    // A full read ends at a round offset of the body, so that bodies are hashed in step and written in whole pages.
-    const { bytes } = this.#next;
-    const oddBytes = ((this.body?.sizeBytes ?? 0) - expectedBytes) % bytes.length;
-    // What follows the body belongs to the next message.
-    return bytes.subarray(0, Math.min(bytes.length - oddBytes, expectedBytes));
+    return (this.#next && this.body?.targetIn(this.#next)) ?? this.ordinary.buffer();
   }
 
   callback(count: number, buffer: Uint8Array): boolean {
-    const [next, { body }] = [this.#next, this];
+    const next = this.#next;
     this.#next = undefined;
+    return this.accept(count, buffer, next);
+  }
+
+  /** Takes `count` bytes at the start of `buffer`, which is a part of `next` if that is given. */
+  accept(count: number, buffer: Uint8Array, next: ReadBuffer | undefined): boolean {
+    const { body } = this;
     this.#isFast = count >= Math.min(SMALL_READ_BYTES, buffer.length);
-    this.isBehind = count === buffer.length;
     const isBody = body !== undefined && body.expectedBytes >= count && body.takesBytes;
     if (isBody && this.#isFast) {
       body.deliver(buffer.subarray(0, count), next);
+      // More bytes have probably arrived.
+      if (count === buffer.length) body.readAhead();
       return true;
     }
     // The parser copies bytes of a body, but passes on others, such as those after an upgrade request.

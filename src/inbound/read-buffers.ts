@@ -4,8 +4,10 @@ import { IdleRelease } from '../base/index.js';
 const BUFFER_BYTES = 1024 * 1024;
 /** Between given buffers, which are read in step: equal offsets in them would evict each other from the CPU's caches. */
 const GAP_BYTES = 4096 + 320;
-/** A body has one, or two while a chunk is queued or still being written. */
+/** A body has one, and one more for each chunk that is queued, read ahead or still being written. */
 let buffersMax = 12;
+/** Left to sockets that would otherwise read small pieces. */
+const RESERVED_COUNT = 6;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];
@@ -43,6 +45,11 @@ export class ReadBuffer {
     const reused = given?.unused.pop() ?? unused.pop();
     // No view covers the whole allocation, so `freeMemory` cannot free it while a socket points to it.
     return new ReadBuffer(reused ?? Buffer.allocUnsafeSlow(BUFFER_BYTES + 1).subarray(0, BUFFER_BYTES));
+  }
+
+  /** For reading ahead, which pays only on a thread that hashes in the memory of `useMemory`. */
+  static tryTakeSpare(): ReadBuffer | undefined {
+    return given !== undefined && given.unused.length > RESERVED_COUNT ? ReadBuffer.tryTake() : undefined;
   }
 
   /** Makes the caller another holder of the buffer that a valid chunk starts, if that is in the memory of `useMemory`. */

@@ -2,10 +2,8 @@
  * The `onread` option for a socket that is already open. Without it, Node.js allocates a buffer for each read of at most
  * 64 KiB. It accepts the option only in the constructor, which a server calls itself, so this sets the same fields.
  */
-import { readvSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { assert } from '../base/index.js';
-import { transferNow } from './transfer-now.js';
 
 export interface SocketReads {
   /** Memory for the next read. It is requested right after each `callback`. */
@@ -54,14 +52,4 @@ export function renewBuffer(socket: Socket, reads: SocketReads): void {
   assert(currentKey !== undefined, 'the socket reads into a given buffer');
   const fields = socket as unknown as Fields;
   fields._handle?.useUserBuffer?.((fields[currentKey] = reads.buffer()));
-}
-
-/** Reads once from a paused socket for which `readInto` has installed `reads`, if bytes have arrived. */
-export function readPaused(socket: Socket, reads: SocketReads): void {
-  assert(currentKey !== undefined, 'the socket reads into a given buffer');
-  const buffer = (socket as unknown as Fields)[currentKey] as Uint8Array;
-  const count = transferNow(socket, readvSync, [buffer]);
-  if (count === 0) return;
-  reads.callback(count, buffer);
-  renewBuffer(socket, reads);
 }

@@ -3,9 +3,8 @@
  * event loop's work. These writes never block. The libuv pool cannot take them, because slow drives can occupy all of it.
  */
 import type { ServerResponse } from 'node:http';
-import type { Socket } from 'node:net';
 import { startThread, ThreadClient, ThreadPool, type PooledThread } from '../../base/index.js';
-import { descriptorOf } from '../../inbound/index.js';
+import { descriptorOf, keepingOpen } from '../../inbound/index.js';
 
 /** A range of the thread's memory. */
 export interface SendRequest {
@@ -102,22 +101,4 @@ export function trySendInThread({ socket, req }: ServerResponse, bytes: Uint8Arr
   const written =
     fd === undefined ? undefined : thread.tryWrite({ fd, offset: bytes.byteOffset, length: bytes.length });
   return written && keepingOpen(socket, written);
-}
-
-/** Postpones the closing of the socket's descriptor, whose number could otherwise go to another client or to a file. */
-async function keepingOpen(socket: Socket, written: Promise<number>): Promise<number> {
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- put back on the socket below
-  const { _destroy: destroy } = socket;
-  let postponed: Parameters<typeof destroy> | undefined;
-  socket._destroy = (...args) => void (postponed = args);
-  try {
-    return await written;
-  } catch (error) {
-    // It is unknown how many bytes were sent.
-    socket.destroy();
-    throw error;
-  } finally {
-    socket._destroy = destroy;
-    if (postponed !== undefined) socket._destroy(...postponed);
-  }
 }

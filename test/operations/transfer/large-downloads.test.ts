@@ -120,5 +120,5 @@ it('writes and hashes the bytes that were sent, reports each failure, and leaves
     size: 'max',
   });
   await fc.assert(fc.asyncProperty(sequences, checkAll), { numRuns: 8, endOnFailure: true });
-  await expect.poll(() => new Set(freeReadBuffers()).size).toBe(31);
+  await expect.poll(() => new Set(freeReadBuffers()).size).toBe(36);
 });

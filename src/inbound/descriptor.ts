@@ -1,4 +1,4 @@
-/** A system call on a socket's descriptor, which never blocks. It saves the stream's bookkeeping and a poll. */
+/** System calls on a socket's descriptor, which never block. They save the stream's bookkeeping and a poll. */
 import type { Socket } from 'node:net';
 import { isErrno, toError } from '../base/index.js';
 
@@ -25,5 +25,23 @@ export function transferNow(
     // The kernel reports the error of a connection only once.
     if (!isErrno(error, 'EAGAIN')) socket.destroy(toError(error));
     return 0;
+  }
+}
+
+/** Postpones the closing of the socket's descriptor, whose number could otherwise go to another socket or to a file. */
+export async function keepingOpen(socket: Socket, transferred: Promise<number>): Promise<number> {
+  // eslint-disable-next-line @typescript-eslint/unbound-method -- put back on the socket below
+  const { _destroy: destroy } = socket;
+  let postponed: Parameters<typeof destroy> | undefined;
+  socket._destroy = (...args) => void (postponed = args);
+  try {
+    return await transferred;
+  } catch (error) {
+    // It is unknown how many bytes were transferred.
+    socket.destroy();
+    throw error;
+  } finally {
+    socket._destroy = destroy;
+    if (postponed !== undefined) socket._destroy(...postponed);
   }
 }
