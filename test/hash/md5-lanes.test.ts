@@ -63,13 +63,13 @@ it.each([0, 31])('rejects wide code that computes word %i of the states wrongly'
 });
 
 describe('one call of `work`', () => {
-  /** The first stream starts one window before the others. Returns the windows that each has left after the call. */
+  /** The first stream starts two windows before the others. Returns the windows that each has left after the call. */
   function windowsLeft(chunkWindows: readonly number[], windowCount: number): number[] {
     const lanes = new Md5Lanes(kernel);
     const streams = chunkWindows.map((windows, index) => {
       const stream = new Md5Stream(kernel);
       lanes.add(stream, bytes(windows * kernel.windowSize), () => undefined);
-      if (index === 0) lanes.work(1);
+      if (index === 0) lanes.work(2);
       return stream;
     });
     lanes.work(windowCount);
@@ -77,7 +77,7 @@ describe('one call of `work`', () => {
   }
 
   it('brings chunks of one size back in step', () => expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
-  it('leaves no lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 1, 6]));
+  it('leaves no lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
   it('keeps its limit', () => expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
 });
 

@@ -1,14 +1,15 @@
 /** Responses are read ahead while their readers, their servers and the thread pool change. The oracle is the data sent. */
 import { pbkdf2, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { fstatSync } from 'node:fs';
+import fs from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { syncBuiltinESMExports } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Transport } from '../../src/client/index.js';
-import { descriptorOf, discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
+import { discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
 import { freeReadBuffers, scribbleOnFreeMemory } from '../doubles/scribbler.js';
 
 const MIB = 1024 * 1024;
@@ -21,7 +22,7 @@ interface Plan {
   readonly size: number;
   readonly at: number;
   readonly server: 'sends' | 'trickles' | 'stalls' | 'closes' | 'resets';
-  readonly reader: 'reads' | 'resumes' | 'discards' | 'destroys';
+  readonly reader: 'reads' | 'resumes' | 'discards' | 'destroys' | 'aborts';
   readonly pauseMs: number;
   readonly isPoolBusy: boolean;
 }
@@ -33,7 +34,7 @@ const plan = fc.record<Plan>({
     .map(([whole, odd]) => whole * MIB + odd),
   at: fc.constantFrom(0.3, 0.5, 0.8),
   server: fc.constantFrom('sends', 'sends', 'sends', 'trickles', 'trickles', 'closes', 'resets'),
-  reader: fc.constantFrom('reads', 'reads', 'resumes', 'discards', 'destroys'),
+  reader: fc.constantFrom('reads', 'reads', 'resumes', 'discards', 'destroys', 'aborts'),
   pauseMs: fc.constantFrom(0, 1, 5),
   isPoolBusy: fc.boolean(),
 });
@@ -87,6 +88,44 @@ function occupyPool(): void {
   for (let thread = 0; thread < 4; thread++) pbkdf2('', '', 2000, 32, 'sha256', () => undefined);
 }
 
+/** Destroys the socket while the reader holds a chunk. */
+async function abort({ socket, complete }: IncomingMessage): Promise<string> {
+  if (complete || socket.destroyed) return 'stopped';
+  const failed = once(socket, 'close').then(
+    () => 'the socket closed without an error',
+    (error: Error) => error.message,
+  );
+  socket.destroy(new Error('stopped'));
+  return failed;
+}
+
+function inodeOf(fd: number): number | undefined {
+  try {
+    return fs.fstatSync(fd).ino;
+  } catch {
+    return undefined;
+  }
+}
+
+type ReadCall = [number, Uint8Array, number, number, null, (error: Error | null, count: number) => void];
+const reads = { count: 0, lostDescriptors: 0, failure: undefined as Error | undefined };
+
+/** Checks that the descriptor of each read in the pool belongs to the same socket until the read has ended. */
+function watchReads(): void {
+  const original = fs.read;
+  const watched = (...[fd, target, offset, length, position, done]: ReadCall): void => {
+    if (reads.failure !== undefined) return void setImmediate(done, reads.failure, 0);
+    const inode = inodeOf(fd);
+    reads.count++;
+    original(fd, target, offset, length, position, (error, count) => {
+      if (inodeOf(fd) !== inode) reads.lostDescriptors++;
+      done(error, count);
+    });
+  };
+  vi.spyOn(fs, 'read').mockImplementation(watched as unknown as typeof fs.read);
+  syncBuiltinESMExports();
+}
+
 /** Resolves to how the reading ended. */
 async function read(message: IncomingMessage, one: Plan): Promise<string> {
   let at = 0;
@@ -94,6 +133,7 @@ async function read(message: IncomingMessage, one: Plan): Promise<string> {
     for await (const chunk of chunksOf(message)) {
       const isDue = at + chunk.length > one.at * one.size;
       if (isDue && one.reader === 'resumes' && !message.complete) message.socket.resume();
+      if (isDue && one.reader === 'aborts') return await abort(message);
       if (one.pauseMs > 0 && chunk.length > MIB / 4) await sleep(one.pauseMs);
       if (!chunk.equals(bytesOf(one).subarray(at, (at += chunk.length)))) return `wrong bytes before ${at}`;
       if (isDue && (one.reader === 'discards' || one.reader === 'destroys')) return 'stopped';
@@ -118,7 +158,7 @@ async function download(plans: readonly Plan[]): Promise<void> {
       const closed = new Promise((resolve) => message.once('close', resolve));
       expect(await read(message, one)).toMatch(isCut ? /^(?:interrupted|stopped)$/ : /^(?:complete|stopped)$/);
       await closed;
-      if (one.reader !== 'destroys') expect(message.complete).toBe(!isCut);
+      if (one.reader !== 'destroys' && one.reader !== 'aborts') expect(message.complete).toBe(!isCut);
       await nextTurn();
     }
   } finally {
@@ -143,6 +183,7 @@ async function mostHeld(): Promise<number> {
 
 describe.skipIf(process.platform === 'win32')('reading ahead', () => {
   beforeAll(async () => {
+    watchReads();
     ReadBuffer.useMemory(Buffer.alloc((POOL_SIZE + 0.5) * MIB));
     await once(server.listen(0, '127.0.0.1'), 'listening');
   });
@@ -156,6 +197,8 @@ describe.skipIf(process.platform === 'win32')('reading ahead', () => {
       fc.asyncProperty(connections, async (all) => void (await Promise.all(all.map(download)))),
       { numRuns: 15 },
     );
+    expect(reads.count).toBeGreaterThan(0);
+    expect(reads.lostDescriptors).toBe(0);
   });
 
   it('takes one more buffer, but none of the last ones', async () => {
@@ -164,18 +207,44 @@ describe.skipIf(process.platform === 'win32')('reading ahead', () => {
     expect(await mostHeld().finally(() => taken.forEach((buffer) => buffer?.release()))).toBe(1);
   });
 
-  it('keeps the descriptor of a destroyed socket open until the read has ended', async () => {
+  it('reports the error of a read on the socket', async () => {
+    reads.failure = Object.assign(new Error('reset'), { code: 'ECONNRESET' });
+    onTestFinished(() => (reads.failure = undefined));
     const message = await getOnce(PLAIN);
+    const failed = once(message.socket, 'error');
+    expect(await read(message, { ...PLAIN, pauseMs: 10 })).toBe('interrupted');
+    expect(await failed).toEqual([reads.failure]);
+  });
+
+  it('restarts the timeout for each chunk that the socket has not counted', async () => {
+    const message = await getOnce(PLAIN, new Transport({ idleTimeoutMs: 50_000 }));
     const { socket } = message;
-    const fd = descriptorOf(socket)!;
-    for await (const { length } of chunksOf(message)) {
-      if (length === MIB && countFree() === POOL_SIZE - 2 && message.readableFlowing) break;
-      await sleep(20);
-    }
-    socket.destroy();
-    expect(fstatSync(fd).isSocket()).toBe(true);
-    await once(socket, 'close');
-    expect(message.complete).toBe(false);
+    const restart = vi.spyOn(socket, 'setTimeout');
+    expect(await read(message, { ...PLAIN, pauseMs: 10 })).toBe('complete');
+    const uncountedMib = (PLAIN.size - socket.bytesRead) / MIB;
+    expect(uncountedMib).toBeGreaterThan(2);
+    expect(restart.mock.calls.filter(([ms]) => ms === 50_000).length).toBeGreaterThanOrEqual(uncountedMib);
+  });
+
+  it('a buffer is free exactly when all of its holders have released it', () => {
+    const step = fc.tuple(fc.constantFrom('take', 'take', 'spare', 'retain', 'release'), fc.nat());
+    const check = (steps: [string, number][]): void => {
+      const holds: ReadBuffer[] = [];
+      for (const [action, pick] of steps) {
+        const [index, freeCount] = [pick % holds.length, POOL_SIZE - new Set(holds).size];
+        expect(countFree()).toBe(freeCount);
+        if (action === 'release') holds.splice(index, 1)[0]?.release();
+        else if (action === 'retain' && holds.length > 0) holds.push(ReadBuffer.retain(holds[index]!.bytes)!);
+        else {
+          const taken = action === 'spare' ? ReadBuffer.tryTakeSpare() : ReadBuffer.tryTake();
+          expect(taken !== undefined).toBe(freeCount > (action === 'spare' ? 6 : 0));
+          expect(holds.some(({ bytes }) => bytes === taken?.bytes)).toBe(false);
+          if (taken !== undefined) holds.push(taken);
+        }
+      }
+      for (const buffer of holds) buffer.release();
+    };
+    fc.assert(fc.property(fc.array(step, { minLength: 60 }), check), { numRuns: 30, endOnFailure: true });
   });
 
   it('still reports a silent server', async () => {
