@@ -132,7 +132,11 @@ async function read(message: IncomingMessage, one: Plan): Promise<string> {
   try {
     for await (const chunk of chunksOf(message)) {
       const isDue = at + chunk.length > one.at * one.size;
-      if (isDue && one.reader === 'resumes' && !message.complete) message.socket.resume();
+      if (isDue && one.reader === 'resumes') {
+        // During the read, or after it.
+        if (one.offset % 3 > 0 && chunk.length > MIB / 4) await sleep(3);
+        if (!message.complete) message.socket.resume();
+      }
       if (isDue && one.reader === 'aborts') return await abort(message);
       if (one.pauseMs > 0 && chunk.length > MIB / 4) await sleep(one.pauseMs);
       if (!chunk.equals(bytesOf(one).subarray(at, (at += chunk.length)))) return `wrong bytes before ${at}`;
