@@ -29,6 +29,20 @@ it('runs a command from its bundle, also with global flags first and a single da
   await expect(mts('--config-dir', 'ls', 'alias', 'list')).rejects.toThrow(/bundles\/main\.js/);
 });
 
+it('copies a small file without compiling WebAssembly', async () => {
+  using folder = temporaryFolder('bundles');
+  const cwd = String(folder);
+  writeFileSync(join(cwd, 'hook.cjs'), "WebAssembly.compile = () => { throw new Error('compiled'); };");
+  const copy = (sizeBytes: number): Promise<unknown> => {
+    writeFileSync(join(cwd, 'a'), Buffer.alloc(sizeBytes));
+    const args = ['-r', './hook.cjs', join(ROOT, 'bin/run.js'), 'cp', '-q', 'a', 'b'];
+    return promisify(execFile)(process.execPath, args, { cwd, env: { HOME: cwd } });
+  };
+  await copy(4096);
+  expect(readFileSync(join(cwd, 'b'))).toHaveLength(4096);
+  await expect(copy(1024 * 1024)).rejects.toThrow(/compiled/);
+});
+
 it.each(['cp', 'mirror', 'mb'])('takes the help of %s from the main bundle if arguments are missing', async (name) => {
   await expect(promisify(execFile)(process.execPath, [join(ROOT, 'bin/run.js'), name])).rejects.toMatchObject({
     code: 1,

@@ -2,10 +2,15 @@
  * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
  * bodies are hashed together in SIMD lanes: in the digest threads, or on this thread if they are only written to files.
  */
-import { hash } from 'node:crypto';
-import { crc32 } from 'node:zlib';
 import { assert } from '../../base/index.js';
-import { createDigest, ownMd5Kernel, type Digest, type DigestName } from '../../hash/index.js';
+import {
+  combineCrcs,
+  createDigest,
+  ownMd5Kernel,
+  type CrcName,
+  type Digest,
+  type DigestName,
+} from '../../hash/index.js';
 import { ReadBuffer } from '../../inbound/index.js';
 import { Blocks } from './blocks.js';
 import { partSize, type ByteRange } from './parts.js';
@@ -122,8 +127,8 @@ export class BodyDigest {
   }
 }
 
-/** The digest of all chunks, in hex. A chunk's memory may be reused once the next one is requested. */
-export async function digestOf(
+/** See `digestOf`. */
+export async function inlineDigestOf(
   name: DigestName,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<string> {
@@ -132,8 +137,8 @@ export async function digestOf(
   return finishHex(digest);
 }
 
-/** The digest of a small body, in hex. */
-export function digestOfBytes(name: DigestName, bytes: Uint8Array): string | Promise<string> {
-  if (name === 'crc32') return crc32(bytes).toString(16).padStart(8, '0');
-  return name.startsWith('crc') ? digestOf(name, [bytes]) : hash(name, bytes);
+/** The CRC of adjacent segments, in hex. */
+export function combinedCrc(name: CrcName, segments: readonly Segment[]): string {
+  const parts = segments.map((segment) => ({ crc: Buffer.from(segment.hex, 'hex'), size: partSize(segment) }));
+  return Buffer.from(combineCrcs(name, parts)).toString('hex');
 }

@@ -2,7 +2,7 @@
  * The checksum that `--checksum` adds to uploads. The server verifies it and stores it with the object.
  */
 import { UsageError } from '../../base/index.js';
-import { digestOf } from './body-digest.js';
+import { digestOf } from './digests.js';
 
 export type ChecksumName = 'CRC64NVME' | 'CRC32' | 'CRC32C' | 'SHA1' | 'SHA256' | 'MD5';
 

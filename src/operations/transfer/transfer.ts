@@ -1,12 +1,12 @@
 /** Moves the bytes of one source into one sink, for every command, and returns the evidence that the copy is complete. */
 import { assert, forEachParallel } from '../../base/index.js';
 import { isTransient } from '../../client/index.js';
-import { digestOfBytes, type Segment } from './body-digest.js';
+import type { Segment } from './body-digest.js';
+import { digestOfBytes } from './digests.js';
 import type { TransferContext } from './context.js';
 import { Repeatable } from './errors.js';
 import { planRuns, RunReader } from './part-runs.js';
 import { choosePartSize, partSize, planParts, SMALL_BYTES_MAX, type PartRange } from './parts.js';
-import { RangeReader } from './range-reader.js';
 import type { CopyingSink, Sink } from './sink/sink.js';
 import type { Source } from './source/source.js';
 import type { StoredDigest } from './source/stored-digests.js';
@@ -135,6 +135,8 @@ async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<M
   const { source, sink, verification, context, count } = move;
   const { signal, uploadLimit, downloadLimit } = context;
   const isSingle = ranges.length === 1;
+  // Small transfers start without its WebAssembly.
+  const { RangeReader } = await import('./range-reader.js');
   const resumed = await sink.begin(source, ranges);
   const stored = isSingle || verification.followsFrom(ranges) ? verification.stored : undefined;
   const options = {

@@ -1,10 +1,11 @@
 /** Compares what was read from a source with the digests that are stored with it. */
 import { randomInt } from 'node:crypto';
 import { assert, forEachParallel } from '../../base/index.js';
-import { combineCrcs, type CrcName, type DigestName } from '../../hash/index.js';
-import { BodyDigest, digestOf, type Segment } from './body-digest.js';
+import type { CrcName, DigestName } from '../../hash/index.js';
+import type { Segment } from './body-digest.js';
+import { digestOf } from './digests.js';
 import { Mismatch } from './errors.js';
-import { partSize, type ByteRange, type PartRange } from './parts.js';
+import type { ByteRange, PartRange } from './parts.js';
 import type { Source } from './source/source.js';
 import { describeDigest, type StoredDigest } from './source/stored-digests.js';
 
@@ -62,6 +63,7 @@ export class Verification {
 
   async #digestUnits({ name }: StoredDigest, readBack?: () => AsyncIterable<Uint8Array>): Promise<Segment[]> {
     assert(readBack, 'only a sink that can be read back takes ranges from which no digest follows');
+    const { BodyDigest } = await import('./body-digest.js');
     const digest = new BodyDigest(name, this.units);
     try {
       for await (const chunk of readBack()) await digest.add(chunk);
@@ -92,11 +94,11 @@ async function* inOtherRanges(source: Source, { first, last }: ByteRange): Async
 function combine({ name, partCount }: StoredDigest, segments: readonly Segment[]): string | Promise<string> {
   const [only] = segments;
   if (partCount === undefined && segments.length === 1 && only !== undefined) return only.hex;
-  const values = segments.map((segment) => ({ crc: Buffer.from(segment.hex, 'hex'), size: partSize(segment) }));
-  if (partCount === undefined && isCrc(name)) return Buffer.from(combineCrcs(name, values)).toString('hex');
+  if (partCount === undefined && isCrc(name))
+    return import('./body-digest.js').then(({ combinedCrc }) => combinedCrc(name, segments));
   return digestOf(
     name,
-    values.map(({ crc }) => crc),
+    segments.map(({ hex }) => Buffer.from(hex, 'hex')),
   );
 }
 

@@ -22,7 +22,8 @@ import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { Blocks } from '../../../src/operations/transfer/blocks.js';
-import { BodyDigest, digestOfBytes } from '../../../src/operations/transfer/body-digest.js';
+import { BodyDigest } from '../../../src/operations/transfer/body-digest.js';
+import { digestOfBytes } from '../../../src/operations/transfer/digests.js';
 import { parseChecksum } from '../../../src/operations/transfer/checksum.js';
 import { childLocation } from '../../../src/operations/transfer/location.js';
 import { applyFileAttributes, fileAttributes, parseFileAttributes } from '../../../src/operations/transfer/metadata.js';

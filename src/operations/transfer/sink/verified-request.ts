@@ -1,7 +1,7 @@
 /** Sends an object or a part so that the server cannot store other bytes unnoticed. */
 import { hash } from 'node:crypto';
 import { isS3Error, md5OfEtag, withRetry, type S3, type S3Body, type Written } from '../../../client/index.js';
-import { digestOf } from '../body-digest.js';
+import { digestOf } from '../digests.js';
 import type { TransferContext } from '../context.js';
 import { Repeatable } from '../errors.js';
 import { partSize } from '../parts.js';

@@ -1,7 +1,8 @@
 /** A snapshot of a local file: its descriptor and its `fstat`. Renaming or replacing the name does not affect it. */
 import { constants, type BigIntStats } from 'node:fs';
 import { UsageError } from '../../../base/index.js';
-import { digestOf, type Segment } from '../body-digest.js';
+import type { Segment } from '../body-digest.js';
+import { digestOf } from '../digests.js';
 import { SourceChanged } from '../errors.js';
 import type { ByteRange } from '../parts.js';
 import { close, fstat, open, readAt } from '../quick-files.js';
