@@ -77,7 +77,7 @@ describe('one call of `work`', () => {
   }
 
   it('brings chunks of one size back in step', () => expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
-  it('leaves no lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
+  it('leaves no MD5 lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
   it('keeps its limit', () => expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
 });
 
