@@ -24,7 +24,7 @@ export function readAhead(socket: Socket, targetIn: (buffer: ReadBuffer) => Uint
   const buffer = ReadBuffer.tryTakeSpare();
   if (buffer === undefined) return undefined;
   const target = targetIn(buffer);
-  // Whoever resumes the socket meanwhile, later bytes must not overtake these.
+  // Keeps the bytes in order, even if the socket is resumed before these are delivered.
   const { readStart } = handle;
   handle.readStart = () => 0;
   const reading = keepingOpen(socket, readOnce(socket, fd, target));
