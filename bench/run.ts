@@ -10,6 +10,7 @@ import { run as benchHeal, type HealRate } from './heal.js';
 import { run as benchKernel } from './kernel.js';
 import { run as benchLargeBodies } from './large-bodies.js';
 import { run as benchMd5 } from './md5.js';
+import { run as benchMemory } from './memory.js';
 import { run as benchPeer } from './peer.js';
 import { run as benchReactions, type ReactionRow } from './reactions.js';
 import { run as benchReplication, runMemory as benchReplicationMemory } from './replication.js';
@@ -88,6 +89,7 @@ if (wants('heal')) {
 // Only on request: it needs the services of `npm run test:rest`.
 if (sections.includes('events')) await benchEvents(process.env['MTS_BENCH_TARGETS']);
 if (sections.includes('large-bodies')) await benchLargeBodies(process.env['MTS_BENCH_ROUTES']);
+if (sections.includes('memory')) await benchMemory();
 if (sections.includes('sftp')) await benchSftp();
 if (wants('start-up')) benchStartUp();
 if (wants('cli')) await benchCli();

@@ -4,6 +4,7 @@
  * measures idle CPU and the CPU time per request, including the other server's if MTS_BENCH_VS_PID names its process.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,6 +16,12 @@ import { rawWrites, staticReads, type FloorRow } from './floor.js';
 
 export const KEYS = { accessKey: 'bench-operator', secretKey: 'bench-operator-secret' };
 export const MIB = 1024 * 1024;
+
+/** Makes a server encrypt every object with SSE-S3. */
+export const encryptionSettings = (): NodeJS.ProcessEnv => ({
+  MINIO_KMS_SECRET_KEY: `bench:${randomBytes(32).toString('base64')}`,
+  MINIO_KMS_AUTO_ENCRYPTION: 'on',
+});
 
 export interface Load {
   readonly op: PerfOp;

@@ -1,12 +1,20 @@
 /** Rows that put two servers under the same load in alternating slices: one node, four nodes, TLS, encryption and request workers. */
 import { execFileSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { PerfEndpoint, PerfOp } from '../../src/operations/index.js';
 import { TestCluster, type ClusterOptions } from '../../test/e2e/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../test/e2e/server-process.js';
-import { BenchServer, endpointOf, measure, MIB, type CpuUse, type Load, type ServerRow } from '../server.js';
+import {
+  BenchServer,
+  encryptionSettings,
+  endpointOf,
+  measure,
+  MIB,
+  type CpuUse,
+  type Load,
+  type ServerRow,
+} from '../server.js';
 import type { BenchContext, Measurement, RowId } from './table.js';
 
 const PROJECTED_CORES = 16;
@@ -152,10 +160,7 @@ export async function withTls(context: BenchContext): Promise<void> {
 export async function encrypted(context: BenchContext): Promise<void> {
   const { folder, minio } = context;
   if (!wantsLarge(context, 'sse')) return;
-  const settings = {
-    MINIO_KMS_SECRET_KEY: `bench:${randomBytes(32).toString('base64')}`,
-    MINIO_KMS_AUTO_ENCRYPTION: 'on',
-  };
+  const settings = encryptionSettings();
   await using mts = await BenchServer.start(join(folder, 'mts'), undefined, settings);
   await using other = minio === undefined ? undefined : await BenchServer.start(join(folder, 'minio'), minio, settings);
   await addLarge(context, 'sse', other ? [mts, other] : [mts]);
