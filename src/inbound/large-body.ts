@@ -152,11 +152,17 @@ export class LargeBody {
     this.#buffers.delete(chunk);
   }
 
-  /** The rest of the body, if any, is read in the ordinary way. Chunks stay valid until they are released. */
-  stop(): void {
+  /**
+   * The rest of the body, if any, is read in the ordinary way. Chunks stay valid until they are released.
+   * @param isReaderActive it is expected to release its chunks, so they still count against the pool
+   */
+  stop(isReaderActive = false): void {
     this.#isStopped = true;
     this.resume();
-    for (const buffer of this.#buffers.values()) buffer.writeOff();
+    for (const buffer of this.#buffers.values()) {
+      if (isReaderActive) buffer.writeOffIfAbandoned();
+      else buffer.writeOff();
+    }
   }
 }
 

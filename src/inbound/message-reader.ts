@@ -126,7 +126,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   };
 
   readonly #onGone = (): void => {
-    this.#large?.stop();
+    this.#large?.stop(this.#hasEnded);
     if (this.#hasEnded || this.#failure) return;
     this.#failure = this.#interruption();
     this.#waiter?.reject(this.#failure);

@@ -8,6 +8,8 @@ const GAP_BYTES = 4096 + 320;
 let buffersMax = 12;
 /** Left to sockets that would otherwise read small pieces. */
 const RESERVED_COUNT = 6;
+/** A holder that keeps a buffer this long after the end of its body is probably gone. */
+const ABANDONED_MS = 60_000;
 
 /** The most recently used comes last, and is most likely to be in the CPU's caches. */
 const unused: Buffer[] = [];
@@ -24,6 +26,7 @@ const idle = new IdleRelease(
 export class ReadBuffer {
   #isCounted = true;
   #holderCount = 1;
+  #writeOffTimer: NodeJS.Timeout | undefined;
 
   private constructor(readonly bytes: Buffer) {
     if (bytes.buffer === given?.memory) takenByOffset.set(bytes.byteOffset, this);
@@ -63,6 +66,11 @@ export class ReadBuffer {
   writeOff(): void {
     if (this.#isCounted) countedBuffers--;
     this.#isCounted = false;
+    clearTimeout(this.#writeOffTimer);
+  }
+
+  writeOffIfAbandoned(): void {
+    if (this.#isCounted) this.#writeOffTimer ??= setTimeout(() => this.writeOff(), ABANDONED_MS).unref();
   }
 
   /** Each holder calls this once. */

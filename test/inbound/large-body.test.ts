@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { Transport } from '../../src/client/index.js';
 import { discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
 import { freeReadBuffers, scribbleOnFreeMemory } from '../doubles/scribbler.js';
@@ -189,6 +189,32 @@ it('a reader that is behind and gets no large buffer leaves the following bytes 
   }
   // The response's head counts too.
   expect(aheadBytes.filter((bytes) => bytes < 1000).length).toBeGreaterThan(aheadBytes.length / 2);
+});
+
+it('the last chunk of a complete body counts against the pool, until its reader seems to be gone', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const transport = new Transport();
+  onTestFinished(() => transport.close());
+  const path = pathOf({ offset: 0, size: 4 * MIB, pace: 'slow', share: 1 });
+  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
+  // A short last read is not pooled.
+  for (let isChecked = false; !isChecked;) {
+    const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
+    const closed = once(message, 'close');
+    let at = 0;
+    for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
+      await sleep(20);
+      if ((at += chunk.length) < 4 * MIB || !isPooled(chunk)) continue;
+      await closed;
+      vi.advanceTimersByTime(50_000);
+      expect(countFree()).toBe(POOL_SIZE - 1);
+      vi.advanceTimersByTime(10_000);
+      expect(countFree()).toBe(POOL_SIZE);
+      isChecked = true;
+    }
+  }
+  expect(countFree()).toBe(POOL_SIZE);
 });
 
 it('a reader that pauses in a large response does not cause a timeout', async () => {
