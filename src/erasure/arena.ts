@@ -140,12 +140,9 @@ export class Arena {
 
   /** A further slab for the holder of one, if there is one to spare. */
   trySpare(size: number): Slab | undefined {
-    const usedSlotCount = this.#openedSlotCount - this.#freeSlots.length;
-    // Capped, so that some spare slabs remain right after a burst.
-    const ownSlotPeak = this.#ownSlotPeak.including(Math.min(usedSlotCount - this.#spareCount, SPARE_THRESHOLD_SLOTS));
     const isAllowed =
-      ownSlotPeak + this.#spareCount < EXPECTED_SLOTS_MAX &&
-      Math.max(usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_THRESHOLD_SLOTS;
+      this.#recordOwnSlots() + this.#spareCount < EXPECTED_SLOTS_MAX &&
+      Math.max(this.#usedSlotCount, this.#spareCount + this.#leasedCount) < SPARE_THRESHOLD_SLOTS;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#spareCount += change)) : undefined;
   }
 
@@ -154,6 +151,15 @@ export class Arena {
     const isAllowed =
       this.#leasedCount < LEASED_SLABS_MAX && this.#spareCount + this.#leasedCount < LEASED_AND_SPARE_SLABS_MAX;
     return isAllowed ? this.#tryCounted(size, (change) => (this.#leasedCount += change)) : undefined;
+  }
+
+  get #usedSlotCount(): number {
+    return this.#openedSlotCount - this.#freeSlots.length;
+  }
+
+  /** Returns their recent peak. It is capped, so that some spare slabs remain right after a burst. */
+  #recordOwnSlots(): number {
+    return this.#ownSlotPeak.including(Math.min(this.#usedSlotCount - this.#spareCount, SPARE_THRESHOLD_SLOTS));
   }
 
   #tryCounted(size: number, count: (change: 1 | -1) => void): Slab | undefined {
@@ -179,6 +185,8 @@ export class Arena {
   }
 
   #takeSlot(): number | undefined {
+    // Under the heaviest load, uploads do not ask for spare slabs.
+    this.#recordOwnSlots();
     const free = this.#freeSlots.pop();
     if (free !== undefined || this.#openedSlotCount === this.#slotCount) return free;
     return this.#slotsStart + SLOT_SIZE * this.#openedSlotCount++;

@@ -153,6 +153,12 @@ describe('an arena', () => {
     expect(countSpares()).toBe(32);
   });
 
+  it('also counts transfers that never asked for a spare slab', () => {
+    const arena = new Arena();
+    for (const slab of Array.from({ length: 40 }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!)) slab.release();
+    expect(countSlabs(() => arena.trySpare(LARGE_SLAB_SIZE))).toBe(12);
+  });
+
   it('allocates separate memory for requests above the large size', async () => {
     const arena = arenaOf(1);
     const held = arena.tryAcquire(LARGE_SLAB_SIZE)!;
