@@ -45,7 +45,7 @@ const layers = {
   config: base,
   format: [...base, 'hash', 'erasure'],
   bucket: [...base, 'schema', 'xml', 'format'],
-  content: [...base, 'hash', 'wire', 'net', 'format'],
+  content: [...base, 'hash', 'erasure', 'wire', 'net', 'format'],
   iam: [...base, 'wire', 'schema', 'config', 'net', 'format'],
   events: [...base, 'hash', 'config', 'net', 'bucket'],
   select: base,

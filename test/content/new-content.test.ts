@@ -205,7 +205,7 @@ it('more concurrent bodies than there are large blocks are encrypted in small on
     expect(await clientEtag(object, NAME, keys)).toBe(md5(bytes));
   };
   await Promise.all(Array.from({ length: 40 }, roundTrip));
-  expect(pieceSizes).toEqual(new Set([3 * 65_568, 8 * 65_568]));
+  expect([...pieceSizes]).toEqual(expect.arrayContaining([3 * 65_568, 8 * 65_568]));
 });
 
 it.each([

@@ -1,22 +1,18 @@
 /**
- * Memory for one block of a body and its encrypted packages. Large blocks are slots in one shared buffer, which threads
- * can access and whose pages are faulted in once instead of for each body.
+ * Memory for one block of a body and its encrypted packages. Large blocks are slabs of the arena, so that other transfers
+ * reuse their pages.
  */
 import { sharedMemory } from '../../base/index.js';
+import { tryAcquireSlab } from '../../erasure/index.js';
 import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
 
 const LARGE_BYTES = 8 * PAYLOAD_BYTES;
 /** With the packages' overhead, it fits 256 KiB of the general pool. */
 const SMALL_BYTES = 3 * PAYLOAD_BYTES;
-const SLOT_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
-const SLOT_COUNT = 16;
+const SLAB_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
+const LARGE_COUNT_MAX = 16;
 
-let freeSlots: Uint8Array[] | undefined;
-
-function createSlots(): Uint8Array[] {
-  const shared = new SharedArrayBuffer(SLOT_COUNT * SLOT_BYTES);
-  return Array.from({ length: SLOT_COUNT }, (_, i) => new Uint8Array(shared, i * SLOT_BYTES, SLOT_BYTES));
-}
+let largeCount = 0;
 
 export class Block {
   /** Resolves when no thread works on it. */
@@ -30,10 +26,15 @@ export class Block {
     readonly isInPlace = false,
   ) {}
 
-  /** Undefined if a small block holds the whole body, or all slots are in use. */
-  static tryLarge(bodySize: number): Block | undefined {
-    const slot = bodySize > SMALL_BYTES ? (freeSlots ??= createSlots()).pop() : undefined;
-    return slot && new Block(slot.subarray(0, LARGE_BYTES), slot.subarray(LARGE_BYTES), () => freeSlots?.push(slot));
+  /** Undefined if a small block holds the whole body, or all large ones are in use. */
+  static tryLarge(bodySize = Infinity): Block | undefined {
+    const slab = bodySize > SMALL_BYTES && largeCount < LARGE_COUNT_MAX ? tryAcquireSlab(SLAB_BYTES) : undefined;
+    if (slab === undefined) return undefined;
+    largeCount++;
+    return new Block(slab.bytes.subarray(0, LARGE_BYTES), slab.bytes.subarray(LARGE_BYTES), () => {
+      largeCount--;
+      slab.release();
+    });
   }
 
   static small(bodySize: number): Block {

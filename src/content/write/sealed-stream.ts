@@ -1,8 +1,8 @@
 /** Hashes an upload as it arrives and encrypts it into DARE packages. */
-import { ByteFeed } from '../../base/index.js';
+import { BLOCK_SIZE_BYTES, ByteFeed } from '../../base/index.js';
 import { createDigest, type DigestName, type DigestValues } from '../../hash/index.js';
 import { sealInThread } from '../cipher-pool.js';
-import { PAYLOAD_BYTES } from '../dare.js';
+import { PACKAGE_BYTES, PAYLOAD_BYTES, sealedSize } from '../dare.js';
 import { Block } from './block.js';
 import { newStreamNonce, sealInto } from './packages.js';
 
@@ -49,12 +49,9 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
     const isThreaded = size >= THREADED_BYTES_MIN;
     const digest = createDigest(this.bytes.digests, { threaded: isThreaded });
     const position = { key: this.key, streamNonce: newStreamNonce() };
-    let current = Block.tryLarge(size) ?? Block.small(size);
-    /** If there is one, it is filled while the current block is encrypted. */
-    let other: Block | undefined;
-    const read = async (block: Block): Promise<Sealing> => {
+    const read: Read = async (block, packageCount = Infinity) => {
       await block.whenUnused();
-      const bytes = block.plain.subarray(0, await feed.fill(block.plain));
+      const bytes = block.plain.subarray(0, await feed.fill(block.plain.subarray(0, packageCount * PAYLOAD_BYTES)));
       const number = this.size / PAYLOAD_BYTES;
       this.size += bytes.length;
       if (bytes.length > 0) block.use(digest.update(bytes));
@@ -66,24 +63,66 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
       return { packages, isEnd, sealed };
     };
     try {
-      for (let sealing = await read(current); ;) {
-        if (!sealing.isEnd) other ??= Block.tryLarge(size);
-        const next = sealing.isEnd || other === undefined ? undefined : await read(other);
-        await sealing.sealed;
-        if (sealing.packages.length > 0) yield sealing.packages;
-        if (sealing.isEnd) break;
-        if (other !== undefined) [current, other] = [other, current];
-        sealing = next ?? (await read(current));
+      for (let isEnd = false; !isEnd;) {
+        const large = Block.tryLarge(size);
+        isEnd = yield* large ? sealRest(read, large) : sealErasureBlock(read, Block.small(size), sealedSize(this.size));
       }
       this.digests = await digest.finish();
     } finally {
       digest.close();
-      current.release();
-      other?.release();
       await feed.close();
     }
   }
 }
+
+/** Yields all remaining packages. If there is a second large block, it is filled while the first is encrypted. */
+async function* sealRest(read: Read, first: Block): AsyncGenerator<Uint8Array, true> {
+  let current = first;
+  let other: Block | undefined;
+  try {
+    for (let sealing = await read(current); ;) {
+      if (!sealing.isEnd) other ??= Block.tryLarge();
+      const next = sealing.isEnd || other === undefined ? undefined : await read(other);
+      await sealing.sealed;
+      if (sealing.packages.length > 0) yield sealing.packages;
+      if (sealing.isEnd) return true;
+      if (other !== undefined) [current, other] = [other, current];
+      sealing = next ?? (await read(current));
+    }
+  } finally {
+    current.release();
+    other?.release();
+  }
+}
+
+/**
+ * Yields the packages that complete an erasure block, and returns true at the end of the body. After each erasure block
+ * an upload waits for its turn, so the last byte and the rest of its package are a copy, and `block` is free by then.
+ *
+ * @param offset of the first package in the encrypted stream
+ */
+async function* sealErasureBlock(read: Read, block: Block, offset: number): AsyncGenerator<Uint8Array, boolean> {
+  let left = BLOCK_SIZE_BYTES - (offset % BLOCK_SIZE_BYTES);
+  let sealing: Sealing;
+  let rest: Uint8Array;
+  try {
+    do {
+      sealing = await read(block, Math.ceil(left / PACKAGE_BYTES));
+      await sealing.sealed;
+      const head = sealing.packages.subarray(0, left - 1);
+      rest = sealing.packages.slice(head.length);
+      left -= sealing.packages.length;
+      if (head.length > 0) yield head;
+    } while (left > 0 && !sealing.isEnd);
+  } finally {
+    block.release();
+  }
+  if (rest.length > 0) yield rest;
+  return sealing.isEnd;
+}
+
+/** Fills a block, with at most `packageCount` packages, and starts its encryption. */
+type Read = (block: Block, packageCount?: number) => Promise<Sealing>;
 
 /** A block that is being encrypted. */
 interface Sealing {

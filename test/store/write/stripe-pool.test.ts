@@ -5,10 +5,10 @@ import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
-import { Arena } from '../../../src/erasure/index.js';
 import type { StoreContext } from '../../../src/store/context.js';
 import { putObject } from '../../../src/store/write/put.js';
 import { scribbleOnFreeMemory } from '../../doubles/scribbler.js';
+import { watchSlabs } from '../../doubles/slab-watch.js';
 import { scaled } from '../../soak.js';
 import { BUCKET, content, finalizeWithMd5, md5, TestSet } from '../test-set.js';
 
@@ -17,26 +17,6 @@ const CHUNK_BYTES = 100_000;
 /** With spare slabs. */
 const SLABS_MAX = 40;
 const source = content(8 * MIB);
-
-/** Counts the slabs of the arena that are in use. */
-function watchSlabs(): Disposable & { held: number; peak: number } {
-  // eslint-disable-next-line @typescript-eslint/unbound-method -- called on the arena below
-  const { tryAcquire } = Arena.prototype;
-  const watch = { held: 0, peak: 0, [Symbol.dispose]: () => void (Arena.prototype.tryAcquire = tryAcquire) };
-  const held = new Set();
-  Arena.prototype.tryAcquire = function (size) {
-    const slab = tryAcquire.call(this, size);
-    if (slab === undefined) return undefined;
-    watch.peak = Math.max(watch.peak, (watch.held = held.add(slab).size));
-    const release = (): void => {
-      held.delete(slab);
-      watch.held = held.size;
-      slab.release();
-    };
-    return { bytes: slab.bytes, release };
-  };
-  return watch;
-}
 
 /** Uploads bytes that depend on `id`, awaiting `before` for each chunk. */
 async function upload(
