@@ -22,7 +22,7 @@ export function freeMemory(bytes: Uint8Array): void {
 
 const IDLE_MS = 10_000;
 
-/** Releases a resource that a burst of work left behind, once it has been unused for 10 to 20 s. */
+/** Releases a resource that a burst of work left behind, once it has been unused for one to two times `idleMs`. */
 export class IdleRelease {
   #isWatching = false;
   #wasUsed = false;
@@ -30,6 +30,7 @@ export class IdleRelease {
   constructor(
     private readonly isInUse: () => boolean,
     private readonly release: () => void,
+    private readonly idleMs = IDLE_MS,
   ) {}
 
   /** Call it at every use. */
@@ -41,7 +42,7 @@ export class IdleRelease {
   #check(): void {
     this.#isWatching = this.#wasUsed || this.isInUse();
     this.#wasUsed = false;
-    if (this.#isWatching) setTimeout(() => this.#check(), IDLE_MS).unref();
+    if (this.#isWatching) setTimeout(() => this.#check(), this.idleMs).unref();
     else this.release();
   }
 }

@@ -35,12 +35,14 @@ export async function* openPackages(
       if (damage !== undefined) throw damage;
     }
   }
+  cutter.close();
   if (at < end) throw damaged('the stream is truncated');
 }
 
 /** Finds the whole packages in pieces of any size. */
 class PackageCutter {
-  /** Full-size buffer for a package that began in an earlier piece, and the bytes received so far. */
+  #buffer: Uint8Array | undefined;
+  /** The part of that buffer for a package that began in an earlier piece, and the bytes received so far. */
   #begun: Uint8Array | undefined;
   #begunLength = 0;
 
@@ -54,7 +56,6 @@ class PackageCutter {
       rest = this.#append(this.#begun, piece);
       if (this.#begunLength < this.#begun.length) return;
       yield this.#begun;
-      freeMemory(this.#begun);
       this.#begun = undefined;
     }
     const whole = rest.length === this.left ? rest.length : rest.length - (rest.length % PACKAGE_BYTES);
@@ -65,10 +66,14 @@ class PackageCutter {
       yield packages.buffer instanceof SharedArrayBuffer ? packages : copyOf(packages);
     }
     if (whole === rest.length) return;
-    this.#begun = new Uint8Array(Math.min(PACKAGE_BYTES, this.left));
+    this.#begun = (this.#buffer ??= new Uint8Array(PACKAGE_BYTES)).subarray(0, this.left);
     this.left -= this.#begun.length;
     this.#begunLength = 0;
     this.#append(this.#begun, rest.subarray(whole));
+  }
+
+  close(): void {
+    if (this.#buffer !== undefined) freeMemory(this.#buffer);
   }
 
   /** Appends to the partial package and returns the rest of the piece. */

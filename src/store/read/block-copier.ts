@@ -18,6 +18,8 @@ const COPY_SIZE = 96 * 1024;
 /** Readers beyond this number get smaller copies, which cost more writes. */
 export const FULL_COPIES_MAX = 64;
 const SMALL_COPY_SIZE = 32 * 1024;
+/** Decryption and decompression collect their input in buffers of their own, so small copies cost no further writes. */
+const ENCODED_COPY_SIZE = 16 * 1024;
 /** A client that takes longer for one copy loses its buffer if another reader needs it. */
 const CLIENT_STALL_MS = 10;
 
@@ -37,12 +39,18 @@ interface LoadedBlock {
 export class BlockCopier {
   #loaded: LoadedBlock | undefined;
   #copy: Uint8Array | undefined;
-  #hasFullCopy = fullCopyCount < FULL_COPIES_MAX;
+  #hasFullCopy: boolean;
+  readonly #copySize: number;
 
+  /** @param isEncoded the stored bytes are encrypted or compressed */
   constructor(
     private readonly dataShards: readonly number[],
     private readonly readBlock: ReadBlock,
+    isEncoded: boolean,
   ) {
+    this.#hasFullCopy = !isEncoded && fullCopyCount < FULL_COPIES_MAX;
+    const smallSize = isEncoded ? ENCODED_COPY_SIZE : SMALL_COPY_SIZE;
+    this.#copySize = this.#hasFullCopy ? COPY_SIZE : smallSize;
     if (this.#hasFullCopy) fullCopyCount++;
   }
 
@@ -75,7 +83,7 @@ export class BlockCopier {
         await this.load(rest);
         loaded = this.#loaded;
       }
-      this.#copy ??= new Uint8Array(this.#hasFullCopy ? COPY_SIZE : SMALL_COPY_SIZE);
+      this.#copy ??= new Uint8Array(this.#copySize);
       const copy = this.#copy.subarray(0, block.to - from);
       gather(loaded.slices, from - loaded.block.from, copy);
       from += copy.length;

@@ -17,7 +17,7 @@ import type { ByteRange } from '../types.js';
 import { BlockCopier, COPIED_BLOCK_SIZE_MAX } from './block-copier.js';
 import { BlockQueue, type BlockRead } from './block-plan.js';
 import { describeShard, distinctShards, type DriveShard, type StoredVersion } from './drive-shard.js';
-import { isMultipart } from './etag-check.js';
+import { isEncoded, isMultipart } from './etag-check.js';
 import { completeData, readShards, type Shards } from './good-shards.js';
 import { identifyShards } from './identify-shards.js';
 import type { Latency } from './latency.js';
@@ -57,6 +57,7 @@ interface StripeReaderOptions {
 
 export class StripeReader {
   readonly #version: ObjectVersion;
+  readonly #isEncoded: boolean;
   readonly #stored: StoredVersion;
   readonly #sources: readonly ShardSource[];
   /** Only for multipart objects. */
@@ -78,6 +79,7 @@ export class StripeReader {
     const { version, volume, path } = stored;
     this.#onDamage = onDamage;
     this.#version = version;
+    this.#isEncoded = isEncoded(version);
     this.#stored = stored;
     this.#latency = latency;
     // Fetching a shard from another node costs more than rebuilding it from local parity.
@@ -164,7 +166,11 @@ export class StripeReader {
     this.#requireOpen();
     const slab = tryLeaseSlab(slabSize);
     if (slab === undefined)
-      return (this.#copier ??= new BlockCopier(this.#dataShards(), (block, memory) => this.#readOne(block, memory)));
+      return (this.#copier ??= new BlockCopier(
+        this.#dataShards(),
+        (block, memory) => this.#readOne(block, memory),
+        this.#isEncoded,
+      ));
     this.#memory = new ReadMemory(slab, this.#dataShards(), this.#bufferCount);
     return undefined;
   }
@@ -239,8 +245,9 @@ export class StripeReader {
     return shardSizeOf(Math.min(size, erasure.blockSizeBytes), erasure.dataShards);
   }
 
-  /** The number of blocks that a slab holds. */
+  /** The number of blocks that a slab holds. Decryption and decompression need memory too, and gain little from long runs. */
   get #bufferCount(): number {
+    if (this.#isEncoded) return 1;
     const { size, erasure } = this.#version;
     return Math.max(1, Math.min(Math.floor(LARGE_SLAB_SIZE / erasure.blockSizeBytes), blockCount(size, erasure)));
   }

@@ -147,6 +147,23 @@ it('makes smaller copies only while there are very many readers', async () => {
   }
 });
 
+it('reads an encrypted object into slabs of one block, or else in copies of 16 KiB', async () => {
+  await using testSet = await TestSet.begin(4);
+  const bytes = content(9 * MIB + 5);
+  const metaSys = new Map([['X-Minio-Internal-Server-Side-Encryption-Iv', Buffer.from('iv')]]);
+  await testSet.put('key', bytes, { finalize: () => ({ etag: 'sealed', metaSys }) });
+  const largestChunk = async (): Promise<number> => {
+    const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
+    const chunks: Buffer[] = [];
+    for await (const chunk of opened.read(undefined)) chunks.push(Buffer.from(chunk));
+    expect(Buffer.concat(chunks).equals(bytes)).toBe(true);
+    return Math.max(...chunks.map(({ length }) => length));
+  };
+  expect(await largestChunk()).toBe(MIB);
+  using _leases = takeSlabs(tryLeaseSlab);
+  expect(await largestChunk()).toBe(16 * 1024);
+});
+
 it('gives the buffer of a stalled reader to the first reader that finds none', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(2 * MIB);

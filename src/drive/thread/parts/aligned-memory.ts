@@ -7,6 +7,8 @@ const CHUNK_BYTES = 512 * 1024;
 const CHUNKS_MAX = 24;
 /** Beyond this, each file makes do with one chunk. */
 const SPARE_BELOW = 20;
+/** Short, because downloads that follow cannot reuse these pages. */
+const IDLE_MS = 3000;
 
 export class AlignedMemory {
   readonly #free: Uint8Array[] = [];
@@ -18,6 +20,7 @@ export class AlignedMemory {
       this.#free.length = this.#count = 0;
       this.#memory?.resize(0);
     },
+    IDLE_MS,
   );
 
   /** @param chunkSize a multiple of 64 KiB */
