@@ -154,9 +154,14 @@ describe('an arena', () => {
   });
 
   it('also counts transfers that never asked for a spare slab', () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
     const arena = new Arena();
-    for (const slab of Array.from({ length: 40 }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!)) slab.release();
-    expect(countSlabs(() => arena.trySpare(LARGE_SLAB_SIZE))).toBe(12);
+    for (let burst = 0; burst < 2; burst++) {
+      for (const slab of Array.from({ length: 40 }, () => arena.tryAcquire(LARGE_SLAB_SIZE)!)) slab.release();
+      expect(countSlabs(() => arena.trySpare(LARGE_SLAB_SIZE))).toBe(12);
+      vi.advanceTimersByTime(10_000);
+    }
   });
 
   it('allocates separate memory for requests above the large size', async () => {

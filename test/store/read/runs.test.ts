@@ -17,6 +17,13 @@ import { BUCKET, TestSet, content } from '../test-set.js';
 
 const MIB = 1024 * 1024;
 
+const AS_ENCRYPTED = {
+  finalize: () => ({
+    etag: 'sealed',
+    metaSys: new Map([['X-Minio-Internal-Server-Side-Encryption-Iv', Buffer.from('iv')]]),
+  }),
+};
+
 const spareCount = (): number => countSlabs(trySpareSlab);
 const leaseCount = (): number => countSlabs(tryLeaseSlab);
 
@@ -134,7 +141,9 @@ it('bounds the memory of stalled readers, serves others meanwhile, and lets them
 it('makes smaller copies only while there are very many readers', async () => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(2 * MIB));
+  await testSet.put('encrypted', content(MIB), AS_ENCRYPTED);
   using _leases = takeSlabs(tryLeaseSlab);
+  await testSet.get('encrypted');
   const begin = async (): Promise<{ readonly kib: number; readonly end: () => unknown }> => {
     const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
     const chunks = opened.read(undefined)[Symbol.asyncIterator]();
@@ -150,8 +159,7 @@ it('makes smaller copies only while there are very many readers', async () => {
 it('reads an encrypted object into slabs of one block, or else in copies of 16 KiB', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(9 * MIB + 5);
-  const metaSys = new Map([['X-Minio-Internal-Server-Side-Encryption-Iv', Buffer.from('iv')]]);
-  await testSet.put('key', bytes, { finalize: () => ({ etag: 'sealed', metaSys }) });
+  await testSet.put('key', bytes, AS_ENCRYPTED);
   const largestChunk = async (): Promise<number> => {
     const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
     const chunks: Buffer[] = [];
