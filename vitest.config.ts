@@ -16,6 +16,7 @@ const seeds = 'test/simulation/seeds.test.ts';
 const isolated = [
   'test/base/shared-memory.test.ts',
   'test/cluster/locks/lock-group.test.ts',
+  'test/content/concurrent-encryption.test.ts',
   'test/inbound/large-body.test.ts',
   'test/inbound/read-ahead.test.ts',
   'test/net/peer/wire/channel.test.ts',
