@@ -24,6 +24,7 @@ async function withClient(endpoint: PerfEndpoint, use: (client: LightClient) => 
   await use(client).finally(() => client.close());
 }
 
+/** Not `runPerf`, each of whose slices waits for all requests: with 200 clients, a row would take minutes. */
 function transfers(op: 'put' | 'get', concurrency: number): Step {
   return async (endpoint) => {
     const payload = makePayload(randomBytes(10 * MIB));

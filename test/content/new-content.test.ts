@@ -205,7 +205,8 @@ it('more concurrent bodies than there are large blocks are encrypted in small on
     expect(await clientEtag(object, NAME, keys)).toBe(md5(bytes));
   };
   await Promise.all(Array.from({ length: 40 }, roundTrip));
-  expect([...pieceSizes]).toEqual(expect.arrayContaining([3 * 65_568, 8 * 65_568]));
+  // In a small block, the 16th package is split before the last byte of the first erasure block.
+  expect(pieceSizes).toEqual(new Set([3 * 65_568, 8 * 65_568, 65_568 - 513, 513]));
 });
 
 it.each([
