@@ -9,6 +9,8 @@ export interface ThreadPoolOptions {
   readonly threadCountMax: number;
   /** A thread without jobs is stopped after this time, which frees its memory. */
   readonly idleMs?: number;
+  /** Replaces `idleMs` for a thread that starts in an empty pool. Occasional jobs all go to that thread. */
+  readonly firstIdleMs?: number;
   readonly start: () => Worker;
 }
 
@@ -28,7 +30,10 @@ export class ThreadPool<Client extends object> {
     const isFull = this.#clients.size >= this.options.threadCountMax;
     const existing = best && (best.jobCount === 0 || isFull) ? this.#clients.get(best) : undefined;
     if (existing !== undefined) return existing;
-    const thread: PooledThread = new PooledThread(this.options, () => this.#clients.delete(thread));
+    const { idleMs = IDLE_MS, firstIdleMs = idleMs } = this.options;
+    const thread: PooledThread = new PooledThread(this.options, best ? idleMs : firstIdleMs, () =>
+      this.#clients.delete(thread),
+    );
     const client = this.connect(thread);
     this.#clients.set(thread, client);
     return client;
@@ -48,6 +53,7 @@ export class PooledThread {
 
   constructor(
     private readonly options: ThreadPoolOptions,
+    private readonly idleMs: number,
     private readonly leavePool: () => void,
   ) {
     this.worker = options.start();
@@ -77,7 +83,7 @@ export class PooledThread {
     else
       this.#idleTimer = setTimeout(() => {
         if (this.#jobCount === 0) void this.terminate();
-      }, this.options.idleMs ?? IDLE_MS).unref();
+      }, this.idleMs).unref();
   }
 
   async terminate(): Promise<void> {

@@ -35,10 +35,14 @@ const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 /** The thread's only garbage is one message per chunk. */
 const YOUNG_HEAP_MB = 3;
 
+/** Starting a thread takes several times as long as an upload of 1 MiB, so one outlasts the pauses between uploads. */
+const FIRST_IDLE_MS = 60_000;
+
 const pool = new ThreadPool(
   {
     name: 'digest',
     threadCountMax: THREAD_COUNT_MAX,
+    firstIdleMs: FIRST_IDLE_MS,
     start: () => startThread(new URL('./digest-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'digest' }),
   },
   (thread) => new DigestThread(thread),

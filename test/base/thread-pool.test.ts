@@ -11,11 +11,11 @@ const SCRIPT = `
     parentPort.postMessage(threadId);
   });`;
 
-function openPool(threadCountMax: number, idleMs = 3_600_000) {
+function openPool(threadCountMax: number, idleMs = 3_600_000, firstIdleMs = idleMs) {
   const workers: Worker[] = [];
   const start = (): Worker => workers[workers.push(new Worker(SCRIPT, { eval: true })) - 1]!;
   const pool = new ThreadPool(
-    { name: 'test', threadCountMax, idleMs, start },
+    { name: 'test', threadCountMax, idleMs, firstIdleMs, start },
     (thread) => new ThreadClient<string, number>(thread),
   );
   onTestFinished(() => pool.terminate());
@@ -42,4 +42,20 @@ it('stops an idle thread, and starts another for the next job', async () => {
   await once(workers[0]!, 'exit');
   await request();
   expect(workers).toHaveLength(2);
+});
+
+it('keeps the first thread after the others have stopped', async () => {
+  const { workers, request } = openPool(3, 1, 3_600_000);
+  const responses = [request(), request(), request()];
+  await Promise.all([...responses, ...workers.slice(1).map((worker) => once(worker, 'exit'))]);
+  const again = [request(), request()];
+  await Promise.all([...again, once(workers.at(-1)!, 'exit')]);
+  expect(await again[0]).toBe(await responses[0]);
+  expect(workers).toHaveLength(4);
+});
+
+it('stops the first thread after its own idle time', async () => {
+  const { workers, request } = openPool(2, 3_600_000, 1);
+  const [, second] = await Promise.all([request(), request(), once(workers[0]!, 'exit')]);
+  expect(await request()).toBe(second);
 });
