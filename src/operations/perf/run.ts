@@ -105,22 +105,30 @@ async function runOp(
   // Deletions use up their objects, so they neither warm up nor run longer than the objects last.
   if (op !== 'delete') {
     const { warmUpMs = WARM_UP_MS, signal } = options;
-    for (const station of stations) await runSlice(station, op, payload, warmUpMs, new Tally(), signal);
+    // Also in slices: an endpoint that was idle for the other's whole warm-up would be measured cold.
+    const warmUpCount = Math.ceil(warmUpMs / SLICE_MS);
+    for (const { station } of alternate(stations, warmUpCount))
+      await runSlice(station, op, payload, warmUpMs / warmUpCount, new Tally(), signal);
   }
-  for (let slice = 0; slice < sliceCount; slice += 1) {
-    // A B, B A, A B ...: a steady drift of the machine favours neither.
-    const order = slice % 2 === 0 ? stations : [...stations].reverse();
-    for (const station of order) {
-      options.signal.throwIfAborted();
-      options.onStage(`${station.endpoint.name}: ${op}, slice ${slice + 1} of ${sliceCount}`);
-      const tally = tallies.get(station);
-      if (tally) await runSlice(station, op, payload, options.durationMs / sliceCount, tally, options.signal);
-    }
+  for (const { station, slice } of alternate(stations, sliceCount)) {
+    options.signal.throwIfAborted();
+    options.onStage(`${station.endpoint.name}: ${op}, slice ${slice + 1} of ${sliceCount}`);
+    const tally = tallies.get(station);
+    if (tally) await runSlice(station, op, payload, options.durationMs / sliceCount, tally, options.signal);
   }
   const rows = stations.map((station) => toRow(op, station, tallies.get(station) ?? new Tally(), options));
   const [first, second] = rows;
   const ratio = first && second && second.opsPerSecond > 0 ? first.opsPerSecond / second.opsPerSecond : undefined;
   return { op, rows, ratio };
+}
+
+/** A B, B A, A B ...: a steady drift of the machine favours neither. */
+function* alternate(
+  stations: readonly LoadTarget[],
+  sliceCount: number,
+): Generator<{ station: LoadTarget; slice: number }> {
+  for (let slice = 0; slice < sliceCount; slice += 1)
+    for (const station of slice % 2 === 0 ? stations : [...stations].reverse()) yield { station, slice };
 }
 
 function toRow(op: PerfOp, station: LoadTarget, tally: Tally, options: PerfOptions): PerfRow {
