@@ -13,7 +13,14 @@ async function endpoint(name: string, turns: string[]): Promise<PerfEndpoint> {
   await once(server, 'listening');
   onTestFinished(() => void server.close());
   const url = new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  return { name, url, accessKey: 'access', secretKey: 'secret', region: 'us-east-1', tls: () => ({}) };
+  return {
+    name,
+    url,
+    accessKey: 'access',
+    secretKey: 'secret',
+    region: 'us-east-1',
+    tls: () => ({ rejectUnauthorized: true }),
+  };
 }
 
 it('alternates between the endpoints during a long warm-up, as it does while measuring', async () => {
