@@ -4,6 +4,8 @@ import { expect, it } from 'vitest';
 import { openTopic } from '../../src/events/targets/kafka.js';
 
 it('tries the next Kafka broker if one closes the connection or does not respond', async () => {
+  // On a busy machine, loading the library could use up the time limit of `openTopic`.
+  await import('@platformatic/kafka');
   const asked: string[] = [];
   const sockets: Socket[] = [];
   const servers = ['closing', 'silent', 'last'].map((name): Server => {
