@@ -17,8 +17,6 @@ const isolated = [
   'test/base/shared-memory.test.ts',
   'test/cluster/locks/lock-group.test.ts',
   'test/content/concurrent-encryption.test.ts',
-  'test/inbound/large-body.test.ts',
-  'test/inbound/read-ahead.test.ts',
   'test/net/peer/wire/channel.test.ts',
   'test/operations/mirror/watch.test.ts',
   'test/operations/transfer/large-downloads.test.ts',

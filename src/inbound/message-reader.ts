@@ -2,11 +2,10 @@
  * The body of a request or response as an async iterator that yields the socket's buffers one by one. (The Node.js iterator concatenates
  * buffered chunks, and destroys the connection if its reader stops early, before a response can be sent.)
  *
- * Each buffer is valid until the next one is requested; then its memory is freed or reused.
+ * Each buffer is valid until the next one is requested; then its memory is freed.
  */
 import type { IncomingMessage } from 'node:http';
 import { freeMemory } from '../base/index.js';
-import { LargeBody } from './large-body.js';
 
 /** The socket is paused while this many bytes are queued. The kernel reads further ahead. */
 const QUEUED_BYTES_MAX = 64 * 1024;
@@ -28,7 +27,6 @@ interface Waiter {
 export class MessageReader implements AsyncIterableIterator<Buffer> {
   readonly #message: IncomingMessage;
   readonly #interruption: () => Error;
-  readonly #large: LargeBody | undefined;
   readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
   #hasEnded = false;
@@ -42,7 +40,6 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   constructor(message: IncomingMessage, interruption: () => Error) {
     this.#message = message;
     this.#interruption = interruption;
-    this.#large = LargeBody.start(message);
     message.on('data', this.#onData);
     message.on('end', this.#onEnd);
     message.on('error', this.#onGone);
@@ -69,7 +66,6 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     if (this.#message.isPaused()) this.#message.resume();
     return new Promise((resolve, reject) => {
       this.#waiter = { resolve, reject };
-      this.#large?.resume();
     });
   }
 
@@ -85,22 +81,19 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   #detach(): boolean {
     if (this.#isDetached) return false;
     this.#isDetached = true;
-    this.#large?.stop();
     // The error listener stays: an unhandled 'error' would crash the process.
     this.#message.off('data', this.#onData).off('end', this.#onEnd).off('close', this.#onGone);
-    for (const chunk of this.#queue.splice(0)) this.#large?.release(chunk);
+    this.#queue.length = 0;
     return true;
   }
 
   #freeGiven(): void {
     if (this.#given === undefined) return;
-    this.#large?.release(this.#given);
     freeMemory(this.#given);
     this.#given = undefined;
   }
 
   readonly #onData = (chunk: Buffer): void => {
-    this.#large?.emitted(chunk);
     const waiter = this.#waiter;
     if (waiter) {
       this.#waiter = undefined;
@@ -126,7 +119,6 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   };
 
   readonly #onGone = (): void => {
-    this.#large?.stop(this.#hasEnded);
     if (this.#hasEnded || this.#failure) return;
     this.#failure = this.#interruption();
     this.#waiter?.reject(this.#failure);

@@ -3,7 +3,6 @@
  * 64 KiB. It accepts the option only in the constructor, which a server calls itself, so this sets the same fields.
  */
 import type { Socket } from 'node:net';
-import { assert } from '../base/index.js';
 
 export interface SocketReads {
   /** Memory for the next read. It is requested right after each `callback`. */
@@ -17,8 +16,6 @@ type Fields = Record<symbol, unknown> & {
 };
 
 const FIELD_NAMES = ['kBuffer', 'kBufferCb', 'kBufferGen'];
-/** The field with the memory of a socket's next read. */
-let currentKey: symbol | undefined;
 
 /**
  * Makes the socket read through what `create` returns, which gets the socket's `onread` option if it has one. The next
@@ -31,7 +28,6 @@ export function readInto(socket: Socket, create: (previous: SocketReads | undefi
   const symbols = Object.getOwnPropertySymbols(socket);
   const [current, callback, next] = FIELD_NAMES.map((name) => symbols.find(({ description }) => description === name));
   if (!current || !callback || !next || handle?.useUserBuffer === undefined || 'encrypted' in socket) return false;
-  currentKey = current;
   const buffer = fields[current] as Uint8Array | null;
   const reads = create(
     buffer === null
@@ -45,11 +41,4 @@ export function readInto(socket: Socket, create: (previous: SocketReads | undefi
   fields[next] = reads.buffer.bind(reads);
   if (buffer === null) handle.useUserBuffer((fields[current] = reads.buffer()));
   return true;
-}
-
-/** Replaces the memory of the next read of a socket for which `readInto` has installed `reads`. */
-export function renewBuffer(socket: Socket, reads: SocketReads): void {
-  assert(currentKey !== undefined, 'the socket reads into a given buffer');
-  const fields = socket as unknown as Fields;
-  fields._handle?.useUserBuffer?.((fields[currentKey] = reads.buffer()));
 }

@@ -1,14 +1,13 @@
-/** Bodies pass through reused buffers on both sides of real connections. The oracle is the data that was sent. */
+/** Bodies are read on both sides of real connections. The oracle is the data that was sent. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { Transport } from '../../src/client/index.js';
-import { discardBody, MessageReader, ReadBuffer } from '../../src/inbound/index.js';
-import { freeReadBuffers, scribbleOnFreeMemory } from '../doubles/scribbler.js';
+import { discardBody, MessageReader } from '../../src/inbound/index.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(8 * MIB);
@@ -39,8 +38,6 @@ const connections = fc.array(fc.array(body, { minLength: 1, maxLength: 3 }), { m
 
 const bytesOf = ({ offset, size }: Body): Buffer => DATA.subarray(offset, offset + size);
 const pathOf = (one: Body): string => `/${encodeURIComponent(JSON.stringify(one))}`;
-let pooledChunks = 0;
-const isPooled = ({ buffer }: Uint8Array): boolean => buffer.byteLength > MIB;
 
 /** Compares each chunk only after holding it. Resolves to `ok` or to what went wrong. */
 async function read(message: IncomingMessage, expected: Body): Promise<string> {
@@ -53,7 +50,6 @@ async function read(message: IncomingMessage, expected: Body): Promise<string> {
     if (share === 0) return await sleep(5, 'ok');
     for await (const chunk of expected.isAbandoned === true ? unended : reader) {
       if (pace !== 'fast') await (pace === 'slow' ? sleep(1) : nextTurn());
-      if (isPooled(chunk)) pooledChunks++;
       if (!chunk.equals(bytesOf(expected).subarray(at, (at += chunk.length)))) return `wrong bytes before ${at}`;
       if (at > share * size) return 'ok';
     }
@@ -98,17 +94,7 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
   return [...(await socket.toArray()).join('').matchAll(/<(.*?)>/g)].map(([, result]) => result!);
 }
 
-const POOL_SIZE = 12;
-
-/** A buffer that was released twice counts once. */
-const countFree = (): number => new Set(freeReadBuffers()).size;
-
-/** The pool has all its buffers back. */
-const expectFullPool = (): Promise<void> => expect.poll(countFree).toBe(POOL_SIZE);
-
 it('pipelined requests arrive intact, whatever the pace of their readers', async () => {
-  using _scribbler = scribbleOnFreeMemory();
-  pooledChunks = 0;
   await fc.assert(
     fc.asyncProperty(connections, async (all) => {
       // A server that closes the connection before the end of a request may reset it.
@@ -117,13 +103,9 @@ it('pipelined requests arrive intact, whatever the pace of their readers', async
     }),
     { numRuns: 15 },
   );
-  expect(pooledChunks).toBeGreaterThan(0);
-  await expectFullPool();
 });
 
 it('responses arrive intact, and their connections are reused', async () => {
-  using _scribbler = scribbleOnFreeMemory();
-  pooledChunks = 0;
   const origin = new URL(`http://127.0.0.1:${port}`);
   await fc.assert(
     fc.asyncProperty(connections, async (all) => {
@@ -143,78 +125,6 @@ it('responses arrive intact, and their connections are reused', async () => {
     }),
     { numRuns: 15 },
   );
-  expect(pooledChunks).toBeGreaterThan(0);
-  await expectFullPool();
-});
-
-it('a reader that is behind holds one buffer, whose chunks are aligned and in the given memory', async () => {
-  // Less than the next test needs, so that the pool also has buffers of its own.
-  const given = Buffer.alloc(4.5 * MIB);
-  ReadBuffer.useMemory(given);
-  const [transport, freeCount] = [new Transport(), countFree()];
-  onTestFinished(() => transport.close());
-  const path = pathOf({ offset: 0, size: 8 * MIB, pace: 'slow', share: 1 });
-  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
-  const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
-  const heldCounts: number[] = [];
-  let at = 0;
-  for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
-    await sleep(20);
-    const start = at;
-    at += chunk.length;
-    if (!isPooled(chunk)) continue;
-    heldCounts.push(freeCount - countFree());
-    expect([chunk.buffer === given.buffer, Math.floor((at - 1) / MIB)]).toEqual([true, Math.floor(start / MIB)]);
-  }
-  // At first, the message may have read ahead.
-  expect(Math.max(...heldCounts.slice(2))).toBe(1);
-  await expectFullPool();
-});
-
-it('a reader that is behind and gets no large buffer leaves the following bytes in the kernel', async () => {
-  const taken = Array.from({ length: POOL_SIZE }, () => ReadBuffer.tryTake());
-  const transport = new Transport();
-  onTestFinished(() => transport.close());
-  onTestFinished(() => taken.forEach((buffer) => buffer?.release()));
-  const path = pathOf({ offset: 0, size: 4 * MIB, pace: 'slow', share: 1 });
-  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
-  const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
-  const { socket } = message;
-  const aheadBytes: number[] = [];
-  let at = 0;
-  for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
-    await sleep(2);
-    expect(chunk).toEqual(DATA.subarray(at, (at += chunk.length)));
-    aheadBytes.push(socket.bytesRead - at);
-  }
-  // The response's head counts too.
-  expect(aheadBytes.filter((bytes) => bytes < 1000).length).toBeGreaterThan(aheadBytes.length / 2);
-});
-
-it('the last chunk of a complete body counts against the pool, until its reader seems to be gone', async () => {
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  onTestFinished(() => void vi.useRealTimers());
-  const transport = new Transport();
-  onTestFinished(() => transport.close());
-  const path = pathOf({ offset: 0, size: 4 * MIB, pace: 'slow', share: 1 });
-  const target = { origin: new URL(`http://127.0.0.1:${port}`), path };
-  // A short last read is not pooled.
-  for (let isChecked = false; !isChecked;) {
-    const { body: message } = await transport.send({ method: 'GET', target, headers: {} });
-    const closed = once(message, 'close');
-    let at = 0;
-    for await (const chunk of new MessageReader(message, () => new Error('interrupted'))) {
-      await sleep(20);
-      if ((at += chunk.length) < 4 * MIB || !isPooled(chunk)) continue;
-      await closed;
-      vi.advanceTimersByTime(50_000);
-      expect(countFree()).toBe(POOL_SIZE - 1);
-      vi.advanceTimersByTime(10_000);
-      expect(countFree()).toBe(POOL_SIZE);
-      isChecked = true;
-    }
-  }
-  expect(countFree()).toBe(POOL_SIZE);
 });
 
 it('a reader that pauses in a large response does not cause a timeout', async () => {
@@ -229,20 +139,4 @@ it('a reader that pauses in a large response does not cause a timeout', async ()
     at += length;
   }
   expect(at).toBe(8 * MIB);
-});
-
-it('stalled senders exhaust the pool without holding up others, and their disconnects refill it', async () => {
-  const large: Body = { offset: 7, size: 6 * MIB, pace: 'fast', share: 1 };
-  results.length = 0;
-  const stalled = Array.from({ length: 60 }, () => connect(port, '127.0.0.1').on('error', () => undefined));
-  await Promise.all(
-    stalled.map((socket) => {
-      socket.write(headOf(large));
-      return new Promise((written) => socket.write(bytesOf(large).subarray(0, 2 * MIB), written));
-    }),
-  );
-  expect(await pipeline([large, large])).toEqual(['ok', 'ok']);
-  for (const socket of stalled) socket.destroy();
-  await expect.poll(() => results.filter((result) => result === 'Error: interrupted').length).toBe(60);
-  await expectFullPool();
 });
