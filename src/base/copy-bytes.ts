@@ -20,15 +20,3 @@ export function skipBytes(buffers: readonly Uint8Array[], count: number): Uint8A
   }
   return rest;
 }
-
-/** The first `count` bytes of the buffers, or all of them if they are shorter. */
-export function firstBytes(buffers: readonly Uint8Array[], count: number): Uint8Array[] {
-  let left = count;
-  const first: Uint8Array[] = [];
-  for (const buffer of buffers) {
-    if (left <= 0) break;
-    first.push(left < buffer.length ? buffer.subarray(0, left) : buffer);
-    left -= buffer.length;
-  }
-  return first;
-}

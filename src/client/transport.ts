@@ -3,7 +3,7 @@
  * It knows nothing of S3 and retries nothing.
  */
 import * as http from 'node:http';
-import { isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net';
+import { isIP, type LookupFunction } from 'node:net';
 import { once, setMaxListeners } from 'node:events';
 import type { SecureContext } from 'node:tls';
 import type { Duplex } from 'node:stream';
@@ -47,9 +47,6 @@ const DEFAULT_HEADERS = {
   'user-agent': `mts (${process.platform}; ${process.arch})`,
   'accept-encoding': 'identity',
 } as const;
-
-const READ_BYTES = 128 * 1024;
-let readBuffer: Buffer | undefined;
 
 /** How requests reach one origin. */
 interface Link {
@@ -217,7 +214,7 @@ export class Transport {
       keepAlive: true,
       keepAliveMsecs: PROBE_AFTER_MS,
       maxSockets: CONNECTIONS_MAX,
-      ...(url.protocol === 'https:' ? this.tlsOptions() : largeReads()),
+      ...(url.protocol === 'https:' && this.tlsOptions()),
     });
     if (proxy !== undefined) this.#connectThrough(agent, proxy, url);
     this.#agents.set(key, agent);
@@ -390,19 +387,6 @@ function encodeHeaders(texts: HttpRequest['headers']): Record<string, string> | 
     Object.entries(texts).map(([name, text]) => [name, toHeader(text)]),
   );
   return length === undefined ? others : { ...others, 'content-length': length };
-}
-
-/**
- * Socket options for reading into one reused buffer. By default, Node.js allocates a buffer for each read of at most
- * 64 KiB. The HTTP parser copies what it keeps before the `data` event returns, so all sockets can share the buffer.
- */
-function largeReads(): { readonly onread: OnReadOpts } {
-  const buffer = (readBuffer ??= Buffer.allocUnsafeSlow(READ_BYTES));
-  function callback(this: Socket, length: number, bytes: Uint8Array): boolean {
-    this.emit('data', bytes.subarray(0, length));
-    return true;
-  }
-  return { onread: { buffer, callback } };
 }
 
 export interface TlsOptions {

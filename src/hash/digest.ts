@@ -5,7 +5,6 @@ import { createHash } from 'node:crypto';
 import { createCrc } from './crc.js';
 import { openThreadedDigest } from './digest-pool.js';
 import type { Digest, DigestName, DigestValues } from './digest-types.js';
-import type { Md5Kernel } from './md5-kernel.js';
 import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
 
 export { closeDigestThreads } from './digest-pool.js';
@@ -17,15 +16,8 @@ export interface DigestOptions {
   readonly waitMs?: number;
 }
 
-/** Only pages that are used take memory. */
-const SPACE_BYTES = 37 * 1024 * 1024;
-
 let own: { readonly scheduler: Md5Scheduler | undefined } | undefined;
-const ownScheduler = (): Md5Scheduler | undefined =>
-  (own ??= { scheduler: Md5Scheduler.create(undefined, SPACE_BYTES) }).scheduler;
-
-/** The kernel of this thread's MD5 lanes, for a single owner. Its memory is never freed. */
-export const ownMd5Kernel = (): Md5Kernel | undefined => ownScheduler()?.kernel;
+const ownScheduler = (): Md5Scheduler | undefined => (own ??= { scheduler: Md5Scheduler.create() }).scheduler;
 
 export function createDigest(names: readonly DigestName[], { threaded, waitMs = 0 }: DigestOptions): Digest {
   if (threaded && names.length > 0) return openThreadedDigest(names, waitMs);

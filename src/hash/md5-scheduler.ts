@@ -29,15 +29,15 @@ export class Md5Scheduler {
   #isWorking = false;
 
   private constructor(
-    readonly kernel: Md5Kernel,
+    private readonly kernel: Md5Kernel,
     private readonly afterWork: () => void,
   ) {
     this.#lanes = new Md5Lanes(kernel);
   }
 
   /** Returns undefined if WebAssembly has no SIMD. `afterWork` follows the callbacks of each slice of work. */
-  static create(afterWork: () => void = () => {}, spaceBytes = 0): Md5Scheduler | undefined {
-    const kernel = Md5Kernel.open(spaceBytes);
+  static create(afterWork: () => void = () => {}): Md5Scheduler | undefined {
+    const kernel = Md5Kernel.open();
     return kernel && new Md5Scheduler(kernel, afterWork);
   }
 

@@ -19,7 +19,6 @@ export {
 export type { RequestDetails } from './access/request-keys.js';
 export { createAuthenticator, type ServerAction, type SignedRequest } from './signature/authenticator.js';
 export { corsHeaders, isPreflight } from './response/cors.js';
-export { useSendThread } from './response/threaded-send.js';
 export { createS3Handler, type S3RequestHandler } from './request-handler.js';
 export { markFileTransfer } from './request/file-transfer.js';
 export { websiteBucket } from './website/host.js';

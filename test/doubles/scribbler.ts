@@ -2,7 +2,6 @@ import { vi } from 'vitest';
 import { SharedMemory } from '../../src/base/index.js';
 import type { Drive } from '../../src/drive/index.js';
 import { Arena, type Slab } from '../../src/erasure/index.js';
-import { ReadBuffer } from '../../src/inbound/index.js';
 
 function scribble(bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += 1021) bytes[at] = 0xa5;
@@ -18,16 +17,6 @@ function scribbled(slab: Slab): Slab {
   return { bytes: slab.bytes, release };
 }
 
-// eslint-disable-next-line @typescript-eslint/unbound-method -- called on its instances below
-const releaseReadBuffer = ReadBuffer.prototype.release;
-
-/** The memory that the pool would hand out now. */
-export function freeReadBuffers(): Buffer[] {
-  const taken = Array.from({ length: 100 }, () => ReadBuffer.tryTake()).filter((buffer) => buffer !== undefined);
-  for (const buffer of taken.toReversed()) releaseReadBuffer.call(buffer);
-  return taken.map(({ bytes }) => bytes);
-}
-
 /** Overwrites memory as it returns to its pool, so that a release that comes too early shows. */
 export function scribbleOnFreeMemory(): Disposable {
   /* eslint-disable @typescript-eslint/unbound-method -- called on their instances below */
@@ -38,10 +27,6 @@ export function scribbleOnFreeMemory(): Disposable {
     vi.spyOn(SharedMemory.prototype, 'give').mockImplementation(function (this: SharedMemory, bytes) {
       scribble(bytes);
       give.call(this, bytes);
-    }),
-    vi.spyOn(ReadBuffer.prototype, 'release').mockImplementation(function (this: ReadBuffer) {
-      releaseReadBuffer.call(this);
-      freeReadBuffers().forEach(scribble);
     }),
     vi.spyOn(Arena.prototype, 'tryAcquire').mockImplementation(function (this: Arena, size) {
       const slab = tryAcquire.call(this, size);

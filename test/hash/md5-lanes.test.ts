@@ -1,24 +1,19 @@
-// @module-tag node24
 import { createHash, randomFillSync } from 'node:crypto';
-import { cachedDataVersionTag } from 'node:v8';
 import fc from 'fast-check';
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { MD5_LANES_MAX, Md5Kernel } from '../../src/hash/md5-kernel.js';
 import { Md5Lanes } from '../../src/hash/md5-lanes.js';
 import { Md5Stream } from '../../src/hash/md5-stream.js';
 
-const HAS_WIDE_VECTORS = /^v24\..* linux x64$/.test(`${process.version} ${process.platform} ${process.arch}`);
-const kernel = Md5Kernel.open(1024 * 1024)!;
+const kernel = Md5Kernel.open()!;
 const source = randomFillSync(Buffer.from(new SharedArrayBuffer(1024 * 1024)));
-source.copy(kernel.space);
 
 function md5(data: Uint8Array): string {
   return createHash('md5').update(data).digest('hex');
 }
 
-/** Those at odd offsets are hashed in place, and the others are copied. */
 function bytes(length: number, at = 0): Uint8Array {
-  return (at % 2 === 1 ? kernel.space : source).subarray(at, at + length);
+  return source.subarray(at, at + length);
 }
 
 /** Hashes what was added, to the end. */
@@ -27,40 +22,13 @@ function workOff(lanes: Md5Lanes): void {
 }
 
 /** The digests of bodies, each in one chunk, hashed side by side. */
-function sideBySide(bodies: readonly Uint8Array[], used = kernel): string[] {
-  const lanes = new Md5Lanes(used);
-  const streams = bodies.map(() => new Md5Stream(used));
+function sideBySide(bodies: readonly Uint8Array[]): string[] {
+  const lanes = new Md5Lanes(kernel);
+  const streams = bodies.map(() => new Md5Stream(kernel));
   streams.forEach((stream, i) => lanes.add(stream, bodies[i]!, () => undefined));
   workOff(lanes);
   return streams.map((stream) => Buffer.from(stream.finish()).toString('hex'));
 }
-
-it('uses wide vectors only on the tested platform, and restores the flags of V8', () => {
-  const flagsBefore = cachedDataVersionTag();
-  expect(Md5Kernel.open()!.widen()).toBe(HAS_WIDE_VECTORS);
-  expect(cachedDataVersionTag()).toBe(flagsBefore);
-});
-
-it.each([0, 31])('rejects wide code that computes word %i of the states wrongly', (word) => {
-  const { Instance } = WebAssembly;
-  const spy = vi.spyOn(WebAssembly, 'Instance').mockImplementation(function (module, imports) {
-    const exports = new Instance(module, imports).exports as {
-      memory: WebAssembly.Memory;
-      states: { value: number };
-      hash8(count: number): void;
-    };
-    const hash8Wide = (count: number): void => {
-      exports.hash8(count);
-      new Uint32Array(exports.memory.buffer, exports.states.value)[word]! ^= 1;
-    };
-    return { exports: { ...exports, hash8Wide } };
-  });
-  onTestFinished(() => spy.mockRestore());
-  const faulty = Md5Kernel.open()!;
-  expect(faulty.widen()).toBe(false);
-  const bodies = Array.from({ length: MD5_LANES_MAX }, (_, at) => bytes(1000, at));
-  expect(sideBySide(bodies, faulty)).toEqual(bodies.map(md5));
-});
 
 describe('one call of `work`', () => {
   /** The first stream starts two windows before the others. Returns the windows that each has left after the call. */
@@ -81,11 +49,7 @@ describe('one call of `work`', () => {
   it('keeps its limit', () => expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
 });
 
-describe.each(HAS_WIDE_VECTORS ? [128, 256] : [128])('MD5 in SIMD lanes of %i bits', (bits) => {
-  beforeAll(() => {
-    if (bits === 256) kernel.widen();
-  });
-
+describe('MD5 in SIMD lanes', () => {
   it('is that of node:crypto for every length up to four blocks', () => {
     const bodies = Array.from({ length: 257 }, (_, length) => bytes(length, length));
     expect(bodies.map((body) => sideBySide([body])[0])).toEqual(bodies.map(md5));
@@ -103,13 +67,6 @@ describe.each(HAS_WIDE_VECTORS ? [128, 256] : [128])('MD5 in SIMD lanes of %i bi
       }
     },
   );
-
-  it('hashes the end of its space, and changes nothing in it', () => {
-    const bodies = [1, 2, 3, 4, 5].map((count) => kernel.space.subarray(-count * 100_000));
-    expect(sideBySide([...bodies, source])).toEqual([...bodies, source].map(md5));
-    expect(sideBySide(bodies)).toEqual(bodies.map(md5));
-    expect(kernel.space.equals(source)).toBe(true);
-  });
 
   it('counts the length in more bits than 32', () => {
     const chunk = bytes(1024 * 1024);

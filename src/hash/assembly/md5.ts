@@ -13,8 +13,6 @@ export const windowSize: i32 = 65536;
 export const windowStride: i32 = 65536 + 320;
 /** The input buffers of the streams. */
 export const windows: usize = memory.data(8 * 65856, 16);
-/** The address of each stream's bytes, which is its window or any other place in the memory. */
-export const inputs: usize = memory.data(8 * 4, 16);
 /** The states: for each of the words A, B, C, D, the eight streams' words. */
 export const states: usize = memory.data(128, 32);
 
@@ -169,7 +167,7 @@ function wordOf(block: usize, offset: i32): i32 {
 // @ts-ignore
 @inline
 function inputOf(lane: i32): usize {
-  return load<u32>(inputs + (lane << 2));
+  return windows + lane * windowStride;
 }
 
 /** Lays out words `first` to `first` + 3 of four blocks. */
@@ -259,20 +257,6 @@ function keepOrder(first: v128, second: v128): void {
 
 /** Up to eight streams. */
 export function hash8(blockCount: i32): void {
-  hashPairs(blockCount, true);
-}
-
-/**
- * As `hash8`, for a compiler that joins each pair of vectors into one of 256 bits. It does so only if their loads and
- * stores are adjacent in memory, and no store comes between their steps.
- */
-export function hash8Wide(blockCount: i32): void {
-  hashPairs(blockCount, false);
-}
-
-// @ts-ignore
-@inline
-function hashPairs(blockCount: i32, isOrdered: bool): void {
   let a0 = v128.load(states, 0), a1 = v128.load(states, 16);
   let b0 = v128.load(states, 32), b1 = v128.load(states, 48);
   let c0 = v128.load(states, 64), c1 = v128.load(states, 80);
@@ -286,60 +270,60 @@ function hashPairs(blockCount: i32, isOrdered: bool): void {
     for (let i = words; i < words + 512; i += 128, k += 16) {
       a0 = stepF<v128>(a0, b0, c0, d0, add(v128.load(i), sine(k)), 7);
       a1 = stepF<v128>(a1, b1, c1, d1, add(v128.load(i, 16), sine(k)), 7);
-      if (isOrdered) keepOrder(a0, a1);
+      keepOrder(a0, a1);
       d0 = stepF<v128>(d0, a0, b0, c0, add(v128.load(i, 32), sine(k + 4)), 12);
       d1 = stepF<v128>(d1, a1, b1, c1, add(v128.load(i, 48), sine(k + 4)), 12);
-      if (isOrdered) keepOrder(d0, d1);
+      keepOrder(d0, d1);
       c0 = stepF<v128>(c0, d0, a0, b0, add(v128.load(i, 64), sine(k + 8)), 17);
       c1 = stepF<v128>(c1, d1, a1, b1, add(v128.load(i, 80), sine(k + 8)), 17);
-      if (isOrdered) keepOrder(c0, c1);
+      keepOrder(c0, c1);
       b0 = stepF<v128>(b0, c0, d0, a0, add(v128.load(i, 96), sine(k + 12)), 22);
       b1 = stepF<v128>(b1, c1, d1, a1, add(v128.load(i, 112), sine(k + 12)), 22);
-      if (isOrdered) keepOrder(b0, b1);
+      keepOrder(b0, b1);
     }
     for (let i = words; i < words + 512; i += 128, k += 16) {
       a0 = stepG<v128>(a0, b0, c0, d0, add(v128.load(i, 32), sine(k)), 5);
       a1 = stepG<v128>(a1, b1, c1, d1, add(v128.load(i, 48), sine(k)), 5);
-      if (isOrdered) keepOrder(a0, a1);
+      keepOrder(a0, a1);
       d0 = stepG<v128>(d0, a0, b0, c0, add(v128.load(i, 192), sine(k + 4)), 9);
       d1 = stepG<v128>(d1, a1, b1, c1, add(v128.load(i, 208), sine(k + 4)), 9);
-      if (isOrdered) keepOrder(d0, d1);
+      keepOrder(d0, d1);
       c0 = stepG<v128>(c0, d0, a0, b0, add(v128.load(i, 352), sine(k + 8)), 14);
       c1 = stepG<v128>(c1, d1, a1, b1, add(v128.load(i, 368), sine(k + 8)), 14);
-      if (isOrdered) keepOrder(c0, c1);
+      keepOrder(c0, c1);
       b0 = stepG<v128>(b0, c0, d0, a0, add(v128.load(i), sine(k + 12)), 20);
       b1 = stepG<v128>(b1, c1, d1, a1, add(v128.load(i, 16), sine(k + 12)), 20);
-      if (isOrdered) keepOrder(b0, b1);
+      keepOrder(b0, b1);
     }
     for (let i = 0; i > -512; i -= 128, k += 16) {
       const first = words + (i & 511);
       a0 = stepH<v128>(a0, b0, c0, d0, add(v128.load(first, 160), sine(k)), 4);
       a1 = stepH<v128>(a1, b1, c1, d1, add(v128.load(first, 176), sine(k)), 4);
-      if (isOrdered) keepOrder(a0, a1);
+      keepOrder(a0, a1);
       d0 = stepH<v128>(d0, a0, b0, c0, add(v128.load(first, 256), sine(k + 4)), 11);
       d1 = stepH<v128>(d1, a1, b1, c1, add(v128.load(first, 272), sine(k + 4)), 11);
-      if (isOrdered) keepOrder(d0, d1);
+      keepOrder(d0, d1);
       c0 = stepH<v128>(c0, d0, a0, b0, add(v128.load(first, 352), sine(k + 8)), 16);
       c1 = stepH<v128>(c1, d1, a1, b1, add(v128.load(first, 368), sine(k + 8)), 16);
-      if (isOrdered) keepOrder(c0, c1);
+      keepOrder(c0, c1);
       b0 = stepH<v128>(b0, c0, d0, a0, add(v128.load(first, 448), sine(k + 12)), 23);
       b1 = stepH<v128>(b1, c1, d1, a1, add(v128.load(first, 464), sine(k + 12)), 23);
-      if (isOrdered) keepOrder(b0, b1);
+      keepOrder(b0, b1);
     }
     for (let i = 0; i > -512; i -= 128, k += 16) {
       const first = words + (i & 511);
       a0 = stepI<v128>(a0, b0, c0, d0, add(v128.load(first), sine(k)), 6);
       a1 = stepI<v128>(a1, b1, c1, d1, add(v128.load(first, 16), sine(k)), 6);
-      if (isOrdered) keepOrder(a0, a1);
+      keepOrder(a0, a1);
       d0 = stepI<v128>(d0, a0, b0, c0, add(v128.load(first, 224), sine(k + 4)), 10);
       d1 = stepI<v128>(d1, a1, b1, c1, add(v128.load(first, 240), sine(k + 4)), 10);
-      if (isOrdered) keepOrder(d0, d1);
+      keepOrder(d0, d1);
       c0 = stepI<v128>(c0, d0, a0, b0, add(v128.load(first, 448), sine(k + 8)), 15);
       c1 = stepI<v128>(c1, d1, a1, b1, add(v128.load(first, 464), sine(k + 8)), 15);
-      if (isOrdered) keepOrder(c0, c1);
+      keepOrder(c0, c1);
       b0 = stepI<v128>(b0, c0, d0, a0, add(v128.load(first, 160), sine(k + 12)), 21);
       b1 = stepI<v128>(b1, c1, d1, a1, add(v128.load(first, 176), sine(k + 12)), 21);
-      if (isOrdered) keepOrder(b0, b1);
+      keepOrder(b0, b1);
     }
     a0 = add(a0, a0Before);
     b0 = add(b0, b0Before);

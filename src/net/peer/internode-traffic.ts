@@ -32,11 +32,6 @@ export function countSocket(socket: Socket): void {
   });
 }
 
-/** Counts bytes that went through a socket's descriptor, which the socket does not notice. */
-export function countDirectBytes(socket: Socket, direction: 'receivedBytes' | 'sentBytes', bytes: number): void {
-  if (open.has(socket)) totals[direction] += bytes;
-}
-
 export async function countDial<T extends { readonly socket: Socket }>(dialing: Promise<T>): Promise<T> {
   const startedMs = performance.now();
   try {

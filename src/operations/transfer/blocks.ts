@@ -9,8 +9,6 @@ const BLOCK_BYTES = 1024 * 1024;
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
 /** With only one, the digest lanes would idle while a block is written, and the disk while it is hashed. */
 const HANDLING_MAX = 3;
-/** Copying a chunk of this size costs more than handling it by itself. */
-const UNCOPIED_BYTES_MIN = 256 * 1024;
 const WASM_PAGE_BYTES = 64 * 1024;
 
 /** Unused blocks. */
@@ -35,23 +33,11 @@ export class Blocks {
   /** Oldest first. */
   readonly #handling: Promise<unknown>[] = [];
 
-  /**
-   * @param handle receives the blocks in order, a few at a time, while the next one is filled
-   * @param takesAnyMemory blocks need not be aligned or shared, so a large read of a socket is passed on without a copy
-   */
-  constructor(
-    private readonly handle: (block: Uint8Array) => Promise<unknown>,
-    private readonly takesAnyMemory = false,
-  ) {}
+  /** @param handle receives the blocks in order, a few at a time, while the next one is filled */
+  constructor(private readonly handle: (block: Uint8Array) => Promise<unknown>) {}
 
   /** The chunk's memory can be reused once this resolves. Throws if handling an earlier one failed. */
   async add(chunk: Uint8Array): Promise<void> {
-    if (this.takesAnyMemory && chunk.length >= UNCOPIED_BYTES_MIN) {
-      // The kernel receives the next one meanwhile.
-      if (this.#filling !== undefined) await this.#handOn();
-      await this.handle(chunk);
-      return;
-    }
     for (let taken = 0; taken < chunk.length;) {
       this.#filling ??= takeBlock();
       const part = chunk.subarray(taken, taken + BLOCK_BYTES - this.#filledBytes);

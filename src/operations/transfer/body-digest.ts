@@ -3,15 +3,7 @@
  * bodies are hashed together in SIMD lanes: in the digest threads, or on this thread if they are only written to files.
  */
 import { assert } from '../../base/index.js';
-import {
-  combineCrcs,
-  createDigest,
-  ownMd5Kernel,
-  type CrcName,
-  type Digest,
-  type DigestName,
-} from '../../hash/index.js';
-import { ReadBuffer } from '../../inbound/index.js';
+import { combineCrcs, createDigest, type CrcName, type Digest, type DigestName } from '../../hash/index.js';
 import { Blocks } from './blocks.js';
 import { partSize, type ByteRange } from './parts.js';
 
@@ -25,17 +17,6 @@ const LANES_WAIT_MS = 10;
 export interface Segment extends ByteRange {
   readonly name: DigestName;
   readonly hex: string;
-}
-
-let areLanesPrepared = false;
-
-function prepareLanes(): void {
-  const kernel = areLanesPrepared ? undefined : ownMd5Kernel();
-  areLanesPrepared = true;
-  if (kernel === undefined) return;
-  ReadBuffer.useMemory(kernel.space);
-  // These digests are only compared with stored ones, so a wrong one could not go unnoticed.
-  kernel.widen();
 }
 
 async function finishHex(digest: Digest): Promise<string> {
@@ -64,7 +45,6 @@ export class BodyDigest {
   ) {
     const sizeBytes = partSize(this.#range);
     this.#isInStep = takesBlocks && name === 'md5' && sizeBytes >= IN_STEP_BYTES.min && sizeBytes <= IN_STEP_BYTES.max;
-    if (this.#isInStep) prepareLanes();
     // CRC-32 is faster than any network.
     this.isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
     this.#position = this.#range.first;

@@ -6,7 +6,6 @@ import { BodyDigest, type Segment } from './body-digest.js';
 import { partSize, type ByteRange } from './parts.js';
 import { throttled, type RateLimit } from './rate-limit.js';
 import type { Source } from './source/source.js';
-import { WriteBehind } from './write-behind.js';
 
 interface ReaderOptions {
   /** Opens the range instead of the source. */
@@ -67,29 +66,24 @@ export class RangeReader {
   }
 
   /** Passes large blocks to `store`, a few at a time. The digest reads the same memory. */
-  async blocks(store: (block: Uint8Array, position: number) => Promise<void>, areAligned: boolean): Promise<void> {
+  async blocks(store: (block: Uint8Array, position: number) => Promise<void>): Promise<void> {
     const pass = this.#begin({ takesBlocks: true });
     let position = this.range.first;
-    const writes = new WriteBehind();
-    const blocks = new Blocks(
-      async (block) => {
-        const at = position;
-        position += block.length;
-        // Neither may still be reading the block when it is filled again.
-        const ends = await Promise.allSettled([writes.add(block, store(block, at)), pass.digest.addBlock(block)]);
-        for (const end of ends) if (end.status === 'rejected') throw end.reason;
-      },
-      this.source.isRemote && !areAligned && !pass.digest.isThreaded,
-    );
+    const blocks = new Blocks(async (block) => {
+      const at = position;
+      position += block.length;
+      // Neither may still be reading the block when it is filled again.
+      const ends = await Promise.allSettled([store(block, at), pass.digest.addBlock(block)]);
+      for (const end of ends) if (end.status === 'rejected') throw end.reason;
+    });
     try {
       for await (const chunk of this.#open()) {
         this.#count(pass, chunk);
         await blocks.add(chunk);
       }
       await blocks.finish();
-      await writes.finish();
     } catch (error) {
-      await Promise.allSettled([blocks.drop(), writes.finish()]);
+      await blocks.drop();
       throw error;
     }
     await this.#end(pass);

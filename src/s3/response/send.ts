@@ -1,7 +1,6 @@
 /** Writes a response: small bodies in one write with the headers, streams with backpressure. */
 import type { ServerResponse } from 'node:http';
 import type { S3Response, StreamedBody } from '../handler.js';
-import { trySendInThread } from './threaded-send.js';
 
 /** The client disconnected before the response was complete, so nothing more can be sent. */
 export class ClientDisconnected extends Error {
@@ -72,14 +71,10 @@ async function sendStream(
     let sent = 0;
     while (!step.done) {
       const piece = step.value;
-      const hasSentHeaders = sent > 0;
       sent += piece.length;
       if (sent > body.length) break;
       const isFinal = sent === body.length;
-      // The last byte stays with the stream, so that the response ends before the client can disconnect.
-      const sending = hasSentHeaders ? trySendInThread(response, isFinal ? piece.subarray(0, -1) : piece) : undefined;
-      const rest = sending === undefined ? piece : piece.subarray(await sending);
-      if (sending === undefined || rest.length > 0) await flush(response, rest, options.isLast && isFinal);
+      await flush(response, piece, options.isLast && isFinal);
       if (isFinal) break;
       step = await iterator.next();
     }

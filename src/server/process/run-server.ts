@@ -4,9 +4,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 
 import { EXAMPLE_CREDENTIALS, type Log } from '../../base/index.js';
-import { arenaMemory } from '../../erasure/index.js';
 import { loadCaCertificates, loadCertificate, requireCertificate, type Certificate } from '../../net/index.js';
-import { useSendThread } from '../../s3/index.js';
 import { followCertificate } from './certificates.js';
 import { bannerFields, bannerLines, DEFAULT_KEYS_WARNING } from './banner.js';
 import { limitHeaps } from './heap-limits.js';
@@ -78,8 +76,6 @@ export async function runServer(options: RunOptions): Promise<number> {
     }
     const { server, certificate } = opened;
     const endLimits = limitHeaps();
-    // Request workers have none, because they already use the other cores.
-    useSendThread(arenaMemory());
     const unfollow = certificate && followCertificate(server, { ...certificate, log });
     const why = await Promise.race([stop.first.then(() => 'signal' as const), server.asked]);
     unfollow?.();

@@ -365,7 +365,7 @@ describe('a reader of a range', () => {
   it('does not take an interrupted stream for a complete one', async () => {
     const stop = new AbortController();
     const ending = (): Readable => Readable.from([]).on('end', () => stop.abort());
-    await expect(readerOf(ending, { signal: stop.signal }).reader.blocks(vi.fn(), true)).rejects.toThrow('aborted');
+    await expect(readerOf(ending, { signal: stop.signal }).reader.blocks(vi.fn())).rejects.toThrow('aborted');
   });
 
   it('withholds the last chunk if the verification fails, and keeps the reason from the request', async () => {
@@ -376,8 +376,8 @@ describe('a reader of a range', () => {
     await expect(chunks.next()).rejects.toThrow('could not be read');
     expect(reader.failure?.message).toBe('mismatch');
     const full = (): Promise<void> => Promise.reject(new Error('full'));
-    await expect(readerOf(twoChunks).reader.blocks(full, true)).rejects.toThrow('full');
-    await expect(readerOf(twoChunks, { signal: AbortSignal.abort() }).reader.blocks(vi.fn(), true)).rejects.toThrow(
+    await expect(readerOf(twoChunks).reader.blocks(full)).rejects.toThrow('full');
+    await expect(readerOf(twoChunks, { signal: AbortSignal.abort() }).reader.blocks(vi.fn())).rejects.toThrow(
       'aborted',
     );
   });
@@ -521,7 +521,7 @@ it('ends a failed download only when no block is being written any more', async 
   const events: string[] = [];
   const reader = new RangeReader({ open: failing } as unknown as Source, range, options);
   const write = (): Promise<void> => setImmediate().then(() => void events.push('written'));
-  await reader.blocks(write, true).catch(() => events.push('failed'));
+  await reader.blocks(write).catch(() => events.push('failed'));
   expect(events).toEqual(['written', 'failed']);
 });
 
@@ -538,42 +538,6 @@ it.each([
   const digest = takesBlocks ? new BodyDigest(name, ranges, true) : new BodyDigest(name, ranges);
   digest.close();
   expect(digest.isThreaded).toBe(isThreaded);
-});
-
-it.each([
-  [false, MIB, true, true],
-  [false, MIB, false, false],
-  [false, 4, true, false],
-  [true, MIB, true, false],
-  [false, 200 * MIB, true, false],
-])(
-  'passes on a chunk (aligned: %s, range of %i bytes, remote: %s) without a copy: %s',
-  async (isAligned, size, isRemote, isSame) => {
-    const chunk = new Uint8Array(Math.min(size, MIB));
-    async function* open(): AsyncGenerator<Uint8Array> {
-      yield await Promise.resolve(chunk);
-      throw new Error('reset');
-    }
-    const [range, { signal }] = [{ first: 0, last: size - 1 }, new AbortController()];
-    const options = { digestName: 'md5', segments: [range], limit: undefined, signal, onBytes: () => {} } as const;
-    const reader = new RangeReader({ open, isRemote } as unknown as Source, range, options);
-    const store = vi.fn((_block: Uint8Array) => Promise.resolve());
-    await expect(reader.blocks(store, isAligned)).rejects.toThrow('reset');
-    reader.close();
-    expect(store.mock.calls.some(([block]) => block.buffer === chunk.buffer)).toBe(isSame);
-  },
-);
-
-it('handles a chunk without a copy after the bytes before it, and before its memory is reused', async () => {
-  const seen: string[] = [];
-  const blocks = new Blocks(async (block) => {
-    await setImmediate();
-    seen.push(`${block.length} of ${block[0]}`);
-  }, true);
-  const chunk = Buffer.alloc(MIB);
-  for (const [index, size] of [5, MIB, MIB / 2, 7].entries()) await blocks.add(chunk.fill(index).subarray(0, size));
-  await blocks.finish();
-  expect(seen).toEqual(['5 of 0', `${MIB} of 1`, `${MIB / 2} of 2`, '7 of 3']);
 });
 
 it('reuses the memory of a block that was dropped, and of a file that was read', async () => {

@@ -12,7 +12,6 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { chunksOf, Transport } from '../../../src/client/index.js';
 import { RangeReader } from '../../../src/operations/transfer/range-reader.js';
 import type { Source } from '../../../src/operations/transfer/source/source.js';
-import { freeReadBuffers, scribbleOnFreeMemory } from '../../doubles/scribbler.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(21 * MIB);
@@ -24,7 +23,6 @@ interface Download {
   readonly pauses: readonly number[];
   /** Used in turn. */
   readonly writeDelaysMs: readonly number[];
-  readonly isAligned: boolean;
   readonly fault: 'none' | 'aborted' | 'disk full' | 'interrupted';
   readonly faultShare: number;
 }
@@ -35,7 +33,6 @@ const download = fc.record<Download>({
   size: fc.oneof(fc.noBias(fc.integer({ min: 1, max: 8 * MIB })), fc.constantFrom(2 * MIB, 5 * MIB + 1, 20 * MIB)),
   pauses: fc.array(share, { maxLength: 4 }),
   writeDelaysMs: fc.array(fc.constantFrom(0, 0, 2, 40), { minLength: 1, maxLength: 5 }),
-  isAligned: fc.constantFrom(false, false, false, true),
   fault: fc.noBias(fc.constantFrom('none', 'none', 'none', 'aborted', 'disk full', 'interrupted')),
   faultShare: share,
 });
@@ -96,7 +93,7 @@ async function check(transport: Transport, wanted: Download): Promise<void> {
     if (fault === 'disk full') throw new Error(fault);
     if (fault === 'interrupted') stop.abort(new Error(fault));
   };
-  const outcome = await reader.blocks(store, wanted.isAligned).then(() => 'none', String);
+  const outcome = await reader.blocks(store).then(() => 'none', String);
   expect(writes).toMatchObject({ running: 0, wrong: 0 });
   expect(outcome).toMatch(fault === 'aborted' ? /aborted|reset/i : fault);
   if (fault === 'none')
@@ -112,13 +109,11 @@ async function checkAll(sequences: readonly (readonly Download[])[]): Promise<vo
   await Promise.all(sequences.map(inSequence)).finally(() => transport.close());
 }
 
-it('writes and hashes the bytes that were sent, reports each failure, and leaves no write or buffer in use', async () => {
-  using _scribbler = scribbleOnFreeMemory();
+it('writes and hashes the bytes that were sent, reports each failure, and leaves no write running', async () => {
   const sequences = fc.array(fc.array(download, { minLength: 1, maxLength: 3 }), {
     minLength: 1,
     maxLength: 16,
     size: 'max',
   });
   await fc.assert(fc.asyncProperty(sequences, checkAll), { numRuns: 8, endOnFailure: true });
-  await expect.poll(() => new Set(freeReadBuffers()).size).toBe(36);
 });

@@ -78,7 +78,7 @@ it('writes each missing part, closes every response, and commits only a complete
       begin: () => new Map(kept.map((part) => [part.number, { ...part, name: 'md5', hex: md5Of(part) }])),
       write: async ({ number }: PartRange, reader: RangeReader): Promise<void> => {
         if (fault === 'read twice' && number % 5 === 1) await reader.chunks().next();
-        await reader.blocks((block, at) => Promise.resolve(copy.set(block, at)), false);
+        await reader.blocks((block, at) => Promise.resolve(copy.set(block, at)));
         if (fault === 'disk full' && number === 1) throw new Error(fault);
       },
       commit: () => (isCommitted = true),

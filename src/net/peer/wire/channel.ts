@@ -4,14 +4,12 @@
  */
 import type { Socket } from 'node:net';
 
-import { BULK_BYTES_MIN, freeMemory, scheduleAligned, skipBytes, type Clock } from '../../../base/index.js';
+import { BULK_BYTES_MIN, freeMemory, scheduleAligned, type Clock } from '../../../base/index.js';
 import type { PeerTimeouts } from '../timeouts.js';
 import { KIND, OUTGOING_BYTES_MAX, ProtocolError } from './frames.js';
 import { Inbox, type InboxEvents } from './inbox.js';
 import { Outbox, type OutgoingMessage } from './outbox.js';
-import { readInPlace } from './read-in-place.js';
 import { RecordReader, RecordWriter, type SealKey } from './records.js';
-import { readNow, writeNow } from './socket-calls.js';
 
 /** Smaller buffers are not worth the call that frees them. */
 const FREED_BYTES_MIN = 16 * 1024;
@@ -69,12 +67,8 @@ export class Channel {
     options.socket.setNoDelay(true);
     options.socket.setTimeout(0);
     const { socket } = options;
-    readInPlace(socket, {
-      space: () => this.#reader.space(),
-      filled: (count, isFull) => this.#receive(count, isFull),
-      push: (chunk) => this.#receive(chunk),
-    });
     this.#socket = socket;
+    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('drain', () => this.#pump());
     socket.on('error', (error) => this.close(error.message));
     socket.on('close', () => this.close('the peer closed the connection'));
@@ -165,12 +159,7 @@ export class Channel {
     while (!this.#isClosed && socket.writableLength < WRITING_BYTES_MAX) {
       const batch = this.#outbox.take();
       if (batch === undefined) return;
-      const record = this.#writer.seal(batch.pieces);
-      const pieces = skipBytes(record, writeNow(socket, record));
-      if (pieces.length === 0) {
-        batch.release?.();
-        continue;
-      }
+      const pieces = this.#writer.seal(batch.pieces);
       const last = pieces.length - 1;
       socket.cork();
       for (let index = 0; index < last; index++) socket.write(pieces[index] ?? '');
@@ -180,16 +169,10 @@ export class Channel {
     }
   }
 
-  /** @param bytes a chunk, or the number of bytes that were read into the record reader's buffer */
-  #receive(bytes: Buffer | number, hasMore = false): void {
+  #receive(bytes: Buffer): void {
     this.#heardMs = this.options.clock.monotonicMs();
     if (this.#isClosed) return;
     try {
-      if (typeof bytes === 'number') {
-        this.#reader.filled(bytes);
-        if (hasMore) this.#reader.readTail((buffers) => readNow(this.#socket, buffers));
-        return;
-      }
       this.#reader.push(bytes);
       // All that is needed of it was copied out.
       if (bytes.length >= FREED_BYTES_MIN) freeMemory(bytes);

@@ -1,5 +1,5 @@
 /** Reassembles incoming frames into messages. */
-import { copyBytes, firstBytes, skipBytes, totalLength } from '../../../base/index.js';
+import { copyBytes } from '../../../base/index.js';
 import {
   DATA_BYTES_MAX,
   FRAME_HEADER_BYTES,
@@ -33,7 +33,7 @@ interface Partial {
   readonly head: Buffer;
   readonly data: Uint8Array | undefined;
   /** The memory that remains to be filled, head first. */
-  unfilled: Uint8Array[];
+  readonly unfilled: Uint8Array[];
   readonly totalBytes: number;
   filled: number;
 }
@@ -86,18 +86,8 @@ export class Inbox implements RecordSink {
     return undefined;
   }
 
-  tailSpace(count: number): Uint8Array[] {
-    const space = firstBytes(this.#tail?.unfilled ?? [], count);
-    // A message whose data is discarded has memory only for its head.
-    return totalLength(space) === count ? space : [];
-  }
-
-  fillTail(bytes: Buffer | number): void {
-    const tail = this.#tail;
-    if (tail === undefined) return;
-    if (typeof bytes !== 'number') return fill(tail, bytes);
-    tail.unfilled = skipBytes(tail.unfilled, bytes);
-    tail.filled += bytes;
+  fillTail(bytes: Buffer): void {
+    if (this.#tail !== undefined) fill(this.#tail, bytes);
   }
 
   /** Discards the partly received message with this ID. */

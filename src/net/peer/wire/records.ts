@@ -6,15 +6,14 @@
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type DecipherGCM, type KeyObject } from 'node:crypto';
 
-import { firstBytes } from '../../../base/index.js';
 import { FRAME_HEADER_BYTES, ProtocolError, RECORD_BYTES_MAX } from './frames.js';
 
 const CIPHER = 'aes-256-gcm';
 const TAG_BYTES = 16;
 const LENGTH_BYTES = 4;
-/** Read beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
-const READ_AHEAD_BYTES = 32 * 1024;
-/** A shorter rest of a record is cheaper to copy than to read separately. */
+/** Buffered beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
+const SPARE_BYTES = 32 * 1024;
+/** A shorter rest of a record is cheaper to buffer than to handle as a tail. */
 const TAIL_BYTES_MIN = 32 * 1024;
 const JOINED_BYTES_MAX = 2048;
 
@@ -69,10 +68,8 @@ export interface RecordSink {
   take(body: Buffer): void;
   /** Starts a tail, if the first bytes of a body include the header of its last frame. Returns the offset of that frame. */
   beginTail(start: Buffer, bodyBytes: number): number | undefined;
-  /** The memory for the next `count` bytes of the tail; none if they are discarded. */
-  tailSpace(count: number): Uint8Array[];
-  /** @param bytes the next bytes of the tail, or the number of those that were read into `tailSpace` */
-  fillTail(bytes: Buffer | number): void;
+  /** Stores the next bytes of the tail. */
+  fillTail(bytes: Buffer): void;
 }
 
 interface Tail {
@@ -87,7 +84,7 @@ export class RecordReader {
   readonly #tagBytes: number;
   #count = 0;
   /** Reused for all records. Starts with the incomplete record, or with the incomplete tag after a tail. */
-  #memory = Buffer.allocUnsafeSlow(READ_AHEAD_BYTES);
+  #memory = Buffer.allocUnsafeSlow(SPARE_BYTES);
   #filledBytes = 0;
   /** Size of the incomplete record in that memory, including its length and tag; 0 until its length has arrived. */
   #wantedBytes = 0;
@@ -101,19 +98,32 @@ export class RecordReader {
     this.#tagBytes = key === undefined ? 0 : TAG_BYTES;
   }
 
-  /** Where the next bytes belong: the rest of the incomplete record, and a little more. Valid until `filled`. */
-  space(): Buffer {
-    const end = Math.max(this.#wantedBytes, this.#filledBytes) + READ_AHEAD_BYTES;
+  /** Takes the next bytes of the connection. Throws a ProtocolError if they are not what the other side sealed. */
+  push(chunk: Buffer): void {
+    for (let at = 0; at < chunk.length;) {
+      if (this.#tail !== undefined && this.#tail.leftBytes > 0) {
+        at += this.#takeTail(this.#tail, chunk.subarray(at));
+        continue;
+      }
+      const count = chunk.copy(this.#space(), 0, at);
+      at += count;
+      this.#filled(count);
+    }
+  }
+
+  /** Where the next bytes belong: the rest of the incomplete record, and a little more. */
+  #space(): Buffer {
+    const end = Math.max(this.#wantedBytes, this.#filledBytes) + SPARE_BYTES;
     if (end > this.#memory.length) {
-      const larger = Buffer.allocUnsafeSlow(end + READ_AHEAD_BYTES);
+      const larger = Buffer.allocUnsafeSlow(end + SPARE_BYTES);
       this.#memory.copy(larger, 0, 0, this.#filledBytes);
       this.#memory = larger;
     }
     return this.#memory.subarray(this.#filledBytes, end);
   }
 
-  /** `count` bytes were read into `space`. Throws a ProtocolError if they are not what the other side sealed. */
-  filled(count: number): void {
+  /** Parses the buffer after `count` bytes were copied to `#space`. */
+  #filled(count: number): void {
     const end = this.#filledBytes + count;
     let at = 0;
     while (at < end) {
@@ -124,36 +134,6 @@ export class RecordReader {
     }
     if (at > 0) this.#memory.copyWithin(0, at, end);
     this.#filledBytes = end - at;
-  }
-
-  /** As `filled`, for bytes that were read into other memory. */
-  push(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length;) {
-      if (this.#tail !== undefined && this.#tail.leftBytes > 0) {
-        at += this.#takeTail(this.#tail, chunk.subarray(at));
-        continue;
-      }
-      const count = chunk.copy(this.space(), 0, at);
-      at += count;
-      this.filled(count);
-    }
-  }
-
-  /**
-   * Reads as much of a tail as has arrived, without a copy. Its memory is never offered as `space`, because a call that
-   * is canceled before the next read takes that memory back.
-   * @param read fills the buffers without waiting, and returns the number of bytes
-   */
-  readTail(read: (buffers: readonly Uint8Array[]) => number): void {
-    const tail = this.#tail;
-    const targets = tail === undefined ? [] : this.sink.tailSpace(tail.leftBytes);
-    if (tail === undefined || targets.length === 0) return;
-    const count = read([...targets, this.#memory.subarray(0, this.#tagBytes)]);
-    const tailBytes = Math.min(count, tail.leftBytes);
-    for (const piece of firstBytes(targets, tailBytes)) tail.decipher?.setAAD(piece);
-    this.sink.fillTail(tailBytes);
-    this.#advanceTail(tail, tailBytes);
-    this.filled(count - tailBytes);
   }
 
   /** Returns the number of bytes that it has used; 0 if it needs more. */
@@ -186,18 +166,14 @@ export class RecordReader {
       const piece = bytes.subarray(0, tail.leftBytes);
       tail.decipher?.setAAD(piece);
       this.sink.fillTail(piece);
-      this.#advanceTail(tail, piece.length);
+      tail.leftBytes -= piece.length;
+      if (tail.leftBytes === 0 && this.#key === undefined) this.#endTail(tail);
       return piece.length;
     }
     if (bytes.length < TAG_BYTES) return 0;
     verify(tail.decipher, bytes.subarray(0, TAG_BYTES));
     this.#endTail(tail);
     return TAG_BYTES;
-  }
-
-  #advanceTail(tail: Tail, count: number): void {
-    tail.leftBytes -= count;
-    if (tail.leftBytes === 0 && this.#key === undefined) this.#endTail(tail);
   }
 
   #endTail({ frames }: Tail): void {

@@ -66,7 +66,7 @@ export class FileSink implements Sink {
   async write({ number }: PartRange, reader: RangeReader): Promise<void> {
     const writer = this.#writer;
     assert(writer, 'ranges are written after the transfer has begun');
-    await reader.blocks((block, at) => writer.write(block, at), writer.isDirect);
+    await reader.blocks((block, at) => writer.write(block, at));
     if (this.#session === undefined) return;
     for (const segment of await reader.segments()) this.#session.add({ number, segment });
     this.#hasRanges = true;

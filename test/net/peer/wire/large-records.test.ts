@@ -101,25 +101,8 @@ function inboxFor(messages: readonly Message[], delivered: Message[], random: Ra
   });
 }
 
-/** Returns the number of bytes that were read without a copy. */
-function feed(reader: RecordReader, arrived: Buffer, random: Random): number {
-  let [at, directBytes] = [0, 0];
-  const read = (buffers: readonly Uint8Array[]): number => {
-    const from = at;
-    for (const buffer of buffers) at += arrived.copy(buffer, 0, at);
-    return at - from;
-  };
-  while (at < arrived.length) {
-    reader.filled(read([reader.space()]));
-    const before = at;
-    if (random(4) > 0) reader.readTail(read);
-    directBytes += at - before;
-  }
-  return directBytes;
-}
-
 it('delivers each message intact as soon as it is authenticated, and leaves the memory of dropped ones alone', () => {
-  const totals = { bytes: 0, directBytes: 0, drops: 0, refusals: 0 };
+  const totals = { drops: 0, refusals: 0 };
   const property = fc.property(fc.noBias(fc.infiniteStream(fc.nat())), (numbers) => {
     const random: Random = (below) => (numbers.next().value as number) % below;
     const key = random(3) > 0 ? KEY : undefined;
@@ -141,10 +124,8 @@ it('delivers each message intact as soon as it is authenticated, and leaves the 
       const count = [random(30), random(100_000), random(2_000_000), toNearEnd][random(4)]!;
       const arrived = stream.subarray(at, at + Math.max(1, count));
       at += arrived.length;
-      totals.bytes += arrived.length;
       try {
-        if (random(4) === 0) reader.push(arrived);
-        else totals.directBytes += feed(reader, arrived, random);
+        reader.push(arrived);
       } catch (error) {
         if (!(error instanceof ProtocolError) || flipped === undefined) throw error;
         isRefused = true;
@@ -164,7 +145,6 @@ it('delivers each message intact as soon as it is authenticated, and leaves the 
       expect(memory).toEqual(Buffer.alloc(memory!.length));
   });
   fc.assert(property, { numRuns: scaled(300, 5000) });
-  expect(totals.directBytes).toBeGreaterThan(totals.bytes / 8);
   expect(Math.min(totals.drops, totals.refusals)).toBeGreaterThan(10);
 });
 
