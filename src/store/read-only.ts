@@ -11,6 +11,7 @@ type Changes = Pick<
   | 'updateBucket'
   | 'deleteBucket'
   | 'put'
+  | 'spool'
   | 'updateMetadata'
   | 'setLock'
   | 'updateReplica'
@@ -66,6 +67,7 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
     updateBucket: refuse,
     deleteBucket: refuse,
     put: refuse,
+    spool: refuse,
     updateMetadata: refuse,
     setLock: refuse,
     updateReplica: refuse,

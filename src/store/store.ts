@@ -40,6 +40,7 @@ import type { VersionSource } from './transfer/version-source.js';
 import type { DeleteResult, ObjectStore, Tiers } from './types.js';
 import { DriveQueues } from './write/drive-queues.js';
 import { RunningUploads } from './write/running-uploads.js';
+import { spoolBody } from './write/spool.js';
 import { keyVersions } from './write/key-versions.js';
 import { recover, type RecoveryReport } from './write/recovery.js';
 
@@ -188,6 +189,7 @@ export function createStore(options: StoreOptions): Store {
     }),
 
     put: activity.changing(tiering.following('write', admission.put)),
+    spool: activity.reading((bucket, key, body, signal) => spoolBody(context, bucket, key, body, signal)),
     stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
     open: reading((bucket, key, open) => openObject(context, bucket, key, open)),
     updateMetadata: activity.changing(admission.updateMetadata),

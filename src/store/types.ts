@@ -42,6 +42,14 @@ export interface Body {
   readonly input?: () => FeedProgress | undefined;
 }
 
+/** A complete body that is stored only for the duration of its request. */
+export interface SpooledBody {
+  /** It can be read once, and its buffers stay valid. */
+  readonly stream: AsyncIterable<Uint8Array>;
+  /** Removes the body. Never rejects. */
+  discard(): Promise<void>;
+}
+
 /** Called after the last byte and before anything becomes visible; throwing aborts the write. */
 export interface BodyMetadata {
   /** The etag to store (hex MD5). */
@@ -292,6 +300,8 @@ export interface ObjectStore {
   deleteBucket(bucket: string, options: { readonly force: boolean }): Promise<void>;
 
   put(bucket: string, key: string, body: Body, options: PutOptions): Promise<ObjectInfo>;
+  /** Receives a whole body without creating an object. The key selects the erasure set. Throws as `put` does. */
+  spool(bucket: string, key: string, body: Pick<Body, 'size' | 'stream'>, signal?: AbortSignal): Promise<SpooledBody>;
   /** Throws object-not-found, version-not-found, or delete-marker (with versionId and mod time in its details). */
   stat(bucket: string, key: string, options: { readonly versionId?: string }): Promise<ObjectInfo>;
   open(bucket: string, key: string, options: OpenOptions): Promise<OpenedObject>;

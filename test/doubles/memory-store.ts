@@ -2,6 +2,7 @@
  * An ObjectStore that keeps everything in maps: what the S3 API is tested against where drives would only be in the way.
  * It follows the contract of src/store/types.ts; keys sort by code units, which suffices for tests.
  */
+import { Readable } from 'node:stream';
 import { createHash } from 'node:crypto';
 import { StorageError } from '../../src/base/index.js';
 import { NULL_VERSION_ID, type BucketDocumentName } from '../../src/format/index.js';
@@ -448,6 +449,12 @@ export class MemoryStore implements store.ObjectStore {
       throw new StorageError('upload-not-found', 'no such upload', { bucket, key, uploadId });
     });
   }
+
+  readonly spool: ObjectStore['spool'] = async (_bucket, _key, body) => {
+    const chunks: Buffer[] = [];
+    for await (const chunk of body.stream) chunks.push(Buffer.from(chunk));
+    return { stream: Readable.from(chunks), discard: () => Promise.resolve() };
+  };
 
   abortUpload(bucket: string, key: string, uploadId: string): Promise<void> {
     return attempt(() => {

@@ -1,5 +1,7 @@
 /** PutObject of a tar archive whose files become objects, each as if it had been sent in a request of its own. */
-import { PUT_SIZE_MAX, shortened } from '../../base/index.js';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { PUT_SIZE_MAX, shortened, toError } from '../../base/index.js';
 import { InlineDigest } from '../../hash/index.js';
 import { neededFor } from '../access/needed-actions.js';
 import { S3Error } from '../errors.js';
@@ -7,7 +9,7 @@ import type { S3Context, S3Request, S3Response } from '../handler.js';
 import type { BodyClaims } from '../parameters/checksums.js';
 import { checkKey } from '../parameters/values.js';
 import { writeParameters, type ExtractOptions, type WriteParameters } from '../parameters/write.js';
-import { plainBody, type UploadBody } from '../request/body.js';
+import { plainBody, type RequestBody, type UploadBody } from '../request/body.js';
 import { encodeHeaderText, headerValue } from '../request/headers.js';
 import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
@@ -29,34 +31,79 @@ const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 /** The same limit as for request headers. */
 const METADATA_BYTES_MAX = 8 * 1024;
 
-/** @throws what the PUT of a file throws, unless errors are to be ignored; the files before it stay */
+/** The client waits for the whole extraction, so small files are buffered and stored concurrently. */
+const BUFFERED_BYTES_MAX = 128 * 1024;
+const CONCURRENT_FILES_MAX = 32;
+
+/**
+ * No file is stored before the whole request has arrived, with its declared length and checksums.
+ *
+ * @throws what the PUT of a file throws, unless errors are to be ignored; the files stored until then stay
+ */
 export async function extractArchive(
   context: S3Context,
-  request: S3Request<UploadBody>,
+  request: S3Request<RequestBody>,
   { claims }: WriteParameters,
   archive: ExtractOptions,
 ): Promise<S3Response> {
+  const { bucket, key, body, signal } = request;
+  await context.store.bucketSettings(bucket);
   let etag = '';
-  const bytes = verified(request.body, claims, (received) => (etag = received.etag));
-  for await (const entry of tarEntries(bytes)) {
-    const key = keyOf(entry, archive);
-    if (key === undefined) continue;
-    try {
-      await putFile(context, request, archive, key, entry);
-    } catch (error) {
-      if (!archive.ignoresErrors) throw error;
-    }
+  const stream = verified(body, claims, (received) => (etag = received.etag));
+  const spooled = await context.store.spool(bucket, key, { size: body.uploadSize(), stream }, signal);
+  try {
+    // One piece of the archive can hold many files, and one file can have many pieces.
+    const entries = body.whileAuthorized(tarEntries(body.whileAuthorized(spooled.stream)));
+    await putFiles(context, request, archive, entries);
+  } finally {
+    await spooled.discard();
   }
   return { status: 200, headers: { ETag: `"${etag}"` } };
 }
 
-async function putFile(
+async function putFiles(
+  context: S3Context,
+  request: S3Request<UploadBody>,
+  archive: ExtractOptions,
+  entries: AsyncIterable<TarEntry>,
+): Promise<void> {
+  const writes = new Map<string, Promise<unknown>>();
+  let failure: Error | undefined;
+  const onError = (error: unknown): void => {
+    if (!archive.ignoresErrors) failure ??= toError(error);
+  };
+  const start = async (key: string, entry: TarEntry): Promise<void> => {
+    // Entries with the same name are stored in the order of the archive.
+    await writes.get(key);
+    const put = await authorizeFile(context, request, archive, key, entry);
+    if ((entry.header.size ?? 0) > BUFFERED_BYTES_MAX) return put(entry.content);
+    const write = put(Readable.from(await buffer(entry.content))).catch(onError);
+    writes.set(
+      key,
+      write.finally(() => writes.delete(key)),
+    );
+  };
+  try {
+    for await (const entry of entries) {
+      const key = keyOf(entry, archive);
+      if (key !== undefined) await start(key, entry).catch(onError);
+      if (writes.size >= CONCURRENT_FILES_MAX) await Promise.race(writes.values());
+      if (failure !== undefined) break;
+    }
+  } finally {
+    await Promise.all(writes.values());
+  }
+  if (failure !== undefined) throw failure;
+}
+
+/** Validates and authorizes a file. Returns the function that stores its content. */
+async function authorizeFile(
   context: S3Context,
   request: S3Request<UploadBody>,
   archive: ExtractOptions,
   key: string,
   entry: TarEntry,
-): Promise<void> {
+): Promise<(content: AsyncIterable<Uint8Array>) => Promise<void>> {
   const { bucket, permission, signal } = request;
   const size = entry.header.size ?? 0;
   checkKey(key);
@@ -65,10 +112,12 @@ async function putFile(
     throw new S3Error('NotImplemented', `${key} is a sparse file or of an unknown type. Run tar without --sparse.`);
   const own = fileRequest(archive.request, key, entry);
   for (const action of neededFor(own, 'PutObject')) await permission.require(action, bucket, key, { request: own });
-  const body = plainBody(size, () => entry.content);
   const publish: S3Request['publish'] = (name, about) => request.publish(name, about);
   const parameters = { ...writeParameters(own), claims: NO_CLAIMS };
-  await putObject(context, { bucket, key, body, permission, signal, publish }, parameters);
+  return async (content) => {
+    const body = plainBody(size, () => content);
+    await putObject(context, { bucket, key, body, permission, signal, publish }, parameters);
+  };
 }
 
 /** The request that would upload this file alone: the file's own headers override those of the archive. */
@@ -107,7 +156,7 @@ async function* verified(
   const digest = new InlineDigest(upload.body.digests ?? []);
   for await (const chunk of upload.body.stream) {
     digest.update(chunk);
-    yield Uint8Array.from(chunk);
+    yield chunk;
   }
   onVerified(upload.verify(digest.values()));
 }

@@ -124,8 +124,7 @@ export class RequestBody implements UploadBody {
     // Even for an empty body: Node.js closes the connection if `100 Continue` was never sent.
     if (this.message.headers.expect !== undefined) this.response.writeContinue();
     if (this.size === 0 && !this.#isChunked) return NOTHING;
-    const reader = new MessageReader(this.message, disconnected);
-    const source = this.watch?.guard(reader) ?? reader;
+    const source = this.whileAuthorized(new MessageReader(this.message, disconnected));
     if (this.payload.kind !== 'chunked') return this.fileTransfer?.counted(source) ?? source;
     if (this.size === undefined) throw new S3Error('MissingContentLength');
     this.#parser = new ChunkParser({
@@ -134,6 +133,11 @@ export class RequestBody implements UploadBody {
       size: this.size,
     });
     return decodeChunks(source, this.#parser);
+  }
+
+  /** The same items, but the stream throws once the request's credentials or permissions are revoked. */
+  whileAuthorized<T>(stream: AsyncIterable<T>): AsyncIterable<T> {
+    return this.watch?.guard(stream) ?? stream;
   }
 
   /**

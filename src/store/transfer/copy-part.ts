@@ -46,7 +46,7 @@ async function* readPart(
 /** A part as a version of its own, with its shards on the drives that are online. */
 export function storedPart(
   { set, version, slots, volume, path, dataDir }: PartFiles,
-  { number, size, actualSize }: PartMeta,
+  { number, size, actualSize }: Pick<PartMeta, 'number' | 'size' | 'actualSize'>,
 ): StoredVersion {
   const own: ObjectVersion = { ...version, size, dataDir, parts: [{ number, size, actualSize }] };
   // Parts have no record in xl.meta: each drive holds the shard of its slot.
