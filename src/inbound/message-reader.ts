@@ -1,8 +1,10 @@
 /**
- * The body of a request or response as an async iterator that yields the socket's buffers one by one. (The Node.js iterator concatenates
- * buffered chunks, and destroys the connection if its reader stops early, before a response can be sent.)
- *
+ * The body of a request or response as an async iterator that yields the socket's buffers one by one. (The Node.js iterator
+ * concatenates buffered chunks, and destroys the connection if its reader stops early, before a response can be sent.)
  * Each buffer is valid until the next one is requested; then its memory is freed.
+ *
+ * It counts the bytes independently of the HTTP parser. The buffer that completes the `Content-Length` is withheld until
+ * the message has ended, so that a body of another length never looks complete, even to a reader that stops there.
  */
 import type { IncomingMessage } from 'node:http';
 import { freeMemory } from '../base/index.js';
@@ -28,6 +30,9 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   readonly #message: IncomingMessage;
   readonly #interruption: () => Error;
   readonly #queue: Buffer[] = [];
+  readonly #declaredBytes: number | undefined;
+  #receivedBytes = 0;
+  #withheld: Buffer | undefined;
   #queuedBytes = 0;
   #hasEnded = false;
   #isDetached = false;
@@ -40,12 +45,14 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   constructor(message: IncomingMessage, interruption: () => Error) {
     this.#message = message;
     this.#interruption = interruption;
+    const length = message.headers['content-length'];
+    this.#declaredBytes = length === undefined ? undefined : Number(length);
     message.on('data', this.#onData);
     message.on('end', this.#onEnd);
     message.on('error', this.#onGone);
     message.on('close', this.#onGone);
     message.on(DISCARD, this.#onDiscard);
-    if (message.readableEnded) this.#hasEnded = true;
+    if (message.readableEnded) this.#onEnd();
     else if (message.destroyed) this.#onGone();
   }
 
@@ -73,7 +80,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   return(): Promise<Result> {
     this.#freeGiven();
     if (this.#detach()) this.#message.pause();
-    this.#onEnd();
+    this.#end();
     return Promise.resolve({ done: true, value: undefined });
   }
 
@@ -94,6 +101,19 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   }
 
   readonly #onData = (chunk: Buffer): void => {
+    this.#receivedBytes += chunk.length;
+    if (this.#receivedBytes < (this.#declaredBytes ?? Infinity)) this.#deliver(chunk);
+    else if (this.#receivedBytes === this.#declaredBytes) this.#withheld ??= chunk;
+    else this.#failForLength();
+  };
+
+  readonly #onEnd = (): void => {
+    if (this.#receivedBytes !== (this.#declaredBytes ?? this.#receivedBytes)) return this.#failForLength();
+    if (this.#withheld !== undefined) this.#deliver(this.#withheld);
+    this.#end();
+  };
+
+  #deliver(chunk: Buffer): void {
     const waiter = this.#waiter;
     if (waiter) {
       this.#waiter = undefined;
@@ -104,13 +124,13 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     this.#queue.push(chunk);
     this.#queuedBytes += chunk.length;
     if (this.#queuedBytes >= QUEUED_BYTES_MAX) this.#message.pause();
-  };
+  }
 
-  readonly #onEnd = (): void => {
+  #end(): void {
     this.#hasEnded = true;
     this.#waiter?.resolve({ done: true, value: undefined });
     this.#waiter = undefined;
-  };
+  }
 
   readonly #onDiscard = (): void => {
     const isComplete = this.#hasEnded && this.#queue.length === 0;
@@ -119,9 +139,23 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   };
 
   readonly #onGone = (): void => {
-    if (this.#hasEnded || this.#failure) return;
-    this.#failure = this.#interruption();
-    this.#waiter?.reject(this.#failure);
-    this.#waiter = undefined;
+    if (!this.#hasEnded && this.#failure === undefined) this.#fail(this.#interruption());
   };
+
+  /** The parser reports a body that the sender cut short as an error, so this is a fault of the runtime. */
+  #failForLength(): void {
+    this.#detach();
+    this.#fail(
+      new Error(
+        `Node.js ${process.versions.node} delivered ${this.#receivedBytes} bytes of an HTTP body whose Content-Length ` +
+          `is ${this.#declaredBytes ?? 0}; use the mts executable or another version of Node.js`,
+      ),
+    );
+  }
+
+  #fail(error: Error): void {
+    this.#failure = error;
+    this.#waiter?.reject(error);
+    this.#waiter = undefined;
+  }
 }
