@@ -63,7 +63,7 @@ const layers = {
   admin: [...belowApis, 'batch', 'tiers', 's3', 'sites'],
   web: [...belowApis, 's3', 'admin'],
   sftp: [...base, 'schema', 'net', 'cluster', 'iam', 'client', 's3'],
-  server: [...belowApis, 'batch', 's3', 'sftp', 'sites', 'admin', 'web', 'operations', 'tiers'],
+  server: [...belowApis, 'inbound', 'batch', 's3', 'sftp', 'sites', 'admin', 'web', 'operations', 'tiers'],
   view: [...base, 'hash', 'client', 'operations', 'offline', 'doctor'],
   tui: [...base, 'hash', 'client', 'operations', 'view'],
   doctor: [...base, 'zip', 'config', 'format', 'content', 'iam', 'client', 'operations', 'server', 'offline'],

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
+import { standardOutput } from '../src/platform/index.js';
 import { EXIT_HELP, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
 
 export default class Cat extends TransferCommand<typeof Cat> {
@@ -31,6 +32,6 @@ export default class Cat extends TransferCommand<typeof Cat> {
       throw new UsageError('You cannot specify both --tail and --offset.');
     const { writerOf } = await loadTransfers();
     const read = await this.reader(this.flags, { offset, tail, partNumber: this.flags['part-number'] });
-    for (const target of targets) await read(target, writerOf(process.stdout));
+    for (const target of targets) await read(target, writerOf(standardOutput()));
   }
 }

@@ -1,6 +1,7 @@
 import { createGunzip } from 'node:zlib';
 import { Flags } from '@oclif/core';
 import { FirstLines, loadTransfers } from '../src/operations/index.js';
+import { standardOutput } from '../src/platform/index.js';
 import { EXIT_HELP, Failure, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
 
 /** Ends a transfer, so that the rest of its source is not read. */
@@ -29,7 +30,7 @@ export default class Head extends TransferCommand<typeof Head> {
     const targets = await this.given();
     const { writerOf } = await loadTransfers();
     const read = await this.reader(this.flags);
-    const output = writerOf(process.stdout);
+    const output = writerOf(standardOutput());
     for (const target of targets.length === 0 ? ['-'] : targets) {
       const lines = new FirstLines(this.flags.lines);
       const show = async (chunk: Uint8Array): Promise<void> => {

@@ -1,6 +1,7 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../src/base/index.js';
 import { list, loadSelect, loadTransfers, relativeName, type RemoteLocation } from '../src/operations/index.js';
+import { standardOutput } from '../src/platform/index.js';
 import { EXIT_HELP, Failure, filterFlags, ObjectCommand, targetArguments } from '../src/view/index.js';
 
 export default class Sql extends ObjectCommand<typeof Sql> {
@@ -65,7 +66,7 @@ Format options are written like \`fh=USE,fd=;,rd=\\n\`: file header (fh: USE, IG
             header = undefined;
           }
           for await (const piece of throttled(selectRows(location, { ...options, header }), limit, this.signal))
-            await writerOf(process.stdout)(piece);
+            await writerOf(standardOutput())(piece);
           header = undefined;
           name = target;
         }

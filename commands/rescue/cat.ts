@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { loadRescue } from '../../src/offline/index.js';
+import { standardOutput } from '../../src/platform/index.js';
 import { argument, EXIT_HELP, Failure, RescueCommand } from '../../src/view/index.js';
 
 export default class RescueCat extends RescueCommand<typeof RescueCat> {
@@ -55,6 +56,6 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
 
   async #write(bytes: Uint8Array): Promise<void> {
     // The reader owns the buffer, so copy it in case the pipe queues the write.
-    if (!process.stdout.write(Uint8Array.from(bytes))) await once(process.stdout, 'drain');
+    if (!standardOutput().write(Uint8Array.from(bytes))) await once(standardOutput(), 'drain');
   }
 }

@@ -8,7 +8,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isStorageError } from '../base/index.js';
 import { auditRecord } from '../events/index.js';
 import type { Requester } from '../iam/index.js';
-import { clientOf } from '../net/index.js';
+import { clientOf, endResponse } from '../net/index.js';
 import {
   abortedOnHangUp,
   Access,
@@ -248,7 +248,7 @@ class AdminApi {
       await answer.stream(write, AbortSignal.any([ended.signal, this.#options.closing]));
       // Only a broken connection shows a client whose access was revoked that the response is incomplete.
       if (!response.destroyed) ended.signal.throwIfAborted();
-      response.end();
+      endResponse(response);
       return;
     }
     if ('empty' in answer) {
@@ -269,7 +269,7 @@ class AdminApi {
       ...(!isSmall && { 'Content-Encoding': 'gzip' }),
       'Content-Length': String(body.length),
     });
-    response.end(body, () => {
+    endResponse(response, body, () => {
       if (isJson) answer.afterwards?.();
     });
   }

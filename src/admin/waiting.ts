@@ -46,7 +46,7 @@ export class WaitingApi {
   async #respond(call: Call, message: IncomingMessage, response: ServerResponse, state: WaitingState): Promise<void> {
     const send = (status: number, contentType: string, body: Uint8Array | string): void => {
       message.resume();
-      response.shouldKeepAlive = false;
+      response.setHeader('Connection', 'close');
       response.writeHead(status, { 'Content-Type': contentType, 'Content-Length': Buffer.byteLength(body) }).end(body);
     };
     try {

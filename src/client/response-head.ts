@@ -1,6 +1,7 @@
 /** Tolerates response headers that a proxy has repeated, as Go's HTTP client does. */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { rewriteResponseHead } from '../platform/index.js';
 
 /** Go's limit. That of Node.js is 16 KiB, which metadata and the cookies of a proxy can exceed. */
 export const HEAD_BYTES_MAX = 10 * 1024 * 1024;
@@ -40,22 +41,5 @@ function withSingleFraming(head: string): string {
 
 /** Corrects the framing headers of the next response before the parser sees them. Node.js has no option for this. */
 export function repairFraming(socket: Socket): void {
-  const emit = socket.emit.bind(socket) as (event: string | symbol, ...values: unknown[]) => boolean;
-  let held = '';
-  const intercept: typeof emit = (event, ...values) => {
-    if (event !== 'data') return emit(event, ...values);
-    const searchedLength = Math.max(0, held.length - 3);
-    held += (values[0] as Buffer).toString('latin1');
-    const end = held.indexOf('\r\n\r\n', searchedLength) + 4;
-    if (end < 4 && held.length <= HEAD_BYTES_MAX) return true;
-    const [head, rest] = [held.slice(0, end), held.slice(end)];
-    held = '';
-    if (/^HTTP\/1\.\d 1/.test(head)) {
-      emit(event, Buffer.from(head, 'latin1'));
-      return intercept(event, Buffer.from(rest, 'latin1'));
-    }
-    Reflect.deleteProperty(socket, 'emit');
-    return emit(event, Buffer.from(withSingleFraming(head) + rest, 'latin1'));
-  };
-  Object.assign(socket, { emit: intercept });
+  rewriteResponseHead(socket, HEAD_BYTES_MAX, withSingleFraming);
 }

@@ -1,5 +1,5 @@
 /** A listening socket whose connections are served elsewhere: by a ConnectionServer of this or another process. */
-import { createServer, Socket, type AddressInfo } from 'node:net';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
 
 import type { ListenAddress } from './address.js';
 import { bind, SOCKET_OPTIONS } from './listener.js';
@@ -20,17 +20,4 @@ export async function acceptConnections(address: ListenAddress, take: (socket: S
   // A failed accept, as without a free file descriptor, concerns one connection.
   server.on('error', () => undefined);
   return { port: (server.address() as AddressInfo).port, close: () => void server.close() };
-}
-
-/**
- * What to send over IPC, so that another process can serve the connection. As in node:cluster, it is the native handle:
- * a Socket would arrive with small buffers, and its server would keep track of it in the other process.
- */
-export const handleOf = (socket: Socket): Socket => (socket as unknown as { readonly _handle: Socket })._handle;
-
-/** The connection of a handle that was received over IPC. */
-export function socketOf(handle: unknown): Socket {
-  const { highWaterMark } = SOCKET_OPTIONS;
-  const options = { handle, highWaterMark, readable: true, writable: true, pauseOnCreate: true };
-  return new Socket(options);
 }

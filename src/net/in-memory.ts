@@ -1,23 +1,44 @@
 /** Connections to an HTTP server in this process. */
 import type { Server } from 'node:http';
-import { duplexPair, type Duplex } from 'node:stream';
+import { Duplex } from 'node:stream';
 import { actForClient, type ClientInfo } from './client.js';
 
 /** Returns the client's end. Requests count as those of `client`. As with a socket, destroying one end closes both. */
 export function connectInMemory(server: Server, client: ClientInfo): Duplex {
-  // Writers reuse a buffer once its write has completed, so a write must not complete while the reader has it queued.
-  const [near, far] = duplexPair({ readableHighWaterMark: 0 });
-  for (const [end, other] of [
-    [near, far],
-    [far, near],
-  ] as const) {
-    const self = (): Duplex => end;
-    Object.assign(end, { setKeepAlive: self, setNoDelay: self, setTimeout: self });
-    // The next read or write reports the error.
-    end.on('error', () => undefined);
-    end.once('close', () => (end.writableFinished ? undefined : other.destroy()));
-  }
+  const near: ConnectionEnd = new ConnectionEnd(() => far);
+  const far: ConnectionEnd = new ConnectionEnd(() => near);
   actForClient(far, client);
   server.emit('connection', far);
   return near;
+}
+
+/** Unlike the ends of a `duplexPair`, it copies each chunk, because writers reuse a buffer once it is written. */
+class ConnectionEnd extends Duplex {
+  /** Completes the other end's write. */
+  #onRead: (() => void) | undefined;
+
+  constructor(private readonly other: () => ConnectionEnd) {
+    super({ readableHighWaterMark: 0 });
+    const self = (): this => this;
+    Object.assign(this, { setKeepAlive: self, setNoDelay: self, setTimeout: self });
+    // The next read or write reports the error.
+    this.on('error', () => undefined);
+    this.once('close', () => (this.writableFinished ? undefined : other().destroy()));
+  }
+
+  override _read(): void {
+    const onRead = this.#onRead;
+    this.#onRead = undefined;
+    onRead?.();
+  }
+
+  override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+    if (chunk.length === 0) return process.nextTick(done);
+    this.other().#onRead = done;
+    this.other().push(Buffer.from(chunk));
+  }
+
+  override _final(done: () => void): void {
+    this.other().once('end', done).push(null);
+  }
 }

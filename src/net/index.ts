@@ -2,7 +2,7 @@
  * net: addresses, TLS, an HTTP listener that withstands slow, dead and malformed clients, and outgoing connections.
  * `peer/` is the internode protocol, on the same port. It knows neither drives nor S3.
  */
-export { acceptConnections, handleOf, socketOf, type Acceptor } from './acceptor.js';
+export { acceptConnections, type Acceptor } from './acceptor.js';
 export { hostPort, parseListenAddress, reachableHosts, systemHosts, urlOf, type ListenAddress } from './address.js';
 export { certificatesAt, loadCaCertificates } from './authorities.js';
 export {
@@ -19,6 +19,7 @@ export {
   bind,
   listen,
   serveConnections,
+  SOCKET_OPTIONS,
   type ConnectionServer,
   type Listener,
   type RequestHandler,
@@ -26,3 +27,4 @@ export {
 export { openAgent } from './outgoing.js';
 export { trusted } from './trusted.js';
 export * from './peer/index.js';
+export { ClientDisconnected, endResponse, flushResponse } from './response-writes.js';

@@ -4,16 +4,17 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
-import type { Server as NetServer, Socket } from 'node:net';
+import { Server as NetServer, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContextOptions } from 'node:tls';
 
 import { InFlightMap, UsageError } from '../base/index.js';
+import { detachParser, trackConnections } from '../platform/index.js';
 import type { ListenAddress } from './address.js';
 import { contextsByHost, type Certificate } from './certificates.js';
 import { TrustedProxies, trustProxies } from './client.js';
 import { LISTENER_LIMITS, type ListenerLimits } from './limits.js';
-import { detachParser, withEncodedTarget, type ParseError } from './raw-target.js';
+import { withEncodedTarget, type ParseError } from './raw-target.js';
 
 /** Also called for requests with `Expect: 100-continue`; the handler calls writeContinue if it wants the body. */
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -121,6 +122,7 @@ class HttpListener implements Listener, ConnectionServer {
     this.#proxies = options.trustedProxies && new TrustedProxies(options.trustedProxies);
     this.#limits = { ...LISTENER_LIMITS, ...options.limits };
     const limits = this.#limits;
+    const { certificate, clientAuthorities, upgrades } = options;
     const settings = {
       maxHeaderSize: limits.headersSize + limits.requestLineSize,
       headersTimeout: limits.headersTimeoutMs,
@@ -128,9 +130,10 @@ class HttpListener implements Listener, ConnectionServer {
       requestTimeout: 0,
       connectionsCheckingInterval: Math.min(5000, Math.ceil(limits.headersTimeoutMs / 4)),
       keepAliveTimeout: limits.keepAliveMs,
+      // Java's client offers an HTTP/2 upgrade to every HTTP server.
+      shouldUpgradeCallback: (request: IncomingMessage) => upgrades?.isForPeers(request) === true,
       ...SOCKET_OPTIONS,
     };
-    const { certificate, clientAuthorities } = options;
     this.#tls = { minVersion: 'TLSv1.2', ...(clientAuthorities && { ca: [...clientAuthorities] }) };
     this.scheme = certificate === undefined ? 'http' : 'https';
     this.#server =
@@ -159,7 +162,6 @@ class HttpListener implements Listener, ConnectionServer {
       );
     this.#server.on('timeout', (socket: Socket) => this.#idle(socket));
     this.#server.on('clientError', (error: ParseError, socket: Socket) => this.#parseFailed(error, socket));
-    const { upgrades } = options;
     if (upgrades !== undefined)
       this.#server.on('upgrade', (request: IncomingMessage, socket: Duplex, early: Buffer) =>
         this.#upgrade(upgrades, request, socket, early),
@@ -184,8 +186,7 @@ class HttpListener implements Listener, ConnectionServer {
   }
 
   openWithoutPort(): void {
-    // Node starts tracking idle connections and header timeouts on this event.
-    this.#server.emit('listening');
+    trackConnections(this.#server);
   }
 
   adopt(socket: Socket): void {
@@ -214,10 +215,11 @@ class HttpListener implements Listener, ConnectionServer {
 
   async close(limitMs: number): Promise<void> {
     this.#closing ??= Promise.all([
-      new Promise((resolve) => this.#server.close(resolve)),
+      // This only stops accepting. The HTTP server's own `close` also calls `closeIdleConnections`, so it comes last.
+      new Promise((resolve) => NetServer.prototype.close.call(this.#server, resolve)),
       ...[...this.#adopted].map((socket) => new Promise((resolve) => socket.once('close', resolve))),
-    ]);
-    this.#server.closeIdleConnections();
+    ]).then(() => this.#server.close());
+    this.#closeIdle();
     this.#hangUpIfDone();
     const timer = setTimeout(() => {
       this.#server.closeAllConnections();
@@ -228,6 +230,12 @@ class HttpListener implements Listener, ConnectionServer {
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /** Node.js takes a connection for idle as soon as its response has ended, even if bytes remain to be sent. */
+  #closeIdle(): void {
+    for (const { response } of this.#exchanges.values()) if (response.writableEnded) return;
+    this.#server.closeIdleConnections();
   }
 
   /** Upgraded connections stay open until the last request ends, because requests may need them. */
@@ -249,13 +257,13 @@ class HttpListener implements Listener, ConnectionServer {
     response.once('close', () => {
       if (this.#exchanges.get(socket) === exchange) this.#exchanges.delete(socket);
       // A connection that was busy when closing began becomes idle only now.
-      if (this.#closing !== undefined) setImmediate(() => this.#server.closeIdleConnections());
+      if (this.#closing !== undefined) setImmediate(() => this.#closeIdle());
       this.#hangUpIfDone();
     });
-    if (this.#isDraining || this.#closing !== undefined) response.shouldKeepAlive = false;
+    if (this.#isDraining || this.#closing !== undefined) response.setHeader('Connection', 'close');
     if (headersSizeOf(request) > this.#limits.headersSize) {
       request.resume();
-      response.shouldKeepAlive = false;
+      response.setHeader('Connection', 'close');
       response.writeHead(400, { 'Content-Type': 'application/xml' });
       response.end(
         errorXml(
@@ -277,13 +285,18 @@ class HttpListener implements Listener, ConnectionServer {
       upgrades.upgrade(request, socket, early);
       return;
     }
-    // Java's client offers an HTTP/2 upgrade to every HTTP server. Parse the request again without it.
+    // Node.js before 22.21 and 24.9 has no `shouldUpgradeCallback`, so the request is parsed again without its offer.
     this.#parseAgain(socket, Buffer.concat([Buffer.from(withoutUpgrade(request), 'latin1'), early]));
   }
 
   #parseFailed(error: ParseError, socket: Socket): void {
+    // A paused parser would resume without the bytes of this packet.
+    if (error.code === 'HPE_PAUSED') return void socket.destroy();
+    const exchange = this.#exchanges.get(socket);
+    // An error document would become part of the response that has begun.
+    if (exchange?.response.headersSent === true) return socket.destroySoon();
     // While a request is in progress, the packet may start inside its body.
-    const packet = this.#exchanges.get(socket) === undefined ? withEncodedTarget(error) : undefined;
+    const packet = exchange === undefined ? withEncodedTarget(error) : undefined;
     if (packet === undefined || !detachParser(socket)) return refuseMalformed(error, socket);
     this.#parseAgain(socket, packet);
   }

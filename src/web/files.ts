@@ -5,6 +5,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
+import { endResponse } from '../net/index.js';
 
 const FOLDER = new URL('app/', import.meta.url);
 const PAGE = 'index.html';
@@ -54,7 +55,7 @@ export class Files {
       // The name of an asset changes with its content.
       'Cache-Control': isAsset ? 'public, max-age=31536000, immutable' : 'no-cache',
     });
-    response.end(message.method === 'HEAD' ? undefined : body);
+    endResponse(response, message.method === 'HEAD' ? undefined : body);
   }
 }
 

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { text as readText } from 'node:stream/consumers';
 import { isStorageError, type Clock, type Log, type Random } from '../base/index.js';
 import type { Authority, Changes, Requester, Sources } from '../iam/index.js';
-import { LISTENER_LIMITS, type RequestHandler } from '../net/index.js';
+import { endResponse, LISTENER_LIMITS, type RequestHandler } from '../net/index.js';
 import {
   createAuthenticator,
   encodePath,
@@ -289,7 +289,7 @@ function redirect(response: ServerResponse, location: string): void {
 function send(response: ServerResponse, status: number, value: object): void {
   const body = Buffer.from(JSON.stringify(value));
   response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': String(body.length) });
-  response.end(body);
+  endResponse(response, body);
 }
 
 /** Throws CallMalformed. */

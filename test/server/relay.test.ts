@@ -1,12 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { request, type IncomingMessage } from 'node:http';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { silentLog, SystemClock } from '../../src/base/index.js';
 import { clientOf, listen, parseListenAddress, type RequestHandler } from '../../src/net/index.js';
 import { NodeEndpoint } from '../../src/server/workers/node-endpoint.js';
 import { relayRequest } from '../../src/server/workers/relay.js';
+import { breakNextRequest, PARSER_FAULTS } from '../doubles/faulty-parser.js';
 
 async function open(handler: RequestHandler, key?: Uint8Array): Promise<string> {
   const node = await NodeEndpoint.open({ handler, clock: new SystemClock(), log: silentLog });
@@ -52,4 +53,28 @@ it.each([true, false])('delivers a response that precedes the end of the body (k
     });
     expect([answer.statusCode, await text(answer)]).toEqual([200, 'early']);
   }
+});
+
+it.each(PARSER_FAULTS)("gives the node no complete body if the worker's parser %s chunk", async (fault) => {
+  const onComplete = vi.fn();
+  const url = await open((message, response) =>
+    message
+      .resume()
+      .on('end', onComplete)
+      .on('end', () => response.end()),
+  );
+  breakNextRequest(fault);
+  expect((await fetch(url, { method: 'PUT', body: randomBytes(200_000) })).status).toBe(503);
+  expect(onComplete).not.toHaveBeenCalled();
+});
+
+it.each(['close', 'keep-alive'])('relays large bodies and repeated headers (Connection: %s)', async (Connection) => {
+  const [body, cookies] = [randomBytes(20_000_000), ['a=1', 'b=2']];
+  const url = await open((message, response) => {
+    response.writeHead(200, { Connection, 'Content-Length': body.length, 'Set-Cookie': cookies });
+    void buffer(message).then((received) => response.end(received));
+  });
+  const answer = await fetch(url, { method: 'PUT', body });
+  expect([answer.headers.getSetCookie(), answer.headers.get('connection')]).toEqual([cookies, Connection]);
+  expect(Buffer.from(await answer.arrayBuffer())).toEqual(body);
 });

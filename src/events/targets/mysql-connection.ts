@@ -5,6 +5,7 @@ import type { Connection } from 'mysql2/promise';
 
 import { errorCode } from '../../base/index.js';
 import { trusted } from '../../net/index.js';
+import { setTlsHost } from '../../platform/index.js';
 import { connectionFault } from './connection-fault.js';
 import type { MysqlAddress } from './mysql-address.js';
 
@@ -44,8 +45,8 @@ async function open(address: MysqlAddress, ssl: { readonly ssl?: SslOptions }): 
   const { createConnection } = await import('mysql2');
   const socket = port === 0 ? connect(host) : connect(port, host);
   socket.setNoDelay(true).setKeepAlive(true);
-  // Node verifies the certificate against this if the server is specified by IP address.
-  Object.assign(socket, { _host: host });
+  // mysql2 names no host if the server is specified by IP address.
+  setTlsHost(socket, host);
   const connection = createConnection({
     ...{ host, user, password, database, compress, enableCleartextPlugin, ...ssl },
     stream: () => socket,

@@ -1,6 +1,7 @@
 /** Completes and sends every S3 response: common headers, CORS, error documents and the logging of server errors. */
 import { createHash } from 'node:crypto';
 import type { Clock, Log, Random } from '../../base/index.js';
+import { ClientDisconnected } from '../../net/index.js';
 import { reasonsOf, toS3Error } from '../errors.js';
 import type { Exchange } from '../exchange.js';
 import type { S3Response } from '../handler.js';
@@ -9,7 +10,7 @@ import type { RawRequest } from '../request/request.js';
 import { errorPage } from '../website/error-page.js';
 import { bucketCorsHeaders, corsHeaders } from './cors.js';
 import { errorResponse } from './error-response.js';
-import { ClientDisconnected, send } from './send.js';
+import { send } from './send.js';
 
 export interface ResponderOptions {
   /** Region that signatures must name and GetBucketLocation returns; empty accepts any. */

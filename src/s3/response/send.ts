@@ -1,11 +1,7 @@
 /** Writes a response: small bodies in one write with the headers, streams with backpressure. */
 import type { ServerResponse } from 'node:http';
+import { endResponse, flushResponse } from '../../net/index.js';
 import type { S3Response, StreamedBody } from '../handler.js';
-
-/** The client disconnected before the response was complete, so nothing more can be sent. */
-export class ClientDisconnected extends Error {
-  override readonly name = 'ClientDisconnected';
-}
 
 export interface SendOptions {
   /** False: the caller ends the response. */
@@ -46,7 +42,7 @@ export async function send(
     const bytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length;
     headers['Content-Length'] = String(bytes);
     response.writeHead(answer.status, headers);
-    if (isLast) response.end(body);
+    if (isLast) endResponse(response, body);
     else response.write(body);
     return { bytes, firstByteMs: options.monotonicMs() };
   }
@@ -74,7 +70,7 @@ async function sendStream(
       sent += piece.length;
       if (sent > body.length) break;
       const isFinal = sent === body.length;
-      await flush(response, piece, options.isLast && isFinal);
+      await flushResponse(response, piece, options.isLast && isFinal);
       if (isFinal) break;
       step = await iterator.next();
     }
@@ -98,27 +94,8 @@ async function sendOpenEnd(
   let bytes = 0;
   for (let { step } = body; step.done !== true; step = await body.iterator.next()) {
     bytes += step.value.length;
-    await flush(response, step.value, false);
+    await flushResponse(response, step.value, false);
   }
   if (options.isLast) response.end();
   return { bytes, firstByteMs };
-}
-
-/** Resolves when the kernel has the bytes: only then may their buffer be used again. */
-function flush(response: ServerResponse, bytes: Uint8Array, isEnd: boolean): Promise<void> {
-  return new Promise((resolve, reject) => {
-    if (response.destroyed || response.socket === null) {
-      reject(new ClientDisconnected());
-      return;
-    }
-    const onClose = (): void => reject(new ClientDisconnected());
-    response.once('close', onClose);
-    const onFlushed = (error?: Error | null): void => {
-      response.off('close', onClose);
-      if (error) reject(new ClientDisconnected());
-      else resolve();
-    };
-    if (isEnd) response.end(bytes, onFlushed);
-    else response.write(bytes, onFlushed);
-  });
 }

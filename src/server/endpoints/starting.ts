@@ -54,7 +54,7 @@ export class StartupHandler {
 
 function refuse(request: IncomingMessage, response: ServerResponse): void {
   request.resume();
-  response.shouldKeepAlive = false;
+  response.setHeader('Connection', 'close');
   response.writeHead(503, {
     'Content-Type': 'application/xml',
     'Content-Length': String(NOT_READY.length),

@@ -1,8 +1,10 @@
 /** Relays requests from a worker to the node's main process, streaming both ways over the node's socket. */
 import { timingSafeEqual } from 'node:crypto';
-import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
+import { request as httpRequest, type ClientRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 
-import { actForClient, clientOf, type ClientInfo, type RequestHandler } from '../../net/index.js';
+import { discardBody, MessageReader } from '../../inbound/index.js';
+import { actForClient, clientOf, flushResponse, type ClientInfo, type RequestHandler } from '../../net/index.js';
+import { keepReadingAfterResponse } from '../../platform/index.js';
 import type { NodeAddress } from './messages.js';
 
 /** Carries the worker's ClientInfo to the node, which sees only the worker's connection. */
@@ -22,7 +24,7 @@ export function acceptRelayed(key: Uint8Array, handler: RequestHandler): Request
     const sent = Buffer.from(String(headers[KEY_HEADER]), 'hex');
     if (sent.length !== key.length || !timingSafeEqual(sent, key)) return void socket.destroy();
     // The worker closes the connection. If it found it closed while still sending, it would lose the response.
-    socket.destroySoon = () => void socket.end();
+    keepReadingAfterResponse(socket);
     actForClient(socket, JSON.parse(String(headers[CLIENT_HEADER])) as ClientInfo);
     delete headers[CLIENT_HEADER];
     delete headers[KEY_HEADER];
@@ -49,26 +51,40 @@ export function relayRequest(node: NodeAddress, message: IncomingMessage, respon
     headers: relayed as unknown as NodeJS.Dict<string>,
   });
   asked.on('response', (answer) => {
-    if (answer.headers.connection === 'close') response.shouldKeepAlive = false;
-    response.writeHead(answer.statusCode ?? 502, headersWithout(answer.rawHeaders, ['connection', 'keep-alive']));
-    response.flushHeaders();
-    answer.on('error', () => response.destroy());
-    answer.pipe(response);
+    const passed = headersWithout(answer.rawHeaders, ['connection', 'keep-alive']);
+    // After `setHeader`, `writeHead` would keep only one value of a repeated header, such as Set-Cookie.
+    for (let at = 0; at < passed.length; at += 2) response.appendHeader(passed[at] ?? '', passed[at + 1] ?? '');
+    if (answer.headers.connection === 'close') response.setHeader('Connection', 'close');
+    response.writeHead(answer.statusCode ?? 502).flushHeaders();
+    relayResponseBody(answer, response).catch(() => response.destroy());
   });
   asked.on('error', () => {
     // A response that has begun reports its own failure.
     if (response.headersSent) return;
-    response.shouldKeepAlive = false;
+    response.setHeader('Connection', 'close');
     response.writeHead(503, { 'Retry-After': '1', 'Content-Type': 'application/xml' }).end(UNAVAILABLE);
   });
   response.on('error', () => asked.destroy());
   response.on('close', () => {
     asked.destroy();
     // The rest of a body that the node did not need.
-    message.unpipe(asked).resume();
+    discardBody(message);
   });
-  message.on('error', () => asked.destroy());
-  message.pipe(asked);
+  relayRequestBody(message, asked).catch(() => asked.destroy());
+}
+
+/** The main process gets the last bytes only after the reader has checked the body's length. */
+async function relayRequestBody(message: IncomingMessage, relayed: ClientRequest): Promise<void> {
+  for await (const chunk of new MessageReader(message, () => new Error('the client disconnected')))
+    await new Promise((written) => relayed.write(chunk, written));
+  relayed.end();
+}
+
+async function relayResponseBody(answer: IncomingMessage, response: ServerResponse): Promise<void> {
+  let leftBytes = Number(answer.headers['content-length'] ?? Infinity);
+  for await (const chunk of answer as AsyncIterable<Buffer>)
+    await flushResponse(response, chunk, (leftBytes -= chunk.length) === 0);
+  if (!response.writableEnded) response.end();
 }
 
 /** Alternating names and values, as received. */

@@ -28,12 +28,13 @@ import {
   PEER_TIMEOUTS,
   redirectPeer,
   serveConnections,
-  socketOf,
+  SOCKET_OPTIONS,
   type Certificate,
   type ConnectionServer,
   type Peer,
   type RequestHandler,
 } from '../../net/index.js';
+import { socketOf } from '../../platform/index.js';
 import { isReplicationCall, listensForEvents, Traffic } from '../../s3/index.js';
 import { createStore, type Store } from '../../store/index.js';
 import type { RemoteTiers } from '../../tiers/index.js';
@@ -231,7 +232,7 @@ export class RequestWorker implements WorkerCalls {
 
   accept(handle: unknown): boolean {
     if (handle === undefined || this.#listener === undefined || this.#isClosing) return false;
-    this.#listener.adopt(socketOf(handle));
+    this.#listener.adopt(socketOf(handle, SOCKET_OPTIONS.highWaterMark));
     return true;
   }
 

@@ -3,7 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 
 import { UsageError, type Log, type Tracer } from '../../base/index.js';
-import { handleOf } from '../../net/index.js';
+import { handleOf } from '../../platform/index.js';
 import { WORKER_SCRIPT } from './installation.js';
 import type { WorkerCall, WorkerCalls, WorkerMessage } from './messages.js';
 

@@ -1,5 +1,6 @@
 /** The only code that depends on the internals of ssh2. The tests with real clients cover it. */
 import type { Connection, PublicKeyAuthContext, ServerChannel } from 'ssh2';
+import { assert } from '../../base/index.js';
 
 interface Protocol {
   readonly _handlers: { SERVICE_REQUEST: (protocol: Protocol, service: string) => void };
@@ -21,7 +22,11 @@ export function allowRepeatedServiceRequests(ssh: Connection): void {
 }
 
 /** Meanwhile, ssh2 queues outgoing packets without a limit. */
-export const isExchangingKeys = (ssh: Connection): boolean => protocolOf(ssh)._kexinit !== undefined;
+export function isExchangingKeys(ssh: Connection): boolean {
+  const protocol = protocolOf(ssh);
+  assert('_kexinit' in protocol, 'ssh2 records a key exchange in _kexinit');
+  return protocol._kexinit !== undefined;
+}
 
 /** Returns the algorithm that the client named. For RSA, ssh2 replaces it, but its reply must repeat it (RFC 4252, 7). */
 export function restoreKeyAlgorithm({ key, hashAlgo }: PublicKeyAuthContext): string {

@@ -7,6 +7,7 @@ import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/c
 import { lastValues, lenient, spellValues, UsageError, withLimit } from '../../base/index.js';
 import type { Encryption, S3Options } from '../../client/index.js';
 import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
+import { standardOutput } from '../../platform/index.js';
 import type { CommandLine } from './command-line.js';
 import { countsOf } from './positionals.js';
 import { EXIT } from './exit-codes.js';
@@ -14,7 +15,7 @@ import { Failure, failureObject, failureSentence, parserMessage } from './failur
 import { refuseAmbiguousFilters, type GivenFlag } from './filter-flags.js';
 import { outageOptions } from './outage.js';
 import { refuseUnsupportedFlags } from './unsupported-flags.js';
-import { completeWrites, Output } from '../output/output.js';
+import { Output } from '../output/output.js';
 import { terminalText } from '../output/printable.js';
 import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
 
@@ -338,10 +339,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   #watchProcess(): void {
     process.once('SIGINT', () => void this.#interrupted(EXIT.interrupted));
     process.once('SIGTERM', () => void this.#interrupted(EXIT.terminated));
-    completeWrites(process.stdout);
-    // The framework's own listener would throw the error with a stack trace.
-    process.stdout.removeAllListeners('error');
-    process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    const onWriteError = (error: NodeJS.ErrnoException): void => {
       if (this.signal.aborted) return;
       const isReaderGone = error.code === 'EPIPE';
       if (!isReaderGone)
@@ -349,7 +347,10 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
           `mts: <ERROR> ${failureSentence(new Failure('Unable to write to standard output.', error))}\n`,
         );
       void this.#interrupted(isReaderGone ? EXIT.brokenPipe : this.failureCode);
-    });
+    };
+    // The framework's own listener would throw the error with a stack trace.
+    for (const stream of [process.stdout, standardOutput()])
+      stream.removeAllListeners('error').on('error', onWriteError);
   }
 
   async #interrupted(code: number): Promise<void> {

@@ -17,6 +17,7 @@ import {
   type TransferListener,
   type TransferTotals,
 } from '../../operations/index.js';
+import { standardOutput } from '../../platform/index.js';
 import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
 import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../cli/failure.js';
@@ -192,7 +193,7 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
   ): Promise<void> {
     const { ownStream, ServerUnreachable } = await loadTransfers();
     const { target } = copies;
-    const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === process.stdout && !this.isDryRun;
+    const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === standardOutput() && !this.isDryRun;
     const listener = await this.copyListener({ verb, isSilent: isDataOnStdout, isMirror: false });
     const startMs = monotonicMs();
     const totals: TransferTotals = this.startProgress({

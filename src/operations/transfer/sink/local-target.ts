@@ -4,7 +4,7 @@
  */
 import type { Stats } from 'node:fs';
 import { chmod, chown, copyFile, link, lstat, open, readlink, realpath, rm, stat } from 'node:fs/promises';
-import { dirname, resolve } from '../../../platform/index.js';
+import { dirname, resolve, standardOutput } from '../../../platform/index.js';
 import type { Writable } from 'node:stream';
 import { isErrno } from '../../../base/index.js';
 import { TargetExists } from '../errors.js';
@@ -41,7 +41,7 @@ export async function openTarget(path: string): Promise<FileTarget | { readonly 
 /** Returns stdout or stderr if `path` names one. Reopening it would overwrite a redirected file from the start. */
 export function ownStream(path: string): Writable | undefined {
   const [, name] = /^\/dev\/(?:fd\/)?(stdout|stderr|1|2)$/.exec(path) ?? [];
-  return name === undefined ? undefined : name === 'stdout' || name === '1' ? process.stdout : process.stderr;
+  return name === undefined ? undefined : name === 'stdout' || name === '1' ? standardOutput() : process.stderr;
 }
 
 /** Follows a dangling symbolic link, so that the link is kept and its target is created. */

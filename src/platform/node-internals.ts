@@ -1,0 +1,80 @@
+/**
+ * Every use of an undocumented interface of Node.js in a running mts. Each provides a function that no documented
+ * interface offers, and can only make a connection fail if Node.js changes. docs/internals/runtime.md names their tests.
+ */
+import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
+
+/**
+ * The value to send over IPC, so that another process can serve the connection. As in node:cluster, it is the native
+ * handle, because a Socket starts reading on arrival, and a worker could then no longer decline it.
+ */
+export const handleOf = (socket: Socket): Socket => (socket as unknown as { readonly _handle: Socket })._handle;
+
+/** The paused connection of a handle that was received over IPC. */
+export function socketOf(handle: unknown, highWaterMark: number): Socket {
+  const options = { handle, highWaterMark, readable: true, writable: true, pauseOnCreate: true };
+  return new (process.getBuiltinModule('node:net').Socket)(options);
+}
+
+/** Makes a server that does not listen itself apply its `headersTimeout`, and find its idle connections. */
+export function trackConnections(server: Server): void {
+  server.emit('listening');
+}
+
+/** Makes an HTTP server only end its side of this connection after the last response, instead of closing both. */
+export function keepReadingAfterResponse(socket: Socket): void {
+  socket.destroySoon = () => void socket.end();
+}
+
+/** The listeners that an HTTP server adds to a connection. */
+const PARSER_LISTENER = /^(?:bound )?(?:socketOn|onSocket)/;
+
+interface HttpInternals {
+  readonly freeParser?: (parser: unknown, request: null, socket: Socket) => void;
+}
+
+/** Takes a failed parser off a connection, as Node.js does for an upgrade. Returns false if it cannot. */
+export function detachParser(socket: Socket): boolean {
+  const { freeParser } = (process.getBuiltinModule('node:_http_common') ?? {}) as HttpInternals;
+  const { parser } = socket as Socket & { readonly parser?: unknown };
+  const isOfParser = ({ name }: { readonly name: string }): boolean => PARSER_LISTENER.test(name);
+  // A listener that stayed would feed the next parser a second time.
+  if (freeParser === undefined || !parser || !socket.listeners('data').every(isOfParser)) return false;
+  for (const event of socket.eventNames())
+    for (const listener of socket.listeners(event).filter(isOfParser)) socket.off(event, listener as () => void);
+  // Bytes that are put back must wait for the next parser.
+  Object.assign(socket, { readableFlowing: null });
+  freeParser(parser, null, socket);
+  return true;
+}
+
+/**
+ * Passes the head of the next response through `rewrite` before the client's parser sees it. A parser that no longer
+ * listens for `data` would see the original head.
+ */
+export function rewriteResponseHead(socket: Socket, bytesMax: number, rewrite: (head: string) => string): void {
+  const emit = socket.emit.bind(socket) as (event: string | symbol, ...values: unknown[]) => boolean;
+  let held = '';
+  const intercept: typeof emit = (event, ...values) => {
+    if (event !== 'data') return emit(event, ...values);
+    const searchedLength = Math.max(0, held.length - 3);
+    held += (values[0] as Buffer).toString('latin1');
+    const end = held.indexOf('\r\n\r\n', searchedLength) + 4;
+    if (end < 4 && held.length <= bytesMax) return true;
+    const [head, rest] = [held.slice(0, end), held.slice(end)];
+    held = '';
+    if (/^HTTP\/1\.\d 1/.test(head)) {
+      emit(event, Buffer.from(head, 'latin1'));
+      return intercept(event, Buffer.from(rest, 'latin1'));
+    }
+    Reflect.deleteProperty(socket, 'emit');
+    return emit(event, Buffer.from(rewrite(head) + rest, 'latin1'));
+  };
+  Object.assign(socket, { emit: intercept });
+}
+
+/** Names the host whose certificate is expected, for a library that starts TLS on the socket without naming it. */
+export function setTlsHost(socket: Socket, host: string): void {
+  Object.assign(socket, { _host: host });
+}
