@@ -27,7 +27,7 @@ import {
   ALGORITHMS,
   CHECKSUM_NAMES,
   joinChecksums,
-  refuseUnknownChecksums,
+  parseVerifiableName,
   type BodyClaims,
 } from '../parameters/checksums.js';
 import { stripEtag, writePrecondition } from '../parameters/conditions.js';
@@ -151,9 +151,9 @@ function parsePart(entry: XmlElement): CompletePart {
   if (Number(number) < 1 || Number(number) > PART_NUMBER_MAX)
     throw new S3Error('InvalidArgument', `PartNumber must be an integer between 1 and ${PART_NUMBER_MAX}.`);
   const checksums = new Map<string, string>();
-  for (const name of CHECKSUM_NAMES) {
-    const value = childText(entry, ALGORITHMS[name].element);
-    if (value !== undefined && value !== '') checksums.set(name, value.trim());
+  for (const { name, text } of entry.children) {
+    const algorithm = /^Checksum(?!Type$|Algorithm$)(.+)/.exec(name)?.[1];
+    if (algorithm !== undefined && text !== '') checksums.set(parseVerifiableName(algorithm), text.trim());
   }
   return {
     number: Number(number),
@@ -185,7 +185,6 @@ function objectChecksum(parts: readonly PartInfo[], upload: UploadInfo): ObjectC
 
 /** Compares what the client computed over its whole object. */
 function checkChecksum({ checksums }: BodyClaims, checksum: ObjectChecksum | undefined): void {
-  refuseUnknownChecksums([...checksums.keys()]);
   for (const name of CHECKSUM_NAMES) {
     const given = checksums.get(ALGORITHMS[name].header);
     if (given === undefined || given === '') continue;

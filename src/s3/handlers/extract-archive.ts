@@ -14,7 +14,7 @@ import { encodeHeaderText, headerValue } from '../request/headers.js';
 import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 import { tarEntries, type TarEntry } from '../request/tar.js';
-import { receiveUpload, type Received } from '../request/upload-body.js';
+import { receiveUpload, verifiedHeader, type Received } from '../request/upload-body.js';
 import { putObject } from './put-object.js';
 
 /** The checksums of the request describe the archive, not its files. */
@@ -48,8 +48,10 @@ export async function extractArchive(
 ): Promise<S3Response> {
   const { bucket, key, body, signal } = request;
   await context.store.bucketSettings(bucket);
-  let etag = '';
-  const stream = verified(body, claims, (received) => (etag = received.etag));
+  let headers: Record<string, string> = {};
+  const stream = verified(body, claims, ({ etag, checksum }) => {
+    headers = { ETag: `"${etag}"`, ...verifiedHeader(checksum) };
+  });
   const spooled = await context.store.spool(bucket, key, { size: body.uploadSize(), stream }, signal);
   try {
     // One piece of the archive can hold many files, and one file can have many pieces.
@@ -58,7 +60,7 @@ export async function extractArchive(
   } finally {
     await spooled.discard();
   }
-  return { status: 200, headers: { ETag: `"${etag}"` } };
+  return { status: 200, headers };
 }
 
 async function putFiles(

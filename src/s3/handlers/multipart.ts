@@ -19,7 +19,7 @@ import type {
 } from '../parameters/multipart.js';
 import { originOf } from '../parameters/origin.js';
 import { uploadContent, effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
-import { receiveUpload } from '../request/upload-body.js';
+import { receiveUpload, verifiedHeader } from '../request/upload-body.js';
 import { INITIATOR, isoTime, OWNER, prefixEntries, shownKey } from './listing-entries.js';
 import { refuseForbiddenAcl } from './public-access.js';
 import { authorizeUpload, ignoresQuota, refuseExisting, sealedContent, withReplicaState } from './replica.js';
@@ -94,7 +94,7 @@ export const uploadPart: Handler<PartParameters> = async (
       `Checksum Type mismatch occurred, expected checksum Type: ${wanted.name.toLowerCase()}, actual checksum Type: ${given}.`,
     );
   }
-  const answer: Record<string, string> = {};
+  let answer: Record<string, string> = {};
   const { body, finalize } = content.keep(
     computed === undefined
       ? upload.body
@@ -104,7 +104,7 @@ export const uploadPart: Handler<PartParameters> = async (
       const checksum =
         computed === undefined ? sent : { name: computed, base64: digestBase64(digests, ALGORITHMS[computed].digest) };
       if (!checksum) return { etag };
-      answer[ALGORITHMS[checksum.name].header] = checksum.base64;
+      answer = verifiedHeader(checksum);
       return { etag, partChecksums: new Map([[checksum.name, checksum.base64]]) };
     },
     number,

@@ -5,7 +5,7 @@ import { NewContent } from '../../content/index.js';
 import { NULL_VERSION_ID } from '../../format/index.js';
 import { authorizeOrigin } from '../access/replica.js';
 import { expirationHeader } from '../response/expiration.js';
-import { checksumHeaders, checksumMetadata, fullChecksum, type ObjectChecksum } from '../response/object-checksum.js';
+import { checksumMetadata, fullChecksum } from '../response/object-checksum.js';
 import { presented } from '../response/presented.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { writePrecondition } from '../parameters/conditions.js';
@@ -15,7 +15,8 @@ import { originOf } from '../parameters/origin.js';
 import type { WriteParameters } from '../parameters/write.js';
 import { withSizeIfSmall, type UploadBody } from '../request/body.js';
 import { effectiveEncryption, contentEncodingFor } from '../request/new-content.js';
-import { receiveUpload } from '../request/upload-body.js';
+import { isStoredChecksum } from '../parameters/checksums.js';
+import { receiveUpload, verifiedHeader, type Received } from '../request/upload-body.js';
 import { refuseForbiddenAcl } from './public-access.js';
 import { ignoresQuota, keptEtag, refuseExisting, sealedContent, withRefusal, withReplicaState } from './replica.js';
 import { awaitConditionSubject } from './unarrived.js';
@@ -49,12 +50,15 @@ export async function putObject(
   const content =
     sealedContent(claim, encryption) ?? (await NewContent.ofObject(keeping, { bucket, key }, context.kms));
   const upload = receiveUpload(source, claims);
-  let checksum: ObjectChecksum | undefined;
+  let checksum: Received['checksum'];
   const { body, finalize } = content.keep(upload.body, (digests) => {
     const received = upload.verify(digests);
-    checksum =
-      received.checksum && fullChecksum(received.checksum.name, Buffer.from(received.checksum.base64, 'base64'));
-    return { etag: etag ?? received.etag, isEtagForeign: etag !== undefined, metaSys: checksumMetadata(checksum) };
+    checksum = received.checksum;
+    const stored =
+      checksum && isStoredChecksum(checksum.name)
+        ? fullChecksum(checksum.name, Buffer.from(checksum.base64, 'base64'))
+        : undefined;
+    return { etag: etag ?? received.etag, isEtagForeign: etag !== undefined, metaSys: checksumMetadata(stored) };
   });
   const info = await context.store.put(bucket, key, body, {
     signal: request.signal,
@@ -74,7 +78,8 @@ export async function putObject(
       ETag: `"${etagOf(await presented(context, bucket, info))}"`,
       ...versionHeader(info.versionId),
       ...encryptionHeaders(info, encryption),
-      ...checksumHeaders(checksum),
+      ...verifiedHeader(checksum),
+      ...(checksum && { 'x-amz-checksum-type': 'FULL_OBJECT' }),
       ...(await expirationHeader(context, bucket, info)),
     },
   };

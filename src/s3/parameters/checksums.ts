@@ -30,9 +30,9 @@ export const ALGORITHMS: Readonly<Record<ChecksumName, Algorithm>> = {
 };
 export const CHECKSUM_NAMES = Object.keys(ALGORITHMS) as readonly ChecksumName[];
 
-type VerifiableName = ChecksumName | 'SHA512' | 'MD5';
+export type VerifiableName = ChecksumName | 'SHA512' | 'MD5';
 
-/** SHA512 and MD5 are verified but not stored, because the drive format has no type for them. */
+/** SHA512 and MD5 are verified and returned, but MinIO's format has no type to store them with an object. */
 export const VERIFIABLE: Readonly<Record<VerifiableName, Omit<Algorithm, 'element'>>> = {
   ...ALGORITHMS,
   SHA512: { digest: 'sha512', header: 'x-amz-checksum-sha512', length: 64 },
@@ -48,8 +48,18 @@ const NO_CHECKSUMS = new Set(['x-amz-checksum-algorithm', 'x-amz-checksum-type',
 
 /** @throws S3Error InvalidArgument */
 export function parseChecksumName(text: string): ChecksumName {
-  const name = text.toUpperCase();
-  const found = CHECKSUM_NAMES.find((candidate) => candidate === name);
+  const name = parseVerifiableName(text);
+  if (isStoredChecksum(name)) return name;
+  throw new S3Error(
+    'InvalidArgument',
+    `${name} checksums cannot be stored with an object; they are only verified when sent with its data. ` +
+      `Try again with any of: ${CHECKSUM_NAMES.join(', ')}.`,
+  );
+}
+
+/** @throws S3Error InvalidArgument */
+export function parseVerifiableName(text: string): VerifiableName {
+  const found = VERIFIABLE_NAMES.find((name) => name === text.toUpperCase());
   if (!found) throw unknownChecksum();
   return found;
 }
@@ -62,21 +72,19 @@ function unknownChecksum(): S3Error {
   );
 }
 
+const isChecksumHeader = (name: string): boolean => name.startsWith(PREFIX) && !NO_CHECKSUMS.has(name);
+
 /**
- * Rejects checksums that cannot be verified.
+ * A request without object data has nothing to verify, so it may name only the algorithms that are stored.
  *
- * @param names of headers and trailers, in lower case
  * @throws S3Error InvalidArgument
  */
-export function refuseUnknownChecksums(
-  names: readonly string[],
-  known: readonly VerifiableName[] = CHECKSUM_NAMES,
-): void {
-  const isUnknown = (name: string): boolean =>
-    name.startsWith(PREFIX) &&
-    !NO_CHECKSUMS.has(name) &&
-    !known.some((algorithm) => VERIFIABLE[algorithm].header === name);
-  if (names.some(isUnknown)) throw unknownChecksum();
+export function refuseUnstoredChecksums(request: RawRequest): void {
+  const { checksums, algorithm, objectAlgorithm } = bodyClaims(request);
+  const trailers = (header(request, 'x-amz-trailer') ?? '').split(',').map((name) => name.trim().toLowerCase());
+  for (const name of [...checksums.keys(), ...trailers.filter(isChecksumHeader)])
+    parseChecksumName(name.slice(PREFIX.length));
+  for (const name of [algorithm, objectAlgorithm]) if (name) parseChecksumName(name);
 }
 
 /**
@@ -89,6 +97,8 @@ export interface BodyClaims {
   readonly checksums: ReadonlyMap<string, string>;
   /** x-amz-sdk-checksum-algorithm. */
   readonly algorithm: string | undefined;
+  /** x-amz-checksum-algorithm. */
+  readonly objectAlgorithm?: string | undefined;
 }
 
 const NO_CLAIMS: ReadonlyMap<string, string> = new Map();
@@ -97,12 +107,12 @@ export function bodyClaims(request: RawRequest): BodyClaims {
   const { headers } = request.message;
   let checksums: Map<string, string> | undefined;
   for (const name in headers)
-    if (name.startsWith(PREFIX) && !NO_CHECKSUMS.has(name))
-      (checksums ??= new Map()).set(name, header(request, name) ?? '');
+    if (isChecksumHeader(name)) (checksums ??= new Map()).set(name, header(request, name) ?? '');
   return {
     md5: headers['content-md5']?.toString(),
     checksums: checksums ?? NO_CLAIMS,
     algorithm: header(request, 'x-amz-sdk-checksum-algorithm'),
+    objectAlgorithm: header(request, 'x-amz-checksum-algorithm'),
   };
 }
 
@@ -128,13 +138,14 @@ interface ExpectedChecksum {
  *   algorithms
  */
 export function expectedChecksum(
-  { checksums, algorithm }: BodyClaims,
+  { checksums, algorithm, objectAlgorithm }: BodyClaims,
   { trailerNames }: UploadBody,
 ): ExpectedChecksum | undefined {
   const found = checksums.size + trailerNames.length === 0 ? undefined : announcedChecksum(checksums, trailerNames);
+  // An algorithm that is not stored is accepted only with a checksum to verify.
+  if (objectAlgorithm && objectAlgorithm.toUpperCase() !== found?.name) parseChecksumName(objectAlgorithm);
   if (algorithm === undefined) return found;
-  const name = VERIFIABLE_NAMES.find((known) => known === algorithm.toUpperCase());
-  if (name === undefined) throw unknownChecksum();
+  const name = parseVerifiableName(algorithm);
   if (!found) {
     throw new S3Error(
       'InvalidRequest',
@@ -159,7 +170,8 @@ function announcedChecksum(
       );
     found = expected;
   };
-  refuseUnknownChecksums([...checksums.keys(), ...trailerNames], VERIFIABLE_NAMES);
+  for (const name of [...checksums.keys(), ...trailerNames.filter(isChecksumHeader)])
+    parseVerifiableName(name.slice(PREFIX.length));
   for (const name of VERIFIABLE_NAMES) {
     const value = checksums.get(VERIFIABLE[name].header);
     if (value !== undefined && value !== '') take({ name, value: checkValue(name, value) });

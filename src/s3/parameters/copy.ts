@@ -1,6 +1,7 @@
 /** Request parameters for CopyObject and UploadPartCopy. */
 import { S3Error } from '../errors.js';
 import { header, type RawRequest } from '../request/request.js';
+import { refuseUnstoredChecksums } from './checksums.js';
 import { readConditions, writeConditions, type ReadConditions, type WriteConditions } from './conditions.js';
 import { parseCopySource, type SourceVersion } from './copy-source.js';
 import { requestedEncryption, customerKey, type RequestedEncryption, type CustomerKey } from './encryption.js';
@@ -31,6 +32,7 @@ export interface CopyParameters extends RequestMetadata, SourceParameters {
 
 /** @throws S3Error InvalidArgument, and those of the metadata */
 export function copyParameters(request: RawRequest): CopyParameters {
+  refuseUnstoredChecksums(request);
   return {
     replacesMetadata: replaces('x-amz-metadata-directive', header(request, 'x-amz-metadata-directive')),
     ...requestMetadata(request),
@@ -63,6 +65,7 @@ export function partCopyParameters(request: RawRequest): PartCopyParameters {
   const { query } = request.target;
   refuseUnsupported(request);
   refuseLock(request);
+  refuseUnstoredChecksums(request);
   return {
     uploadId: uploadIdParameter(query),
     number: partParameter(query),

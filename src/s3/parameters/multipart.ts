@@ -8,6 +8,7 @@ import {
   CHECKSUM_NAMES,
   checksumScope,
   parseChecksumName,
+  refuseUnstoredChecksums,
   type BodyClaims,
   type ChecksumName,
   type ChecksumScope,
@@ -40,6 +41,7 @@ export interface CreateParameters extends RequestMetadata {
 
 /** @throws S3Error of the metadata, InvalidArgument, InvalidRequest */
 export function createParameters(request: RawRequest): CreateParameters {
+  refuseUnstoredChecksums(request);
   return { ...requestMetadata(request), checksum: requestedChecksum(request), origin: originClaim(request) };
 }
 
@@ -118,6 +120,7 @@ export interface CompleteParameters extends UploadParameters {
 /** @throws S3Error NoSuchUpload, InvalidArgument, InvalidRequest */
 export function completeParameters(request: RawRequest): CompleteParameters {
   refuseLock(request);
+  refuseUnstoredChecksums(request);
   return {
     uploadId: uploadIdParameter(request.target.query),
     conditions: writeConditions(request),

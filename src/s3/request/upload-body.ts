@@ -7,11 +7,10 @@ import {
   digestBase64,
   digestHex,
   expectedChecksum,
-  isStoredChecksum,
   VERIFIABLE,
   verifyChecksum,
   type BodyClaims,
-  type ChecksumName,
+  type VerifiableName,
 } from '../parameters/checksums.js';
 import type { UploadBody } from './body.js';
 
@@ -19,13 +18,13 @@ export interface Received {
   /** Hex MD5. */
   readonly etag: string;
   /** The client's checksum, verified, in base64. */
-  readonly checksum: { readonly name: ChecksumName; readonly base64: string } | undefined;
+  readonly checksum: { readonly name: VerifiableName; readonly base64: string } | undefined;
 }
 
 export interface Upload {
   readonly body: Body;
   /** The client's checksum algorithm, known before the body is read. */
-  readonly checksumName: ChecksumName | undefined;
+  readonly checksumName: VerifiableName | undefined;
   /** Verifies every digest that the client declared. @throws S3Error BadDigest, XAmzContentSHA256Mismatch */
   readonly verify: (digests: ReadonlyMap<DigestName, Uint8Array>) => Received;
 }
@@ -38,7 +37,6 @@ export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
   const digests = new Set<DigestName>(['md5']);
   if (body.sha256Hex !== undefined) digests.add('sha256');
   if (expected) digests.add(VERIFIABLE[expected.name].digest);
-  const name = expected && isStoredChecksum(expected.name) ? expected.name : undefined;
   const verify = (computed: ReadonlyMap<DigestName, Uint8Array>): Received => {
     if (md5 !== undefined && digestBase64(computed, 'md5') !== md5) {
       throw new S3Error('BadDigest', 'The Content-MD5 you specified did not match what we received.', {
@@ -47,9 +45,13 @@ export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
     }
     if (body.sha256Hex !== undefined && digestHex(computed, 'sha256') !== body.sha256Hex)
       throw new S3Error('XAmzContentSHA256Mismatch');
-    const base64 = expected && verifyChecksum(expected, body, computed);
-    const checksum = name === undefined || base64 === undefined ? undefined : { name, base64 };
+    const checksum = expected && { name: expected.name, base64: verifyChecksum(expected, body, computed) };
     return { etag: digestHex(computed, 'md5'), checksum };
   };
-  return { body: { size, stream: body.stream(), digests: [...digests] }, checksumName: name, verify };
+  return { body: { size, stream: body.stream(), digests: [...digests] }, checksumName: expected?.name, verify };
+}
+
+/** The response header that confirms a verified checksum. */
+export function verifiedHeader(checksum: Received['checksum']): Record<string, string> {
+  return checksum ? { [VERIFIABLE[checksum.name].header]: checksum.base64 } : {};
 }

@@ -364,3 +364,12 @@ describe('a form is refused', () => {
     ]);
   });
 });
+
+it('returns a SHA512 checksum, and refuses an unknown algorithm', async () => {
+  const value = createHash('sha512').update('hello').digest('base64');
+  const fields = { key: 'summed', 'x-amz-checksum-sha512': value };
+  expect((await post(allowed(fields))).headers.get('x-amz-checksum-sha512')).toBe(value);
+  expect((await post(allowed(fields), { bytes: 'other' })).code).toBe('BadDigest');
+  for (const name of ['x-amz-checksum-algorithm', 'x-amz-checksum-xxhash3'])
+    expect((await post(allowed({ key: 'summed', [name]: 'XXHASH3' }))).code).toBe('InvalidArgument');
+});
