@@ -19,6 +19,7 @@ const DRIVE_ERROR_CODES = [
   'file-exists',
   'file-access-denied',
   'file-name-invalid',
+  'file-cross-device',
   'frame-corrupt',
   'metadata-corrupt',
 ] as const;
@@ -29,6 +30,7 @@ const OBJECT_ERROR_CODES = [
   'bucket-not-found',
   'bucket-exists',
   'bucket-not-empty',
+  'bucket-cross-device',
   'bucket-name-invalid',
   'object-name-invalid',
   'object-name-too-long',

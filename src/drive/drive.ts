@@ -24,6 +24,8 @@ export interface DriveInfo {
   readonly folderInode: number;
   /** True if the path is on the same device as `/`, as an empty mount point would be. */
   readonly isRootDevice: boolean;
+  /** The type of its file system, as `mount` prints it. Older nodes do not report it. */
+  readonly fileSystem?: string | undefined;
   /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
   /** Set while the drive has the file at `LIVENESS_PROBE_PATH`. */

@@ -20,11 +20,16 @@ const CODES: Readonly<Record<string, DriveErrorCode>> = {
   EINVAL: 'file-name-invalid',
   EILSEQ: 'file-name-invalid',
   ELOOP: 'file-name-invalid',
+  EXDEV: 'file-cross-device',
 };
 
 const HINTS: Partial<Record<DriveErrorCode, string>> = {
   'drive-full': 'free some space or inodes',
   'drive-read-only': 'remount the drive read-write; a file system often becomes read-only after an I/O error',
+  'file-cross-device':
+    'a drive must be one file system, because files are renamed between .minio.sys and the buckets: move the data of ' +
+    'any mount, subvolume, dataset or project quota below the drive into an ordinary directory; with mergerfs, set ' +
+    'ignorepponrename=true',
   'drive-faulty': 'look for I/O errors in the kernel log and check the drive',
 };
 

@@ -1,8 +1,8 @@
-/**
- * platform: the differences between Linux, macOS and Windows, which add no system call on Linux, and the workarounds
- * for Node.js.
- */
+/** platform: the differences between file systems and between Linux, macOS and Windows, and workarounds for Node.js. */
+/** platform: the differences between file systems, and between Linux, macOS and Windows. */
 export * from './file-names.js';
+export * from './file-names.js';
+export * from './file-systems.js';
 export * from './node-internals.js';
 export * from './paths.js';
 export * from './rename.js';

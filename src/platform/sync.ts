@@ -9,8 +9,8 @@ export async function syncPath(path: string): Promise<void> {
     const handle = await fs.promises.open(path, IS_WINDOWS ? 'r+' : 'r');
     await handle.sync().finally(() => handle.close());
   } catch (error) {
-    // Not all of its file systems can flush a directory.
-    const isUnsupported = IS_WINDOWS && isErrno(error, 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP');
+    // Some file systems, such as network shares, cannot flush a directory.
+    const isUnsupported = isErrno(error, 'EINVAL', 'ENOTSUP') || (IS_WINDOWS && isErrno(error, 'EPERM', 'EISDIR'));
     if (!isUnsupported || !(await fs.promises.stat(path)).isDirectory()) throw error;
   }
 }

@@ -20,11 +20,13 @@ const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'file-exists': 'InternalError',
   'file-access-denied': 'InternalError',
   'file-name-invalid': 'InternalError',
+  'file-cross-device': 'InternalError',
   'frame-corrupt': 'InternalError',
   'metadata-corrupt': 'InternalError',
   'bucket-not-found': 'NoSuchBucket',
   'bucket-exists': 'BucketAlreadyOwnedByYou',
   'bucket-not-empty': 'BucketNotEmpty',
+  'bucket-cross-device': 'InternalError',
   'bucket-name-invalid': 'InvalidBucketName',
   'object-name-invalid': 'XMinioInvalidObjectName',
   'object-name-too-long': 'KeyTooLongError',
@@ -184,6 +186,7 @@ function messageOf(error: StorageError): string | undefined {
     case 'customer-key-needless':
       return 'The encryption parameters are not applicable to this object.';
     case 'object-name-invalid':
+    case 'bucket-cross-device':
     case 'store-read-only':
     case 'object-on-tier':
     case 'tier-away':

@@ -63,6 +63,14 @@ export function requireWriteQuorum(
       details,
     );
   }
+  if (isBecauseOf('file-cross-device')) {
+    throw new StorageError(
+      'bucket-cross-device',
+      `${what} failed: the bucket ${named.bucket} is on another file system or subvolume than the rest of its drive; ` +
+        'move its data into an ordinary directory of the drive',
+      details,
+    );
+  }
   if (isBecauseOf('drive-full')) {
     throw new StorageError(
       'storage-full',

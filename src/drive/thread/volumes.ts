@@ -18,7 +18,7 @@ import { SYSTEM_VOLUME } from '../../format/index.js';
 import { renameSync } from '../../platform/index.js';
 import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
-import { hasEntry } from './files/entries.js';
+import { entriesIn, hasEntry } from './files/entries.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
 import { pruneDirectories, renameInto } from './files/object-folder.js';
 import type { Removals } from './files/removals.js';
@@ -66,6 +66,7 @@ export class Volumes {
         deviceId,
         folderInode: directoryInode,
         isRootDevice: deviceId === statSync('/').dev,
+        fileSystem: root.fileSystem.name,
         ...writeAccess(root.tmp),
         ...(existsSync(`${root.path}/${SYSTEM_VOLUME}/${LIVENESS_PROBE_PATH}`) && { isKnocked: true }),
       };
@@ -105,7 +106,7 @@ export class Volumes {
   list(): VolumeInfo[] {
     const { root } = this;
     root.check();
-    const found = root.inVolume(SYSTEM_VOLUME, 'list volumes', () => readdirSync(root.path, { withFileTypes: true }));
+    const found = root.inVolume(SYSTEM_VOLUME, 'list volumes', () => [...entriesIn(root.path)]);
     const names = found
       .filter((entry) => entry.isDirectory() && entry.name !== SYSTEM_VOLUME && BUCKET_LIKE.test(entry.name))
       .map((entry) => entry.name);
@@ -133,6 +134,12 @@ export class Volumes {
       await this.syncs.folder(root.path);
     } catch (error) {
       if (error instanceof StorageError) throw error;
+      if (isErrno(error, 'EBUSY') && process.platform === 'linux')
+        throw new StorageError(
+          'file-cross-device',
+          `cannot delete volume ${volume} on drive ${root.path}: EBUSY; unmount any file system at or below ${directory}`,
+          { drive: root.path },
+        );
       throw root.failureIn(volume, `delete volume ${volume}`, error);
     }
   }
@@ -177,9 +184,7 @@ export class Volumes {
     const { root } = this;
     root.check();
     const directory = path === '' ? root.folderOf(volume) : root.resolve(volume, path);
-    const found = root.inVolume(volume, `list ${volume}/${path}`, () =>
-      readdirSync(directory, { withFileTypes: true }),
-    );
+    const found = root.inVolume(volume, `list ${volume}/${path}`, () => [...entriesIn(directory)]);
     const names = found.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
     return names.sort(compareKeys);
   }
@@ -196,7 +201,7 @@ export class Volumes {
         if (!isErrno(error, 'EISDIR', 'EPERM')) throw error;
         await this.#moveToTrash(target);
       }
-      pruneDirectories(dirname(target), volumeDirectory);
+      pruneDirectories(root, dirname(target), volumeDirectory);
     } catch (error) {
       throw root.failureIn(volume, `remove ${volume}/${path}`, error);
     }

@@ -1,11 +1,26 @@
 /** Directory entries one by one, for callers that stop early: `readdir` of a million names blocks for a second. */
 import { opendirSync, type Dirent } from 'node:fs';
 
-/** In the file system's order. Throws what the file system throws. */
-export function* entriesIn(directory: string, bufferSize = 32): Generator<Dirent, void> {
+import { isErrno } from '../../failures.js';
+
+/**
+ * In the file system's order. Throws what the file system throws.
+ * @param bufferSize above 1, reading is faster, but entries can repeat if the directory changes meanwhile
+ */
+export function* entriesIn(directory: string, bufferSize = 1): Generator<Dirent, void> {
   const dir = opendirSync(directory, { bufferSize });
   try {
-    for (let entry = dir.readSync(); entry !== null; entry = dir.readSync()) yield entry;
+    for (;;) {
+      try {
+        const entry = dir.readSync();
+        if (entry === null) return;
+        yield entry;
+      } catch (error) {
+        // Without d_type, Node.js calls lstat for each entry. If one is gone, it discards the rest of its buffer.
+        if (!isErrno(error, 'ENOENT') || (error as NodeJS.ErrnoException).syscall !== 'lstat') throw error;
+        if (bufferSize > 1) return yield* entriesIn(directory);
+      }
+    }
   } finally {
     dir.closeSync();
   }

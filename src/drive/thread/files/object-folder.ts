@@ -2,14 +2,15 @@
 import { mkdirSync, rmdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
+import { toError } from '../../../base/index.js';
 import { renameSync } from '../../../platform/index.js';
 import { isErrno, unlessErrno } from '../../failures.js';
+import { pathExists } from './file-steps.js';
 import type { DriveRoot } from './root.js';
 
 /**
- * Creates a directory and its parents below a volume, never the volume itself (throws ENOENT if that is missing). An
- * fsync of the directory also makes its parents' entries durable: the file systems used for drives (XFS, ext4, btrfs)
- * log directory changes in order.
+ * Creates a directory and its parents below a volume, never the volume itself (throws ENOENT if that is missing). It is
+ * durable after `Syncs.withParents` or `Syncs.renames`.
  */
 export function makeFolder(directory: string, volumeDirectory: string): void {
   try {
@@ -17,9 +18,19 @@ export function makeFolder(directory: string, volumeDirectory: string): void {
   } catch (error) {
     if (isErrno(error, 'EEXIST')) return;
     const parent = dirname(directory);
-    if (!isErrno(error, 'ENOENT') || parent.length <= volumeDirectory.length) throw error;
-    makeFolder(parent, volumeDirectory);
+    if (!isErrno(error, 'ENOENT')) throw error;
+    if (parent.length > volumeDirectory.length) makeFolder(parent, volumeDirectory);
+    makeInParent(directory);
+  }
+}
+
+/** Some file systems, such as exFAT through FUSE, report a forbidden character as ENOENT instead of EINVAL. */
+function makeInParent(directory: string): void {
+  try {
     mkdirSync(directory);
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT') || !pathExists(dirname(directory))) throw error;
+    throw Object.assign(toError(error), { code: 'EINVAL' });
   }
 }
 
@@ -41,11 +52,11 @@ export function removeEmptyFolder(directory: string): void {
 }
 
 /** Removes a directory and emptied parents, up to but excluding the volume's; returns the first that remains. */
-export function pruneDirectories(directory: string, volumeDirectory: string): string {
+export function pruneDirectories(root: DriveRoot, directory: string, volumeDirectory: string): string {
   let path = directory;
   for (; path.length > volumeDirectory.length; path = dirname(path)) {
     // Most parents hold other objects, and an error costs more than a stat.
-    if (path !== directory && hasSubdirectories(path)) break;
+    if (path !== directory && hasSubdirectories(root, path)) break;
     try {
       rmdirSync(path);
     } catch (error) {
@@ -57,9 +68,10 @@ export function pruneDirectories(directory: string, volumeDirectory: string): st
   return path;
 }
 
-/** True if a directory certainly has subdirectories; file systems that do not count them report one link. */
-function hasSubdirectories(path: string): boolean {
-  return (statSync(path, { throwIfNoEntry: false })?.nlink ?? 0) > 2;
+/** True if a directory certainly has subdirectories. */
+function hasSubdirectories(root: DriveRoot, path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  return stats !== undefined && (root.subdirectoryCount(stats) ?? 0) > 0;
 }
 
 /** `volume/path` as the content of a link in `.minio.sys/tmp`, and back. */

@@ -5,7 +5,6 @@
  */
 import { openSync } from 'node:fs';
 
-import { freesSynchronously } from './fs-journal.js';
 import type { DriveRoot } from './root.js';
 import type { Syncs } from './syncs.js';
 
@@ -14,7 +13,6 @@ const PINNED_MAX = 32;
 
 export class PinnedFiles {
   #count = 0;
-  #isNeeded: boolean | undefined;
 
   constructor(
     private readonly root: DriveRoot,
@@ -26,8 +24,8 @@ export class PinnedFiles {
    * their space is free.
    */
   async during(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
-    this.#isNeeded ??= freesSynchronously(this.root.path);
-    const fds = this.#isNeeded ? paths.flatMap((path) => this.#pin(path) ?? []) : [];
+    const isNeeded = this.root.fileSystem.freesSynchronously === true;
+    const fds = isNeeded ? paths.flatMap((path) => this.#pin(path) ?? []) : [];
     const removed = (async () => remove())();
     await Promise.all([removed, ...fds.map((fd) => this.syncs.close(fd).finally(() => this.#count--))]);
   }

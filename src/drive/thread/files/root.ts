@@ -3,9 +3,11 @@
  * ever written to the empty mount point of an unmounted drive.
  */
 import { closeSync, openSync, readFileSync, readSync, statSync, type Stats } from 'node:fs';
+import { constants } from 'node:os';
 
 import { StorageError } from '../../../base/index.js';
 import { encodeOldFolder, SYSTEM_VOLUME } from '../../../format/index.js';
+import { fileSystemAt, UNKNOWN_FILE_SYSTEM, type FileSystem } from '../../../platform/index.js';
 import type { DriveState } from '../../drive.js';
 import { driveFailure, isErrno } from '../../failures.js';
 import { checkName, checkPath } from './names.js';
@@ -17,6 +19,11 @@ export const WHOLE_FILE_BYTES = 64 * 1024;
 interface Identity {
   readonly state: DriveState;
   readonly error?: StorageError;
+}
+
+interface Mount {
+  readonly device: number;
+  readonly fileSystem: FileSystem;
 }
 
 export class DriveRoot {
@@ -33,12 +40,14 @@ export class DriveRoot {
   #identity: Identity = { state: 'online' };
   /** Of the format.json that was last read and accepted. */
   #formatStats: Stats | undefined;
+  /** Detected on first use, and again whenever another disk may have been mounted. */
+  #mount: Mount | undefined;
   readonly #spelling: Spelling;
 
   constructor(path: string) {
     this.path = path;
     this.tmp = `${path}/${SYSTEM_VOLUME}/tmp`;
-    this.#spelling = new Spelling(path);
+    this.#spelling = new Spelling(path, (stats) => this.fileSystemOf(stats).isKnown);
   }
 
   get state(): DriveState {
@@ -50,11 +59,40 @@ export class DriveRoot {
     return this.#id;
   }
 
+  /** Throws what the file system throws. */
+  get fileSystem(): FileSystem {
+    return this.#mounted().fileSystem;
+  }
+
+  /** The file system of a directory on the drive. Nothing is assumed of a mount or subvolume below the root. */
+  fileSystemOf({ dev }: { readonly dev: number | bigint }): FileSystem {
+    const { device, fileSystem } = this.#mounted();
+    return Number(dev) === device ? fileSystem : UNKNOWN_FILE_SYSTEM;
+  }
+
+  /** The number of a directory's subdirectories; undefined if only reading it can tell. */
+  subdirectoryCount(stats: Stats): number | undefined {
+    return stats.nlink >= 2 && this.fileSystemOf(stats).countsSubdirectories === true ? stats.nlink - 2 : undefined;
+  }
+
+  /** Throws EXDEV, as a rename from the work area would, if the volume is on another device. */
+  checkSameDevice(volume: string): void {
+    const device = statSync(`${this.path}/${checkName(volume)}`, { throwIfNoEntry: false })?.dev;
+    if (device === undefined || device === this.#mounted().device) return;
+    if (device === statSync(this.folderOf(SYSTEM_VOLUME)).dev) return;
+    throw Object.assign(new Error(`${volume} is on another device`), { code: 'EXDEV', errno: -constants.errno.EXDEV });
+  }
+
+  #mounted(): Mount {
+    return (this.#mount ??= { device: statSync(this.path).dev, fileSystem: fileSystemAt(this.path) });
+  }
+
   /** Every later check requires this ID in format.json. */
   attach(id: string): void {
     this.#id = id;
     this.#spelling.reset();
     this.#formatStats = undefined;
+    this.#mount = undefined;
   }
 
   /** Throws volume-not-found if the file system takes the name for that of another volume. */
@@ -202,8 +240,9 @@ export class DriveRoot {
 
   #checkRoot(): Identity {
     try {
-      if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() === true) return { state: 'online' };
-      return this.#missingDrive();
+      const stat = statSync(this.path, { throwIfNoEntry: false });
+      if (stat?.dev !== this.#mount?.device) this.#mount = undefined;
+      return stat?.isDirectory() === true ? { state: 'online' } : this.#missingDrive();
     } catch (error) {
       return this.#unreadable(error, 'stat the root directory');
     }
@@ -218,7 +257,8 @@ export class DriveRoot {
         const message = `drive ${this.path} has no ${SYSTEM_VOLUME}/format.json: is it mounted? A new drive must be formatted first`;
         return { state: 'unformatted', error: new StorageError('drive-unformatted', message, { drive: this.path }) };
       }
-      if (isSameFile(stat, this.#formatStats) && this.#identity.state === 'online') return this.#identity;
+      if (!isSameFile(stat, this.#formatStats) || this.#identity.state !== 'online') this.#mount = undefined;
+      else if (this.fileSystem.isKnown) return this.#identity;
       const found = identityIn(readFileSync(file, 'utf8'));
       if (found === undefined || (found.driveId !== id && !found.isBlankFor(id))) {
         const message = `drive ${this.path} ${found === undefined ? 'has a corrupted format.json' : `is drive ${found.driveId}`}, expected drive ${id}: check what is mounted there`;

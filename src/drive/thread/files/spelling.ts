@@ -3,7 +3,7 @@
  * There the paths of two keys can lead to one file. The first spelling owns the name: under any other spelling nothing
  * is found and nothing can be written.
  */
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, statSync, type BigIntStats } from 'node:fs';
 
 import { SYSTEM_VOLUME } from '../../../format/index.js';
 import { isErrno } from '../../failures.js';
@@ -25,7 +25,11 @@ export class Spelling {
   readonly #listings = new Map<string, Listing>();
   #cachedBytes = 0;
 
-  constructor(private readonly root: string) {}
+  /** @param showsChanges true for a directory whose timestamps reveal every change */
+  constructor(
+    private readonly root: string,
+    private readonly showsChanges: (stats: BigIntStats) => boolean,
+  ) {}
 
   /** Another file system may be mounted now. */
   reset(): void {
@@ -78,7 +82,9 @@ export class Spelling {
 
   #namesIn(directory: string): ReadonlySet<string> {
     const checkedMs = Date.now();
-    const { ino, mtimeNs, ctimeNs } = statSync(directory, { bigint: true });
+    const stats = statSync(directory, { bigint: true });
+    if (!this.showsChanges(stats)) return new Set(readdirSync(directory));
+    const { ino, mtimeNs, ctimeNs } = stats;
     const stamp = `${ino}:${mtimeNs}:${ctimeNs}`;
     const cached = this.#listings.get(directory);
     if (cached?.stamp === stamp) return cached.names;

@@ -3,11 +3,11 @@
  * commit many at once, but with a limit so that a hung drive does not occupy all of libuv's pool.
  */
 import { close, closeSync, fdatasync, fsync, openSync, writev } from 'node:fs';
+import { dirname } from 'node:path';
 
 import { skipBytes, toError, totalLength } from '../../../base/index.js';
 import { IS_WINDOWS } from '../../../platform/index.js';
 import { isErrno } from '../../failures.js';
-import { keepsOrder } from './fs-journal.js';
 import type { DriveRoot } from './root.js';
 
 /** Above the default size of libuv's pool, so that a process with a larger pool is not limited here. */
@@ -20,7 +20,6 @@ export class Syncs {
   readonly #waiting: (() => void)[] = [];
   /** Directories with an fsync in progress: the running one, and the queued one after it. */
   readonly #directories = new Map<string, { last: Promise<void>; next: Promise<void> | undefined }>();
-  #isOrdered: boolean | undefined;
 
   constructor(private readonly root: DriveRoot) {}
 
@@ -34,8 +33,16 @@ export class Syncs {
    * work area suffices, and all callers share it.
    */
   renames(directory: string): Promise<void> {
-    this.#isOrdered ??= keepsOrder(this.root.path);
-    return this.folder(this.#isOrdered ? this.root.tmp : directory);
+    return this.root.fileSystem.keepsOrder === true ? this.folder(this.root.tmp) : this.withParents(directory);
+  }
+
+  /** Syncs a directory that may be new, as may its parents below the volume. */
+  async withParents(directory: string): Promise<void> {
+    const { fileSystem, path: root } = this.root;
+    const paths = [directory];
+    if (!fileSystem.isKnown)
+      for (let path = dirname(directory); path.length > root.length; path = dirname(path)) paths.push(path);
+    await Promise.all(paths.map((path) => this.folder(path)));
   }
 
   /** Closes a file that was removed, which frees its blocks. */

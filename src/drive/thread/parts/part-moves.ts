@@ -45,7 +45,7 @@ export class PartMoves {
       unlinkIfThere(`${folder}/${name}.meta`);
       renameSync(`${from}/${name}`, `${folder}/${name}`);
       renameSync(`${from}/${name}.meta`, `${folder}/${name}.meta`);
-      await syncs.folder(folder);
+      await syncs.withParents(folder);
       await removals.tree(from);
       area.forget(transaction);
     } catch (error) {
@@ -68,7 +68,7 @@ export class PartMoves {
         moveLegacyParts(from, target);
         removeEmptyFolder(from);
       } else renameInto(from, dirname(target), basename(target), root.folderOf(SYSTEM_VOLUME));
-      await syncs.folder(dirname(target));
+      await syncs.withParents(dirname(target));
       await syncs.folder(folder);
     } catch (error) {
       throw root.failureIn(volume, `move ${volume}/${path}/${dataDir}`, error);

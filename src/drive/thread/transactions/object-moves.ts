@@ -52,12 +52,17 @@ export class ObjectMoves {
         removeEmptyFolder(source);
         continue;
       }
+      const displace = (): void => {
+        state.displaced.add(`${DISPLACED}${name}`);
+        renameSync(target, area.path(transaction, `${DISPLACED}${name}`));
+      };
+      // A pool of disks would merge the two directories, and the old part files could hide the new ones.
+      if (!root.fileSystem.isKnown && pathExists(target) && pathExists(source)) displace();
       try {
         renameInto(source, state.objectDirectory, name, volumeDirectory);
       } catch (error) {
         if (isErrno(error, 'ENOTEMPTY', 'EEXIST')) {
-          state.displaced.add(`${DISPLACED}${name}`);
-          renameSync(target, area.path(transaction, `${DISPLACED}${name}`));
+          displace();
           renameSync(source, target);
         } else if (!isErrno(error, 'ENOENT') || !pathExists(target)) throw error;
       }
@@ -94,7 +99,7 @@ export class ObjectMoves {
 
   /** Removes a deleted object's empty directories and its removal markers; returns the deepest remaining directory. */
   removeEmptyDirectories(transaction: string, state: StagedState): string {
-    const directory = pruneDirectories(state.objectDirectory, this.tools.root.folderOf(state.volume));
+    const directory = pruneDirectories(this.tools.root, state.objectDirectory, this.tools.root.folderOf(state.volume));
     this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
     return directory;
   }
@@ -146,6 +151,6 @@ export class ObjectMoves {
       if (source === area.path(transaction, name)) await this.removeTree(moved);
       else renameSync(moved, source);
     }
-    pruneDirectories(state.objectDirectory, root.folderOf(state.volume));
+    pruneDirectories(root, state.objectDirectory, root.folderOf(state.volume));
   }
 }

@@ -8,6 +8,7 @@ import { isFull } from '../../failures.js';
 import { createFile, linkIfPossible } from '../files/file-steps.js';
 import { checkName } from '../files/names.js';
 import { linkTo } from '../files/object-folder.js';
+import type { DriveRoot } from '../files/root.js';
 import type { SpareFiles, SpareUse } from '../files/spare-files.js';
 import type { WorkArea } from '../files/work-area.js';
 import { namedMeta, namedRemoval, type StagedState } from './staged-state.js';
@@ -18,6 +19,7 @@ export const STAGED = ['target', 'removal', 'replaced', 'xl.meta'];
 
 export class StagedFiles {
   constructor(
+    private readonly root: DriveRoot,
     private readonly area: WorkArea,
     private readonly spares: SpareFiles,
   ) {}
@@ -100,7 +102,8 @@ export class StagedFiles {
     const { area } = this;
     try {
       if (replaced !== undefined) createLink(replaced, area.path(transaction, 'replaced'));
-      const named = namedRemoval(target);
+      // Recovery recognizes the hard link by its inode number.
+      const named = this.root.fileSystem.isKnown ? namedRemoval(target) : undefined;
       if (named !== undefined && linkIfPossible(`${objectDirectory}/xl.meta`, area.path(transaction, named)))
         return named;
       createLink(target, area.path(transaction, 'removal'));

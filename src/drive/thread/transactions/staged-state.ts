@@ -31,7 +31,8 @@ export function namedRemoval(link: string): string | undefined {
 }
 
 function named(start: string, link: string): string | undefined {
-  const name = `${start}${encodeURIComponent(link)}`;
+  // FAT and SMB forbid an asterisk, and may drop a final period.
+  const name = start + encodeURIComponent(link).replaceAll('*', '%2A').replace(/\.$/, '%2E');
   return name.length <= NAME_LENGTH_MAX ? name : undefined;
 }
 

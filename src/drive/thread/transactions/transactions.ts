@@ -8,7 +8,7 @@
  *   T.replaced             link naming the data dir that nothing uses after the commit
  *   T.target               link to the object's directory, written last: it marks the transaction as staged
  *   T.removal.<object>     hard link to the xl.meta of an object to be deleted
- *   T.removal              link to the object's directory instead, if that name is too long or hard links are missing
+ *   T.removal              link to the object's directory instead, if that name is too long or hard links are not used
  *   T.removed              the xl.meta of a deleted object; its presence means that the removal is committed
  *   T.displaced-<dataDir>  what was in the object's directory under the data dir's name
  *
@@ -52,7 +52,7 @@ export class Transactions {
   readonly #waiting = new Set<AbortController>();
 
   constructor(private readonly tools: TransactionDependencies) {
-    this.#files = new StagedFiles(tools.area, tools.spares);
+    this.#files = new StagedFiles(tools.root, tools.area, tools.spares);
     this.#moves = new ObjectMoves(tools);
   }
 
@@ -91,6 +91,8 @@ export class Transactions {
       this.#unstage(transaction);
       await this.#dropEarlier(transaction, objectDirectory);
       if (plan === undefined) return;
+      // A failed commit would leave the change and its data to recovery, which cannot commit it either.
+      root.checkSameDevice(volume);
       spares.fill();
       const spareUse = spareUseOf(volume, path, change, isNew);
       const dataDirs = this.#dataDirs(transaction, change);

@@ -1,7 +1,7 @@
 /**
  * A drive's cache of sorted directory names, and of what was read of the objects there, so that each page of a listing
  * does not read and sort its directory again. Names are valid while their directory is watched or its timestamps are
- * unchanged.
+ * unchanged. Neither is trusted on an unknown file system.
  */
 import { readdirSync, statSync } from 'node:fs';
 
@@ -28,7 +28,7 @@ const IDLE_MS = 10 * 60_000;
 interface Cached {
   readonly names: SmallDirectory | LargeDirectory;
   readonly identity: string;
-  /** Undefined if the directory had changed too recently for its timestamps to reveal the next change. */
+  /** Undefined if the directory's timestamps may not reveal the next change. */
   readonly stamp: string | undefined;
   readonly objectCache: Map<WalkOptions['detail'], ObjectCache>;
   readonly idleTimer?: NodeJS.Timeout;
@@ -72,11 +72,17 @@ export class DirectoryCache {
         return isSmall ? names : names.retain();
       }
     }
-    const stamp = hasSettled(Number(stat.ctimeNs) / 1e6, checkedMs) ? times : undefined;
+    const { isKnown } = this.root.fileSystemOf(stat);
+    const stamp = isKnown && hasSettled(Number(stat.ctimeNs) / 1e6, checkedMs) ? times : undefined;
     if (isLarge(stat))
-      return this.#openLarge(directory, from, { identity, stamp, objectCache: this.#detachObjectCache(directory) });
+      return this.#openLarge(
+        directory,
+        from,
+        { identity, stamp, objectCache: this.#detachObjectCache(directory) },
+        isKnown,
+      );
     const names = new SmallDirectory(readdirSync(directory));
-    if (!isPage) return names;
+    if (!isPage || !isKnown) return names;
     if (names.keyParts.length < CACHED_NAMES_MIN) this.#drop(directory);
     else {
       const entry = { names, identity, stamp, objectCache: this.#detachObjectCache(directory), bytes: 0 };
@@ -107,6 +113,7 @@ export class DirectoryCache {
     directory: string,
     from: string,
     state: Pick<Cached, 'identity' | 'stamp' | 'objectCache'>,
+    isWatchable: boolean,
   ): LargeDirectory {
     const isCached = (): boolean => this.#cached.get(directory) === entry;
     const names: LargeDirectory = new LargeDirectory({
@@ -114,6 +121,7 @@ export class DirectoryCache {
       directory,
       identity: state.identity,
       from,
+      isWatchable,
       bytesMax: this.bytesMax,
       onUse: () => isCached() && this.#touch(directory, entry, names.bytes),
       onStale: () => isCached() && this.#drop(directory),

@@ -3,11 +3,9 @@
  * system call that caused it returns, so after `drainEvents` every change that was complete before has been reported.
  * Other platforms and network file systems give no such guarantee, and their directories are not watched.
  */
-import { readFileSync, statfsSync, watch, type FSWatcher } from 'node:fs';
+import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename } from 'node:path';
 
-/** `f_type` of ext4, XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs. */
-const LOCAL_FILE_SYSTEMS = new Set([0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010, 0x01021994, 0x794c7630]);
 /** Too short for other processes to fill half of the kernel's queue. */
 const SHORT_TURN_MS = 20;
 
@@ -58,10 +56,9 @@ export class DirectoryWatch {
     watches.add(this);
   }
 
-  /** Undefined if the directory cannot be watched reliably, or the user's inotify limits are reached. */
+  /** Undefined if inotify is not available, or the user's limits are reached. */
   static start(directory: string, listener: WatchListener): DirectoryWatch | undefined {
     try {
-      if (process.platform !== 'linux' || !LOCAL_FILE_SYSTEMS.has(statfsSync(directory).type)) return undefined;
       eventsInTurnMax ??= Number(readFileSync('/proc/sys/fs/inotify/max_queued_events', 'utf8')) / 2;
       return eventsInTurnMax > 0 ? new DirectoryWatch(directory, listener) : undefined;
     } catch {

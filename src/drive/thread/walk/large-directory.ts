@@ -13,7 +13,7 @@ const SMALL_LINKS_MAX = 2048;
 const SMALL_BYTES_MAX = 128 * 1024;
 const ENTRIES_PER_STEP = 512;
 
-/** Most file systems count subdirectories as links, and the others report a size that grows with the entries. */
+/** This estimate affects only speed. Most file systems count subdirectories as links, or report a growing size. */
 export function isLarge({ nlink, size }: Stats | BigIntStats): boolean {
   return nlink > SMALL_LINKS_MAX || size > SMALL_BYTES_MAX;
 }
@@ -28,6 +28,8 @@ interface LargeDirectoryOptions {
   readonly identity: string;
   /** The position that must be covered if the names exceed `bytesMax`. */
   readonly from: string;
+  /** The file system reports every change through inotify. */
+  readonly isWatchable: boolean;
   readonly bytesMax: number;
   /** A walk has used the names, and their size may have changed. */
   readonly onUse: () => void;
@@ -46,13 +48,14 @@ export class LargeDirectory implements DirectoryNames {
   constructor(private readonly options: LargeDirectoryOptions) {
     this.#names = new NameSet(options.bytesMax, options.from);
     // Before reading: entries that change meanwhile may be missing from what the file system returns.
-    this.#watch = DirectoryWatch.start(options.directory, {
-      onEntry: (name) => this.#update(name),
-      onLost: () => {
-        this.#watch = undefined;
-        options.onStale();
-      },
-    });
+    if (options.isWatchable)
+      this.#watch = DirectoryWatch.start(options.directory, {
+        onEntry: (name) => this.#update(name),
+        onLost: () => {
+          this.#watch = undefined;
+          options.onStale();
+        },
+      });
     this.#entries = entriesIn(options.directory, 128);
   }
 

@@ -15,7 +15,7 @@ import {
   xlMetaIndexLength,
 } from '../../../format/index.js';
 import type { WalkOptions } from '../../drive.js';
-import { driveFailure, isErrno } from '../../failures.js';
+import { driveFailure, isErrno, unlessErrno } from '../../failures.js';
 import { hasEntry } from '../files/entries.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import { readOldDirectory } from '../old/old-directories.js';
@@ -154,19 +154,21 @@ export class Walk {
     if (isWanted) {
       const checkedMs = Date.now();
       const stats = isBelowWanted ? statSync(directory, { throwIfNoEntry: false }) : undefined;
-      const noted = stats && frame.objectCache?.get(name, stats);
+      const cache = stats !== undefined && this.root.fileSystemOf(stats).isKnown ? frame.objectCache : undefined;
+      const noted = stats && cache?.get(name, stats);
       if (noted !== undefined) return { key, meta: noted };
       const bytes = this.#readMeta(directory);
       if (bytes === 'no directory') return 'nothing';
       if (bytes !== undefined && isBelowWanted && !(stats !== undefined && isLarge(stats))) {
-        // Two links: no directory in it, so neither a data dir nor keys below. Some file systems do not count them: one link.
-        const directories = stats?.nlink === 2 ? [] : this.#directoriesIn(directory, bytes);
+        // Without subdirectories, it has neither a data dir nor keys below.
+        const isLeaf = stats !== undefined && this.root.subdirectoryCount(stats) === 0;
+        const directories = isLeaf ? [] : this.#directoriesIn(directory, bytes);
         if (stats !== undefined && directories.length === 0 && bytes.length > 0) {
           const detail = this.#detail(bytes);
-          if (detail.length > 0) frame.objectCache?.set(name, stats, checkedMs, detail);
+          if (detail.length > 0) cache?.set(name, stats, checkedMs, detail);
           return { key, meta: detail };
         }
-        names = directories.filter((child) => !isOrphanedData(directory, child, bytes));
+        names = directories.filter((child) => !isOrphanedData(this.root, directory, child, bytes));
       }
       meta = bytes;
     }
@@ -280,7 +282,7 @@ export class Walk {
     const kept = Uint8Array.from(meta);
     const dataDirs = namedDataDirs(kept);
     return (name) =>
-      !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isOrphanedData(directory, name, kept);
+      !this.#isMeta(name) && !(isUuid(name) && dataDirs.has(name)) && !isOrphanedData(this.root, directory, name, kept);
   }
 
   /** The entries of an object's directory other than its xl.meta and the data dirs that `meta` names. */
@@ -297,12 +299,14 @@ export class Walk {
 
   #hasSubdirectories(directory: string): boolean {
     const stats = statSync(directory, { throwIfNoEntry: false });
-    if (stats === undefined || stats.nlink === 2) return false;
+    if (stats === undefined) return false;
+    const count = this.root.subdirectoryCount(stats);
+    if (count === 0) return false;
     const meta = hasObjectMeta(this.root, directory) && !isLarge(stats) ? this.#readMeta(directory) : undefined;
     if (meta instanceof Uint8Array)
-      return this.#directoriesIn(directory, meta).some((name) => !isOrphanedData(directory, name, meta));
+      return this.#directoriesIn(directory, meta).some((name) => !isOrphanedData(this.root, directory, name, meta));
     return (
-      stats.nlink > 2 || this.#reading(directory, false, () => hasEntry(directory, (entry) => entry.isDirectory()))
+      count !== undefined || this.#reading(directory, false, () => hasEntry(directory, (entry) => entry.isDirectory()))
     );
   }
 
@@ -370,12 +374,15 @@ function namedDataDirs(meta: Uint8Array): Set<string> {
  * True for a data dir in an object's directory that holds part files or a backup of an xl.meta, but no keys: one that
  * nothing names any more, or that of legacy versions. A key may have a part with such a name.
  */
-function isOrphanedData(objectDirectory: string, name: string, meta: Uint8Array): boolean {
+function isOrphanedData(root: DriveRoot, objectDirectory: string, name: string, meta: Uint8Array): boolean {
   if (!isUuid(name) && !(name === LEGACY_DATA_DIR && namedDataDirs(meta).has(name))) return false;
   const directory = `${objectDirectory}/${name}`;
   if (statSync(`${directory}/xl.meta`, { throwIfNoEntry: false }) !== undefined) return false;
-  const links = statSync(directory, { throwIfNoEntry: false })?.nlink ?? 2;
-  return links === 1 ? !hasEntry(directory, (entry) => entry.isDirectory()) : links === 2;
+  const stats = statSync(directory, { throwIfNoEntry: false });
+  if (stats === undefined) return true;
+  const count = root.subdirectoryCount(stats);
+  if (count !== undefined) return count === 0;
+  return unlessErrno(() => !hasEntry(directory, (entry) => entry.isDirectory()), 'ENOENT', 'ENOTDIR') ?? true;
 }
 
 /** Keeps the directory that comes first at the end. Nearly always that is the newest: it begins with the names before it. */
