@@ -26,6 +26,9 @@ need ssh-keygen openssh-client
 need openssl openssl
 [ -x /usr/sbin/mkfs.xfs ] || missing+=(xfsprogs)
 [ -x /usr/sbin/mkfs.ext4 ] || missing+=(e2fsprogs)
+[ -x /usr/sbin/mkfs.exfat ] || missing+=(exfatprogs)
+[ -x /usr/sbin/mount.exfat-fuse ] || missing+=(exfat-fuse)
+need mergerfs mergerfs
 [ -x /usr/lib/rabbitmq/bin/rabbitmq-server ] || missing+=(rabbitmq-server)
 need nats-server nats-server
 need promtool prometheus
@@ -61,10 +64,6 @@ from_conda() {
   linters=$PWD/node_modules/.cache/test-linters
   if command -v micromamba >/dev/null 2>&1 && ! [ -x "$linters/bin/helm" ]; then
     micromamba create --quiet --yes --prefix "$linters" --channel conda-forge kubernetes-helm=4.2.0 actionlint=1.7.12 >/dev/null
-  fi
-  node24=$PWD/node_modules/.cache/test-node24
-  if command -v micromamba >/dev/null 2>&1 && ! [ -x "$node24/bin/node" ]; then
-    micromamba create --quiet --yes --prefix "$node24" --channel conda-forge nodejs=24.16 >/dev/null
   fi
 }
 from_maven() {

@@ -141,7 +141,7 @@ export async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' 
 }
 
 export function spaceOf(info: DriveInfo): DriveSpace {
-  const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, isRootDevice } = info;
+  const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, isRootDevice, fileSystem } = info;
   // As in MinIO, blocks reserved for root are neither used nor free, so the total excludes them.
   return {
     totalBytes: usedBytes + freeBytes,
@@ -151,6 +151,7 @@ export function spaceOf(info: DriveInfo): DriveSpace {
     freeInodes,
     deviceId,
     isRootDevice,
+    fileSystem,
   };
 }
 

@@ -23,7 +23,7 @@ import type { ResourceReport } from './resource-meter.js';
 
 export interface DriveSpace extends Pick<
   DriveInfo,
-  'totalBytes' | 'usedBytes' | 'freeBytes' | 'freeInodes' | 'deviceId' | 'isRootDevice'
+  'totalBytes' | 'usedBytes' | 'freeBytes' | 'freeInodes' | 'deviceId' | 'isRootDevice' | 'fileSystem'
 > {
   readonly usedInodes: number;
 }

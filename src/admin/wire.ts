@@ -48,6 +48,7 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
     // mts extensions.
     mts: {
       condition: drive.condition,
+      ...(space?.fileSystem !== undefined && { fileSystem: space.fileSystem }),
       ...(drive.remark !== '' && { remark: drive.remark }),
       ...(drive.isMisplaced && { misplaced: true }),
       ...(refusal === 'read-only' && { readOnly: true }),

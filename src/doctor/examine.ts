@@ -4,6 +4,7 @@ import { ConnectionError, isS3Error, loadAdmin, loadTiers, type Admin, type Serv
 import { loadCluster } from '../operations/index.js';
 import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuckets } from './checks/access.js';
 import { checkDrives } from './checks/drives.js';
+import { checkFileSystems } from './checks/file-systems.js';
 import { checkJobs } from './checks/jobs.js';
 import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
 import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
@@ -128,6 +129,7 @@ class Examination {
       ...checkPolicyEvaluation(info),
       ...checkQuorum(state, alias),
       ...checkDrives(state, drives, alias),
+      ...checkFileSystems(drives),
       ...checkSharedDisks(state, drives),
       ...checkNodeLoss(state, alias),
       ...checkUnreadable(state),

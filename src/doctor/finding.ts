@@ -14,6 +14,7 @@ export const CHECKS = [
   'drives',
   'space',
   'inodes',
+  'file-system',
   'shared-disk',
   'node-loss',
   'unreadable-objects',

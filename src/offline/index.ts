@@ -9,6 +9,7 @@ export { contentKeysFrom } from './content/keys.js';
 export type { ConvertListener } from './convert/run.js';
 export { localCluster } from './inspect/local-cluster.js';
 export type { FormatReport } from './format/findings.js';
+export { expandLocations } from './format/observation.js';
 export { inspectFormats } from './format/report.js';
 export { inspectMetadata, type MetadataReport } from './inspect/metadata-report.js';
 export { inspectObject, type ObjectSummary, type ObjectReport, type VersionReport } from './inspect/object-report.js';

@@ -66,7 +66,11 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
   ];
   const running = await mtsOn(minio, ['doctor', '--migration', '--json', 'srv']);
   expect(featureRows(running)).toEqual(expect.arrayContaining(stored));
-  expect(featureRows(running).filter((row) => !/^(supported|ignored|differs)/.test(row))).toEqual([
+  // MinIO does not report tmpfs, which holds the drives where it is available.
+  expect(featureRows(running)).toContainEqual(
+    expect.stringMatching(/^(unknown file system|supported file system \w+): /),
+  );
+  expect(featureRows(running).filter((row) => !/^(supported|ignored|differs|unknown file system:)/.test(row))).toEqual([
     'blocking server flag: --ftp',
     'unsupported environment variable: MINIO_LOG_DIR',
   ]);

@@ -16,7 +16,9 @@ import {
   parsePolicy,
   validatePolicy,
 } from '../../iam/index.js';
+import { isKnownFileSystem, UNKNOWN_FILE_SYSTEM } from '../../platform/index.js';
 import { givenVariables } from '../../server/index.js';
+import { WITHOUT_SHORTCUTS } from '../checks/file-systems.js';
 import { CLIENT_DIFFERENCES, type DifferenceRow } from './client-differences.js';
 import { deploymentOf, DIFFERENCES } from './differences.js';
 import type { BucketInventory, Inventory } from './inventory.js';
@@ -51,6 +53,7 @@ export function assess(inventory: Inventory): FeatureUse[] {
   const { environment, commandLine, settings, buckets, tiers, policies, users = 0, groups = 0 } = inventory;
   const uses = [
     backendUse(inventory),
+    ...[...(inventory.fileSystems ?? [])].map(([drive, type]) => fileSystemUse(drive, type)),
     ...flagUses(`${commandLine ?? ''} ${environment?.['MINIO_OPTS'] ?? ''}`),
     ...variableUses(environment ?? {}),
     ...settingUses(settings ?? {}),
@@ -97,6 +100,20 @@ function backendUse({ backend }: Inventory): FeatureUse {
     case 'gateway':
       return use('blocking', 'gateway mode', [], 'mts has no gateway: copy the objects with `mts mirror`');
   }
+}
+
+function fileSystemUse(drive: string, type: string): FeatureUse {
+  const manual = 'see docs/reference/file-systems.md';
+  if (type === UNKNOWN_FILE_SYSTEM.name)
+    return use(
+      'unknown',
+      'file system',
+      [drive],
+      `its type is not reported: run \`findmnt -T DRIVE\` on its node, and ${manual}`,
+    );
+  return isKnownFileSystem(type)
+    ? use('supported', `file system ${type}`, [drive])
+    : use('differs', `file system ${type}`, [drive], `${WITHOUT_SHORTCUTS}; ${manual}`);
 }
 
 function flagUses(commandLine: string): FeatureUse[] {

@@ -4,7 +4,8 @@ import { openStored, type Environment } from '../../config/index.js';
 import { kmsSettings, openDocument, openKms } from '../../content/index.js';
 import { listsSites, parseTierConfig, SITE_REPLICATION_PATH } from '../../format/index.js';
 import { accountOf, sessionPolicyOf, type Document } from '../../iam/index.js';
-import { openSource, rootCredential, type OpenedSource } from '../../offline/index.js';
+import { expandLocations, openSource, rootCredential, type OpenedSource } from '../../offline/index.js';
+import { fileSystemAt, UNKNOWN_FILE_SYSTEM } from '../../platform/index.js';
 import { mapLimited } from '../requests.js';
 import { Gaps, type Inventory } from './inventory.js';
 
@@ -22,13 +23,27 @@ export async function driveInventory(
 ): Promise<Inventory> {
   const source = await openSource(paths, log);
   try {
-    return await inventoryOf(source, environment, signal);
+    return await inventoryOf(source, paths, environment, signal);
   } finally {
     await source.close();
   }
 }
 
-async function inventoryOf(source: OpenedSource, environment: Environment, signal: AbortSignal): Promise<Inventory> {
+function fileSystemName(path: string): string {
+  try {
+    return fileSystemAt(path).name;
+  } catch {
+    // The drive is missing or failing, and the others have a read quorum.
+    return UNKNOWN_FILE_SYSTEM.name;
+  }
+}
+
+async function inventoryOf(
+  source: OpenedSource,
+  paths: readonly string[],
+  environment: Environment,
+  signal: AbortSignal,
+): Promise<Inventory> {
   const { store, system } = source;
   const gaps = new Gaps();
   const kms = await gaps.read('KMS', () => openKms(kmsSettings(environment, [])));
@@ -51,6 +66,7 @@ async function inventoryOf(source: OpenedSource, environment: Environment, signa
   gaps.all.push({ feature: 'server flags', reason: notOnDrives });
   return {
     backend: source.isErasureCoded ? 'erasure' : 'fs',
+    fileSystems: new Map(expandLocations(paths).map((path) => [path, fileSystemName(path)])),
     environment,
     commandLine: undefined,
     settings: await gaps.read('stored settings', async () => {

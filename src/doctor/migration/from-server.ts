@@ -4,6 +4,7 @@ import { MAIN_TARGET, settingNamed, subsystemNamed, withValues, type StoredSetti
 import { isNoPolicy } from '../../iam/index.js';
 import { readZip } from '../../zip/index.js';
 import { orNone } from '../requests.js';
+import { serverFileSystems } from './file-systems.js';
 import { Gaps, type BucketInventory, type Inventory } from './inventory.js';
 
 /** The files of a bucket metadata export. */
@@ -60,6 +61,8 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
   const type = info.backend?.backendType?.toLowerCase() ?? 'gateway';
   return {
     backend: type.startsWith('erasure') ? 'erasure' : type === 'fs' ? 'fs' : 'gateway',
+    // MinIO runs one health report at a time, and the server flags need one too.
+    fileSystems: await gaps.read('file system', () => serverFileSystems(admin, info, signal)),
     environment,
     commandLine,
     settings,

@@ -12,6 +12,8 @@ export interface BucketInventory {
 /** A part that could not be read is undefined, and has an entry in `gaps`. */
 export interface Inventory {
   readonly backend: 'erasure' | 'fs' | 'gateway';
+  /** Type by drive, as `mount` prints it, or `unknown`. */
+  readonly fileSystems: ReadonlyMap<string, string> | undefined;
   readonly environment: Environment | undefined;
   /** The server's arguments. */
   readonly commandLine: string | undefined;
