@@ -7,7 +7,7 @@ import {
   convertSummary,
   networkFlags,
   ProgressCommand,
-  RescueCommand,
+  rescueKeyFlags,
   statsFlags,
 } from '../src/view/index.js';
 
@@ -48,7 +48,7 @@ export default class Convert extends ProgressCommand<typeof Convert> {
       multipleNonGreedy: true,
       description: 'range of drives of a target pool, or an alias; with this flag, all arguments are sources',
     }),
-    ...RescueCommand.keyFlags,
+    ...rescueKeyFlags,
     ...statsFlags,
     'dry-run': Flags.boolean({ description: 'report what would be migrated without changing anything' }),
     ...networkFlags,

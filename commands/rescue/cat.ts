@@ -3,7 +3,7 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/base/index.js';
 import { loadRescue } from '../../src/offline/index.js';
 import { standardOutput } from '../../src/platform/index.js';
-import { argument, EXIT_HELP, Failure, RescueCommand } from '../../src/view/index.js';
+import { argument, EXIT_HELP, Failure, RescueCommand, rescueKeyFlags } from '../../src/view/index.js';
 
 export default class RescueCat extends RescueCommand<typeof RescueCat> {
   static override summary = 'Recover an object from offline drives and write it to standard output.';
@@ -15,7 +15,7 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
     drive: argument('drive directories, followed by BUCKET/KEY', 'list'),
   };
   static override flags = {
-    ...RescueCommand.keyFlags,
+    ...rescueKeyFlags,
     'version-id': Flags.string({
       aliases: ['vid'],
       description: 'version ID to read; null for the unversioned version',

@@ -9,6 +9,7 @@ import {
   formatJsonTime,
   formatSize,
   RescueCommand,
+  rescueKeyFlags,
   statsFlags,
   walkFlags,
 } from '../../src/view/index.js';
@@ -35,7 +36,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
     drive: argument('drive directories, followed by BUCKET/PREFIX or /, followed by the destination', 'list'),
   };
   static override flags = {
-    ...RescueCommand.keyFlags,
+    ...rescueKeyFlags,
     ...statsFlags,
     versions: Flags.boolean({
       description: 'recover every readable version; in a directory, files are named KEY~TIME~ID',

@@ -1,6 +1,4 @@
 /** platform: the differences between file systems and between Linux, macOS and Windows, and workarounds for Node.js. */
-/** platform: the differences between file systems, and between Linux, macOS and Windows. */
-export * from './file-names.js';
 export * from './file-names.js';
 export * from './file-systems.js';
 export * from './node-internals.js';

@@ -60,7 +60,7 @@ export { shareBlock, shareObject } from './objects/share.js';
 export { bucketBlock, bucketObject, statBlock, statObjectJson } from './objects/stat.js';
 export { FormatCommand, formatFlags } from './drives/format-command.js';
 export { formatReportObject, formatReportText } from './drives/format-inspect.js';
-export { RescueCommand } from './drives/rescue-command.js';
+export { RescueCommand, rescueKeyFlags } from './drives/rescue-command.js';
 export const loadRescueView = async () => ({
   ...(await import('./drives/rescue.js')),
   ...(await import('./drives/rescue-page.js')),

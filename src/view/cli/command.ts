@@ -77,6 +77,10 @@ type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalF
 export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.InferredFlags<T>, 'json'>;
 
 export abstract class MtsCommand<T extends typeof Command> extends Command {
+  /**
+   * Abstract subclasses must have no static fields. If a command's parent has any, oclif copies inherited fields only up
+   * to the first class without one, and the help loses these flags.
+   */
   static override baseFlags = globalFlags;
 
   protected flags!: FlagsOf<T>;

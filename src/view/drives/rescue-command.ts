@@ -15,19 +15,19 @@ export interface RescueSource {
 /** Heap growth that triggers a full GC. Without it, a scan of millions of objects accumulates 100 MB of garbage. */
 const HEAP_GROWING_PERCENT = 20;
 
-export abstract class RescueCommand<T extends typeof Command> extends ProgressCommand<T> {
-  /** Flags of commands that read object data. */
-  static readonly keyFlags = {
-    'enc-c': Flags.string({
-      multiple: true,
-      multipleNonGreedy: true,
-      description:
-        'SSE-C key, in base64 or as 64 hexadecimal digits; the environment variable MC_ENC_C accepts a ' +
-        'comma-separated list',
-      helpValue: 'BUCKET/PREFIX=KEY',
-    }),
-  };
+/** Flags of commands that read object data. */
+export const rescueKeyFlags = {
+  'enc-c': Flags.string({
+    multiple: true,
+    multipleNonGreedy: true,
+    description:
+      'SSE-C key, in base64 or as 64 hexadecimal digits; the environment variable MC_ENC_C accepts a ' +
+      'comma-separated list',
+    helpValue: 'BUCKET/PREFIX=KEY',
+  }),
+};
 
+export abstract class RescueCommand<T extends typeof Command> extends ProgressCommand<T> {
   override async init(): Promise<void> {
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
     await super.init();
