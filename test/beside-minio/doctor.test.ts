@@ -68,9 +68,9 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
   expect(featureRows(running)).toEqual(expect.arrayContaining(stored));
   // MinIO does not report tmpfs, which holds the drives where it is available.
   expect(featureRows(running)).toContainEqual(
-    expect.stringMatching(/^(unknown file system|supported file system \w+): /),
+    expect.stringMatching(/^(differs file system unknown|supported file system \w+): /),
   );
-  expect(featureRows(running).filter((row) => !/^(supported|ignored|differs|unknown file system:)/.test(row))).toEqual([
+  expect(featureRows(running).filter((row) => !/^(supported|ignored|differs)/.test(row))).toEqual([
     'blocking server flag: --ftp',
     'unsupported environment variable: MINIO_LOG_DIR',
   ]);

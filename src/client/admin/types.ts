@@ -50,6 +50,8 @@ export interface WireDrive {
   readonly disk_index: number;
   readonly mts?: {
     readonly condition?: string;
+    /** The type as `mount` prints it. Older releases and offline drives report none. */
+    readonly fileSystem?: string;
     readonly remark?: string;
     readonly misplaced?: boolean;
     readonly readOnly?: boolean;

@@ -5,14 +5,9 @@ import { shell, type Finding } from '../finding.js';
 
 export const WITHOUT_SHORTCUTS = 'listings are not cached, and durability after a power failure is not tested';
 
-/** MinIO, older releases of mts and offline drives report none. */
-export function reportedFileSystem({ mts }: WireDrive): string | undefined {
-  return mts !== undefined && 'fileSystem' in mts && typeof mts.fileSystem === 'string' ? mts.fileSystem : undefined;
-}
-
 export function checkFileSystems(drives: readonly WireDrive[]): Finding[] {
   return drives.flatMap((drive): Finding | [] => {
-    const type = reportedFileSystem(drive);
+    const type = drive.mts?.fileSystem;
     if (type === undefined || isKnownFileSystem(type)) return [];
     return {
       check: 'file-system',

@@ -102,18 +102,14 @@ function backendUse({ backend }: Inventory): FeatureUse {
   }
 }
 
+/** No file system blocks a migration, so one that is not reported gets the worst rating that any can have. */
 function fileSystemUse(drive: string, type: string): FeatureUse {
-  const manual = 'see docs/reference/file-systems.md';
-  if (type === UNKNOWN_FILE_SYSTEM.name)
-    return use(
-      'unknown',
-      'file system',
-      [drive],
-      `its type is not reported: run \`findmnt -T DRIVE\` on its node, and ${manual}`,
-    );
-  return isKnownFileSystem(type)
-    ? use('supported', `file system ${type}`, [drive])
-    : use('differs', `file system ${type}`, [drive], `${WITHOUT_SHORTCUTS}; ${manual}`);
+  if (isKnownFileSystem(type)) return use('supported', `file system ${type}`, [drive]);
+  const note =
+    type === UNKNOWN_FILE_SYSTEM.name
+      ? 'its type is not reported: run `findmnt -T DRIVE` on its node'
+      : WITHOUT_SHORTCUTS;
+  return use('differs', `file system ${type}`, [drive], `${note}; see docs/reference/file-systems.md`);
 }
 
 function flagUses(commandLine: string): FeatureUse[] {

@@ -1,7 +1,6 @@
 /** The file systems of a running server's drives. mts reports them, and MinIO reports some of its mounts. */
 import { readText, type Admin, type ServerInfo, type WireDrive } from '../../client/index.js';
 import { UNKNOWN_FILE_SYSTEM } from '../../platform/index.js';
-import { reportedFileSystem } from '../checks/file-systems.js';
 
 interface Partition {
   readonly mountpoint?: string;
@@ -30,7 +29,7 @@ export async function serverFileSystems(
   for (const { endpoint, drives } of servers) {
     const node = nodes.find(({ addr }) => servers.length === 1 || addr === endpoint);
     for (const drive of drives ?? [])
-      types.set(drive.endpoint, reportedFileSystem(drive) ?? partitionType(drive, node?.partitions ?? []));
+      types.set(drive.endpoint, drive.mts?.fileSystem ?? partitionType(drive, node?.partitions ?? []));
   }
   return types;
 }
