@@ -70,6 +70,7 @@ export default defineConfig({
       },
       { name: 'soak', description: 'Tests a feature at greater depth; runs only in `npm run test:soak`.' },
       { name: 'node24', description: 'A slow test that `npm run test:node24` runs beside the quick ones.' },
+      { name: 'runtimes', description: 'A slow test that `npm run test:runtimes` runs on several Node.js versions.' },
       { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
       { name: 'calibration', description: 'Checks a model against MinIO, without mts; fresh seeds leave it out.' },
     ],

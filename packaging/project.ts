@@ -4,6 +4,9 @@ import { join } from '../src/platform/paths.js';
 
 export const ROOT = join(import.meta.dirname, '..');
 
+/** The version of Node.js in published executables and images. */
+export const RELEASE_NODE_VERSION = readFileSync(join(ROOT, '.node-version'), 'utf8').trim();
+
 export const readJson = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'));
 
 export interface Manifest {

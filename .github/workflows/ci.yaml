@@ -39,6 +39,7 @@ jobs:
       - if: github.event_name == 'schedule'
         run: |
           npm run test:node24
+          MTS_TEST_SOAK=1 npm run test:runtimes
           npx vitest run --tags-filter=soak
           MTS_TEST_SOAK=1 MTS_TEST_RELEASE=1 npx vitest run --project release
           npm run test:soak -- --minutes 60

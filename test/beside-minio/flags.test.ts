@@ -13,8 +13,7 @@ interface ManifestCommand {
   readonly flags: Record<string, { char?: string; aliases?: readonly string[]; charAliases?: readonly string[] }>;
 }
 
-const PROGRAM = process.env['MTS_TEST_PROGRAM'] ?? MTS;
-const read = (path: string): string => readFileSync(join(dirname(PROGRAM), '..', path), 'utf8');
+const read = (path: string): string => readFileSync(join(dirname(MTS), '..', path), 'utf8');
 const commands = Object.values(
   (JSON.parse(read('oclif.manifest.json')) as { commands: Record<string, ManifestCommand> }).commands,
 );
@@ -62,7 +61,7 @@ test("each of mc's flags is defined, or refused with the reason", () => {
     expect.soft(isDocumented, `${name} ${flag} is documented`).toBe(true);
     if (tried.has(name) && !IS_SOAK) continue;
     tried.add(name);
-    const { status, stderr } = spawnSync(process.execPath, [PROGRAM, ...words, flag], { env, encoding: 'utf8' });
+    const { status, stderr } = spawnSync(process.execPath, [MTS, ...words, flag], { env, encoding: 'utf8' });
     expect.soft({ status, stderr }, `${name} ${flag}`).toEqual({
       status: 1,
       stderr: expect.stringContaining(`${flag} is not supported`) as string,

@@ -21,7 +21,7 @@ import { MINIO } from './servers.js';
 
 const PROGRAMS = {
   mc: [process.env['MTS_MC'] ?? 'mc'],
-  mts: [process.execPath, process.env['MTS_TEST_PROGRAM'] ?? MTS],
+  mts: [process.execPath, MTS],
 } as const;
 const SEEDS = Array.from({ length: Number(process.env['MTS_TEST_SEEDS'] ?? scaled(1, 40)) }, (_, index) => index + 1);
 

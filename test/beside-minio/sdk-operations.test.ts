@@ -153,12 +153,7 @@ it('responds to every operation of the AWS SDK as MinIO does, or as the manual s
     MINIO_SITE_REGION: REGION,
     MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString('base64')}`,
   };
-  const program = process.env['MTS_TEST_PROGRAM'];
-  await using ours = await ServerProcess.start(
-    [join(String(folder), 'mts')],
-    env,
-    program === undefined ? {} : { program },
-  );
+  await using ours = await ServerProcess.start([join(String(folder), 'mts')], env);
   await using theirs = await ServerProcess.start([join(String(folder), 'minio')], env, { program: MINIO });
   const subjects = [new Subject(ours.port), new Subject(theirs.port)] as const;
   const differences: string[] = [];

@@ -8,9 +8,10 @@ import { reservePort } from '../ports.js';
 
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
-export const MTS = join(import.meta.dirname, '../../bin/run.js');
+/** The `bin/run.js` of this checkout, or that of another build if MTS_TEST_PROGRAM names it. */
+export const MTS = process.env['MTS_TEST_PROGRAM'] ?? join(import.meta.dirname, '../../bin/run.js');
 const executable = process.env['MTS_EXECUTABLE'];
-/** Starts mts: the single executable that MTS_EXECUTABLE names, or else this checkout. */
+/** Starts mts: the single executable that MTS_EXECUTABLE names, or else `MTS`. */
 export const MTS_COMMAND: readonly [string, ...string[]] = executable ? [executable] : [process.execPath, MTS];
 /** How long a test waits for an event. It only ends a test that has failed, so it allows for a very busy machine. */
 export const WAIT_MS = 150_000;

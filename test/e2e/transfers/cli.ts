@@ -1,9 +1,7 @@
-/** One process of the command line. `MTS_TEST_PROGRAM` selects another build's `bin/run.js`. */
+/** One process of the command line. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
-import { MTS, WAIT_MS } from '../server-process.js';
-
-const PROGRAM = process.env['MTS_TEST_PROGRAM'] ?? MTS;
+import { MTS_COMMAND, WAIT_MS } from '../server-process.js';
 
 /** The time after which a command counts as hanging. */
 export const DEADLINE_MS = Number(process.env['MTS_TEST_WAIT_MS'] ?? WAIT_MS);
@@ -31,7 +29,7 @@ export class Cli {
   readonly #stdout: Buffer[] = [];
 
   constructor(readonly launch: Launch) {
-    const [program, ...args] = [...(launch.wrapper ?? []), process.execPath, PROGRAM, ...launch.args];
+    const [program, ...args] = [...(launch.wrapper ?? []), ...MTS_COMMAND, ...launch.args];
     // In a process group of its own, so that a signal also reaches the child of a wrapper.
     this.child = spawn(program!, args, {
       env: launch.env,

@@ -166,7 +166,7 @@ it.concurrent.for(cases)(
       source.argument,
       target.argument,
     ];
-    const child = spawn(process.execPath, [process.env['MTS_TEST_PROGRAM'] ?? MTS, ...words], {
+    const child = spawn(process.execPath, [MTS, ...words], {
       env: { ...process.env, MC_HOST_loc: `http://${server.accessKey}:${server.secretKey}@127.0.0.1:${link.port}` },
       stdio: ['ignore', 'ignore', 'pipe'],
     });
