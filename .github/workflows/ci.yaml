@@ -57,11 +57,11 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - name: Download Node.js 24 from nodejs.org
+      - name: Download the release's Node.js from nodejs.org
         shell: bash
         working-directory: ${{ runner.temp }}
         run: |
-          url=https://nodejs.org/dist/latest-v24.x
+          url=https://nodejs.org/dist/v$(cat "$GITHUB_WORKSPACE/.node-version")
           curl -fsS "$url/SHASUMS256.txt" | grep -E -- "-(linux-$ARCH.tar.xz|win-x64.zip)$" > node.sha256
           while read -r _ file; do curl -fsSO "$url/$file"; done < node.sha256
           sha256sum --check node.sha256
@@ -115,7 +115,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
       - run: npm ci
       - run: npm run test:platform
       - if: runner.os == 'Windows'
@@ -173,7 +173,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version-file: .node-version
       - uses: actions/configure-pages@v5
         id: pages
       - run: npm run docs:site

@@ -8,6 +8,8 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, statSync, sy
 import { dirname, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
+import { NODE } from '../release/artifacts.js';
+
 type Variables = Readonly<Record<string, string>>;
 
 export interface Image {
@@ -140,7 +142,9 @@ export async function buildImage(repository: string, directory: string, release?
   const context = join(directory, 'context');
   copyContext(repository, context);
   const registries = registryAccess();
-  const mounts = release === undefined ? { '/root/.npm': registries.cache } : prebuilt(release, directory);
+  // The steps find the release's Node.js before that of this machine.
+  const tools = { '/root/.npm': registries.cache, '/run/node': dirname(dirname(NODE)) };
+  const mounts = release === undefined ? tools : prebuilt(release, directory);
   const stages = new Map<string, Image>();
   let image: Image | undefined;
   const lines = readFileSync(join(repository, 'deploy/Dockerfile'), 'utf8').replaceAll('\\\n', '').split('\n');
@@ -148,11 +152,11 @@ export async function buildImage(repository: string, directory: string, release?
     const [instruction = '', ...words] = line.split(/ +/);
     const rest = line.slice(instruction.length + 1);
     if (instruction === 'FROM' || image === undefined) {
-      if (!/^FROM (node:\d+-|debian:)bookworm-slim\b/.test(line))
+      if (!/^FROM (node:[\d.]+-|debian:)bookworm-slim\b/.test(line))
         throw new Error(`this machine cannot stand in for: ${line}`);
       image = await baseImage(directory, { hasNode: line.startsWith('FROM node:') });
       stages.set(words[2] ?? '', image);
-    } else if (instruction === 'RUN') await step(image, mounts, rest, registries.env);
+    } else if (instruction === 'RUN') await step(image, mounts, `PATH=/run/node/bin:$PATH; ${rest}`, registries.env);
     else if (instruction === 'COPY') await copy(image, words, context, stages);
     else if (instruction === 'WORKDIR') image.workdir = resolve(image.workdir, rest);
     else if (instruction === 'ENV') image.env = { ...image.env, ...variablesOf(words) };

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
+import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
 import { VERSION } from '../../src/server/version.js';
 
 const root = join(import.meta.dirname, '../..');
@@ -14,6 +15,14 @@ it('the changelog has a section for this version, and every upgrade starts with 
   expect(released[0]?.split('\n', 1)).toEqual([VERSION]);
   for (const section of released.slice(0, -1))
     expect(section).toMatch(/^[\d.]+\n\n(?:### Security\n(?:(?!### ).*\n)+)?### Before you upgrade\n/);
+});
+
+it('the image and the workflow use the exact version of Node.js in .node-version', () => {
+  expect(RELEASE_NODE_VERSION).toMatch(/^\d+\.\d+\.\d+$/);
+  const dockerfile = readFileSync(join(root, 'deploy/Dockerfile'), 'utf8');
+  expect(dockerfile.match(/(?<=^FROM node:)[^-\s]+/gm)).toEqual([RELEASE_NODE_VERSION]);
+  const workflow = readFileSync(join(root, '.github/workflows/ci.yaml'), 'utf8');
+  expect(workflow).not.toMatch(/node-version:|nodejs\.org\/dist\/(?!.*\.node-version)/);
 });
 
 it('the GitHub workflow passes actionlint', { tags: ['system'] }, () => {

@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
+
 declare module 'vitest' {
   interface ProvidedContext {
     /** The directory that `npm run release` wrote. */
@@ -16,7 +18,7 @@ export const ROOT = join(import.meta.dirname, '../..');
 export const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
 
 const cached = (path: string): string => join(ROOT, 'node_modules/.cache', path);
-export const NODE = cached('test-node-linux/bin/node');
+export const NODE = cached(`test-node/${RELEASE_NODE_VERSION}/bin/node`);
 export const NODE_EXE = cached('test-node-windows/node.exe');
 
 /** Volumes that give a container the real `minio` and `mc`. */
