@@ -87,7 +87,5 @@ function checkExecutable(target: string, work: string): void {
   const { signal, stdout, stderr } = spawnSync(target, ['format', 'inspect', '--json', work], { encoding: 'utf8' });
   if (signal !== null || !stdout.startsWith('{')) throw new Error(`${target} does not run: ${signal ?? stderr}`);
   if (spawnSync(target, ['--version'], { env: { NODE_OPTIONS: '--no-such-option' } }).status !== 0)
-    process.stderr.write(
-      `An executable of Node.js ${process.versions.node} cannot ignore NODE_OPTIONS. Build releases with 24.7 or later.\n`,
-    );
+    process.stderr.write(`An executable of Node.js ${process.versions.node} cannot ignore NODE_OPTIONS.\n`);
 }

@@ -15,7 +15,9 @@ import {
 import { join } from 'node:path';
 import { afterAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 
+import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, workersOf } from '../e2e/server-process.js';
+import { corruptRequests } from '../packaging/corruption.js';
 import { Host } from '../platform/host.js';
 import { testPlatform } from '../platform/scenario.js';
 import { execute, NODE, NODE_EXE, ROOT, version, wineEnvironment } from './artifacts.js';
@@ -55,6 +57,19 @@ it('has checksums', async () => {
   expect(checked.match(/: OK$/gm)).toHaveLength(readdirSync(released()).length - 1);
 });
 
+it('fails and leaves no files if the executable corrupts an upload', { tags: ['soak'] }, async () => {
+  for (const name of ['.node-version', 'package.json', 'oclif.manifest.json', 'bin', 'dist', 'packaging', 'src'])
+    cpSync(join(ROOT, name), at('faulty', name), { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules'), at('faulty/node_modules'));
+  const main = at('faulty/packaging/executable/main.ts');
+  writeFileSync(main, corruptRequests(/^POST/) + readFileSync(main, 'utf8'));
+  cpSync(released('SHA256SUMS'), at('faulty/release/SHA256SUMS'));
+  await expect(run(NODE, ['--import', 'tsx', 'packaging/release.ts'], at('faulty'))).rejects.toThrow(
+    'mts-linux-x64 failed the form transfer check',
+  );
+  expect(readdirSync(at('faulty/release'))).toEqual([]);
+});
+
 it.each(['linux-x64', 'windows-x64.exe'])('lists what mts-%s contains, with the text of every licence', (name) => {
   const sbom = readFileSync(released(`sbom-${name.replace('.exe', '')}.cdx.json`), 'utf8');
   const { components } = JSON.parse(sbom) as { components: { name: string; purl: string }[] };
@@ -77,8 +92,8 @@ describe('the Windows executable under Wine', () =>
   testPlatform(new Host({ platform: 'win32', mts: [released('mts-windows-x64.exe')], node: NODE_EXE, wine })));
 
 describe('the executable', () => {
-  it('is Node.js 24 and at most 35 MB more', async () => {
-    expect(await run(EXECUTABLE, ['--version'])).toContain('(node v24.');
+  it('is the Node.js of .node-version and at most 35 MB more', async () => {
+    expect(await run(EXECUTABLE, ['--version'])).toContain(`(node v${RELEASE_NODE_VERSION}`);
     expect(statSync(EXECUTABLE).size - statSync(NODE).size).toBeLessThan(35e6);
   });
 

@@ -20,8 +20,8 @@ export default async function setup(project: TestProject): Promise<() => Promise
     if (given === undefined) {
       const args = ['--import', 'tsx', 'packaging/release.ts', '--windows', NODE_EXE, release];
       const { stderr } = await execute(NODE, args, ROOT, wine);
-      // conda-forge's package of node.exe has no licence file.
-      const warnings = stderr.replace(/^.*LICENSE is missing.*\n/m, '');
+      // conda-forge's package of node.exe has no licence file, and Wine needs an older version than the release's.
+      const warnings = stderr.replace(/^.*(?:LICENSE is missing|mts-windows-x64 contains Node\.js).*\n/gm, '');
       if (warnings !== '') throw new Error(`The release was built with warnings:\n${warnings}`);
     }
   } catch (error) {
