@@ -58,7 +58,8 @@ it('has checksums', async () => {
 });
 
 it('fails and leaves no files if the executable corrupts an upload', { tags: ['soak'] }, async () => {
-  for (const name of ['.node-version', 'package.json', 'oclif.manifest.json', 'bin', 'dist', 'packaging', 'src'])
+  const files = ['.node-version', 'package.json', 'package-lock.json', 'oclif.manifest.json'];
+  for (const name of [...files, 'bin', 'dist', 'packaging', 'src'])
     cpSync(join(ROOT, name), at('faulty', name), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), at('faulty/node_modules'));
   const main = at('faulty/packaging/executable/main.ts');
