@@ -7,6 +7,14 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readJson, RELEASE_NODE_VERSION } from '../../packaging/project.js';
 
 const SERIES = [22, 24, 26];
+/** Beside the round trips, these cover the assumptions about Node.js in docs/internals/runtime.md. */
+const TESTS = [
+  'test/runtimes',
+  'test/client/connections.test.ts',
+  'test/net/listener-connections.test.ts',
+  'test/net/raw-target.test.ts',
+  'test/server/relay.test.ts',
+];
 
 /** Returns the version numbers in a text, oldest first. */
 function versionsIn(text: string, source: string): string[] {
@@ -23,7 +31,7 @@ function newestOf(series: number): string {
 const { engines } = readJson('package.json') as { readonly engines: { readonly node: string } };
 const versions = new Set([versionsIn(engines.node, 'package.json')[0]!, ...SERIES.map(newestOf), RELEASE_NODE_VERSION]);
 const args = process.argv.slice(2);
-const command = args.includes('--install') ? ['true'] : ['vitest', 'run', 'test/runtimes', ...args];
+const command = args.includes('--install') ? ['true'] : ['vitest', 'run', ...TESTS, ...args];
 
 const failed: string[] = [];
 for (const version of versions) {
