@@ -21,6 +21,8 @@ const CACHED = ['main', ...Object.keys(COMMANDS)];
 const NATIVE = ['highwayhasher', 'lz4-napi', 'snappy'];
 
 const fileOf = (name) => join(ROOT, 'dist/bundles', `${name}.js`);
+/** V8 accepts the cache of another Node.js release with the same V8 version, and can then crash. */
+const CACHE_SUFFIX = `.${process.version}.v8`;
 // The bundles are ASCII, which needs no decoding.
 const compile = (file, cachedData) => new Script(fs.readFileSync(file, 'latin1'), { filename: file, cachedData });
 const loaded = new Map();
@@ -37,9 +39,9 @@ function load(name) {
 
 function readCache(file) {
   try {
-    return fs.readFileSync(`${file}.v8`);
+    return fs.readFileSync(file + CACHE_SUFFIX);
   } catch {
-    // V8 compiles the source, as it does if the cache is from another version.
+    // There is no cache for this Node.js, so V8 compiles the source.
     return undefined;
   }
 }
@@ -83,7 +85,7 @@ function createCache(name) {
 }
 
 function writeCaches() {
-  for (const name of CACHED) fs.writeFileSync(`${fileOf(name)}.v8`, createCache(name));
+  for (const name of CACHED) fs.writeFileSync(fileOf(name) + CACHE_SUFFIX, createCache(name));
 }
 
-module.exports = { CACHED, COMMANDS, NATIVE, createCache, load, packageBundle, writeCaches };
+module.exports = { CACHE_SUFFIX, CACHED, COMMANDS, NATIVE, createCache, load, packageBundle, writeCaches };

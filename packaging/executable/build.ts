@@ -38,7 +38,8 @@ export async function buildExecutable(
     writeFileSync((assets[`dist/bundles/${name}`] = join(work, name)), content);
   for (const file of files) if (/^dist\/|^[^/]+\.json$/.test(file)) assets[file] = file;
   // A code cache is valid only for the binary that created it.
-  if (isForThisMachine) for (const name of bundles.CACHED) generate(`${name}.js.v8`, bundles.createCache(name));
+  if (isForThisMachine)
+    for (const name of bundles.CACHED) generate(`${name}.js${bundles.CACHE_SUFFIX}`, bundles.createCache(name));
   for (const name of bundles.NATIVE) {
     const addon = (assets[`${name}.node`] = addonFile(name, runtime.target, work));
     generate(`${bundles.packageBundle(name)}.js`, await addonBundle(name));

@@ -56,9 +56,15 @@ it('runs a command whose code cache is missing or from another version of V8', a
   const mts = install(String(folder));
   const bundles = join(String(folder), 'dist/bundles');
   for (const name of readdirSync(bundles)) if (name.endsWith('.v8')) rmSync(join(bundles, name));
-  writeFileSync(join(bundles, 'listing.js.v8'), Buffer.alloc(4096, 7));
+  writeFileSync(join(bundles, `listing.js.${process.version}.v8`), Buffer.alloc(4096, 7));
   expect((await mts('cat', 'files/a.txt')).stdout).toBe('text');
   expect((await mts('ls', 'files')).stdout).toMatch(/ a\.txt\n$/);
+});
+
+it('names each code cache after the exact version of Node.js that wrote it', () => {
+  const caches = readdirSync(join(import.meta.dirname, '../../dist/bundles')).filter((name) => name.endsWith('.v8'));
+  expect(caches).not.toEqual([]);
+  for (const name of caches) expect(name).toMatch(/\.js\.v\d+\.\d+\.\d+.*\.v8$/);
 });
 
 it.each(['transfer', 'mirror', 'main'])('waits for every asynchronous module of the %s bundle', (bundle) => {
