@@ -39,3 +39,14 @@ it('stops reading the object if the download is cancelled', async () => {
   await download.body?.cancel();
   await expect.poll(() => object.destroyed, POLL).toBe(true);
 });
+
+it('gives distinct names to keys that differ only in replaced characters', async () => {
+  const options = { bucket: 'logs', prefix: '', keys: ['10:30.log', '10_30.log', '10_30 (2).log', '10\\30.log'] };
+  const server = createServer(
+    (message, response) => void sendArchive(options, (_, object) => object.end(), message, response),
+  ).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const zip = await (await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)).text();
+  server.close();
+  expect(new Set(zip.match(/10_30[ (\d)]*\.log/g)).size).toBe(4);
+});

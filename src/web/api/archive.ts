@@ -34,6 +34,7 @@ export async function sendArchive(
   response.once('close', () => gone.abort());
   const endpoint = new OwnConnection(s3, message);
   const zip = new ZipStream(response);
+  const uses = new Map<string, number>();
   const missing: Buffer[] = [];
   try {
     for (const key of keys) {
@@ -42,7 +43,7 @@ export async function sendArchive(
       const answer = await endpoint.get(`/${bucket}/${encodePath(key)}`, gone.signal);
       if (answer.statusCode === 200)
         await zip.add({
-          name: nameBelow(prefix, key),
+          name: distinctName(nameBelow(prefix, key), uses),
           modifiedMs: Date.parse(answer.headers['last-modified'] ?? '') || 0,
           size: Number(answer.headers['content-length'] ?? 0),
           source: answer,
@@ -57,7 +58,7 @@ export async function sendArchive(
     if (missing.length > 0) {
       const note = Buffer.concat(missing);
       await zip.add({
-        name: 'NOT-INCLUDED.txt',
+        name: distinctName('NOT-INCLUDED.txt', uses),
         modifiedMs: Date.now(),
         size: note.length,
         source: Readable.from([note]),
@@ -68,6 +69,14 @@ export async function sendArchive(
     // Only a broken connection tells the browser that the archive is incomplete.
     response.destroy();
   }
+}
+
+/** Numbers a name that the archive already has, because its files would overwrite each other when it is extracted. */
+function distinctName(wanted: string, uses: Map<string, number>): string {
+  let [name, count] = [wanted, uses.get(wanted) ?? 1];
+  while (uses.has(name)) name = wanted.replace(/(?:\.[^./]*)?$/, ` (${++count})$&`);
+  uses.set(name, 1).set(wanted, count);
+  return name;
 }
 
 /** Removes anything that could escape the directory in which the archive is extracted. */
