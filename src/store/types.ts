@@ -44,8 +44,8 @@ export interface Body {
 
 /** A complete body that is stored only for the duration of its request. */
 export interface SpooledBody {
-  /** It can be read once, and its buffers stay valid. */
-  readonly stream: AsyncIterable<Uint8Array>;
+  /** Reads from the start, and ends any earlier read. The buffers stay valid. */
+  read(): AsyncIterable<Uint8Array>;
   /** Removes the body. Never rejects. */
   discard(): Promise<void>;
 }

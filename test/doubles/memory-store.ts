@@ -453,7 +453,7 @@ export class MemoryStore implements store.ObjectStore {
   readonly spool: ObjectStore['spool'] = async (_bucket, _key, body) => {
     const chunks: Buffer[] = [];
     for await (const chunk of body.stream) chunks.push(Buffer.from(chunk));
-    return { stream: Readable.from(chunks), discard: () => Promise.resolve() };
+    return { read: () => Readable.from(chunks), discard: () => Promise.resolve() };
   };
 
   abortUpload(bucket: string, key: string, uploadId: string): Promise<void> {

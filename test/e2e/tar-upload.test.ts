@@ -5,6 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { md5, request, sign, type RequestSpec } from '../s3/requester.js';
@@ -50,8 +51,9 @@ const spooledFiles = (): Buffer[] =>
 it('extracts a large archive, in which the last entry of each name wins, and removes the archive', async () => {
   const sizeOf = (index: number): number => (index % 199 === 0 ? 12_000_000 : [100_000, 0, 3000][index % 3]!);
   const files = Array.from({ length: 1000 }, (_, index) => [`${index >> 1}`, randomBytes(sizeOf(index))] as const);
+  const body = gzipSync(await archiveOf(files), { level: 0 });
   await send('PUT', '/large');
-  expect((await send('PUT', '/large/a.tar', { headers: EXTRACT, body: await archiveOf(files) })).status).toBe(200);
+  expect((await send('PUT', '/large/a.tar', { headers: EXTRACT, body })).status).toBe(200);
   expect(await etagsIn('large')).toEqual(new Map(files.map(([name, content]) => [name, hash('md5', content)])));
   await expect.poll(() => stagedOn(server.drives)).toEqual([]);
 });

@@ -3,8 +3,9 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { CreateBucketCommand, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { pack } from 'tar-stream';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
+import { StorageError } from '../../src/base/index.js';
 import { encodeChunk, STREAM_BEGIN } from '../../src/content/write/s2/chunk.js';
 import { openApi, type ApiFixture } from './api-fixture.js';
 
@@ -91,4 +92,24 @@ it.each([{}, { 'minio-snowball-ignore-errors': 'true' }])(
 it('a sparse file is refused instead of stored with wrong content', async () => {
   const archive = await archiveOf({ a: 'x' }, { 'GNU.sparse.major': '1' });
   await expect(keysAfter('sparse', archive)).rejects.toThrow('sparse file');
+});
+
+it('names that are not UTF-8 are refused instead of stored under one key', async () => {
+  const archive = await archiveOf({ 'M~~': 'x' });
+  // These bytes have the same sum, so the header's checksum still holds.
+  archive.set([0xc4, 0x38], archive.indexOf('~~'));
+  await expect(keysAfter('latin1', archive)).rejects.toThrow('not valid UTF-8');
+});
+
+it('no file is stored from an archive that fails the checksum of gzip', async () => {
+  const archive = gzipSync(await archiveOf({ a: 'x'.repeat(5000), b: 'y'.repeat(3_000_000) }), { level: 0 });
+  archive[3000]! ^= 1;
+  await expect(keysAfter('damaged', archive)).rejects.toMatchObject({ name: 'InvalidArgument' });
+  expect((await api.client().send(new ListObjectsV2Command({ Bucket: 'damaged' }))).KeyCount).toBe(0);
+});
+
+it.each(['storage-full', 'write-quorum'] as const)('reports %s even if errors are to be ignored', async (code) => {
+  using _put = vi.spyOn(api.store, 'put').mockRejectedValue(new StorageError(code, 'The write failed'));
+  const upload = keysAfter(code, await archiveOf({ a: 'x' }), { 'minio-snowball-ignore-errors': 'true' });
+  await expect(upload).rejects.toMatchObject({ $metadata: { httpStatusCode: code === 'storage-full' ? 507 : 503 } });
 });

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { PUT_SIZE_MAX, shortened, toError } from '../../base/index.js';
 import { InlineDigest } from '../../hash/index.js';
 import { neededFor } from '../access/needed-actions.js';
-import { S3Error } from '../errors.js';
+import { S3Error, toS3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import type { BodyClaims } from '../parameters/checksums.js';
 import { checkKey } from '../parameters/values.js';
@@ -13,7 +13,7 @@ import { plainBody, type RequestBody, type UploadBody } from '../request/body.js
 import { encodeHeaderText, headerValue } from '../request/headers.js';
 import { Query } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
-import { tarEntries, type TarEntry } from '../request/tar.js';
+import { tarEntries, verifyCompression, type TarEntry } from '../request/tar.js';
 import { receiveUpload, verifiedHeader, type Received } from '../request/upload-body.js';
 import { putObject } from './put-object.js';
 
@@ -54,9 +54,10 @@ export async function extractArchive(
   });
   const spooled = await context.store.spool(bucket, key, { size: body.uploadSize(), stream }, signal);
   try {
-    // One piece of the archive can hold many files, and one file can have many pieces.
-    const entries = body.whileAuthorized(tarEntries(body.whileAuthorized(spooled.stream)));
-    await putFiles(context, request, archive, entries);
+    const read = (): AsyncIterable<Uint8Array> => body.whileAuthorized(spooled.read());
+    await verifyCompression(read);
+    // One piece of the archive can hold many files, so a revocation is also checked for each file.
+    await putFiles(context, request, archive, body.whileAuthorized(tarEntries(read())));
   } finally {
     await spooled.discard();
   }
@@ -72,7 +73,9 @@ async function putFiles(
   const writes = new Map<string, Promise<unknown>>();
   let failure: Error | undefined;
   const onError = (error: unknown): void => {
-    if (!archive.ignoresErrors) failure ??= toError(error);
+    const { status } = toS3Error(error);
+    // The client may ignore files that are refused, but not a full drive or a lost quorum.
+    if (!archive.ignoresErrors || (status >= 500 && status !== 501)) failure ??= toError(error);
   };
   const start = async (key: string, entry: TarEntry): Promise<void> => {
     // Entries with the same name are stored in the order of the archive.
@@ -109,6 +112,12 @@ async function authorizeFile(
   const { bucket, permission, signal } = request;
   const size = entry.header.size ?? 0;
   checkKey(key);
+  // The tar reader replaces invalid bytes by this character, so different files would overwrite each other.
+  if (entry.header.name.includes('\uFFFD'))
+    throw new S3Error(
+      'XMinioInvalidObjectName',
+      `The name ${key} is not valid UTF-8, or contains U+FFFD. Rename the file.`,
+    );
   if (size > PUT_SIZE_MAX) throw new S3Error('EntityTooLarge');
   if (isSparse(entry))
     throw new S3Error('NotImplemented', `${key} is a sparse file or of an unknown type. Run tar without --sparse.`);

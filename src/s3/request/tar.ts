@@ -70,6 +70,15 @@ export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerat
   }
 }
 
+/** The only checksum of gzip is at its end, so such an archive is read once before any file of it is used. */
+export async function verifyCompression(read: () => AsyncIterable<Uint8Array>): Promise<void> {
+  let start = Buffer.alloc(0);
+  for await (const chunk of read()) if ((start = Buffer.concat([start, chunk])).length >= BLOCK_BYTES) break;
+  if (compressionOf(start) !== 'gzip') return;
+  const entries = tarEntries(read());
+  while ((await entries.next()).done !== true);
+}
+
 /** Throws once more than padding follows the limit, which the reader moves with each file. */
 async function* limited(
   archive: AsyncIterable<Uint8Array>,

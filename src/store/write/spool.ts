@@ -51,6 +51,7 @@ export async function spoolBody(
     const files = { set, slots, volume: SYSTEM_VOLUME, path: 'tmp', dataDir: `${transaction}.${dataDir}` };
     const version = { ...UNNAMED_VERSION, dataDir, erasure };
     const stored = storedPart({ ...files, version }, { number: 1, size, actualSize: size });
+    stripes?.close();
     stripes = new StripeReader(stored, context.dataLatency);
     const decipher = createDecipheriv(CIPHER, ...secret);
     for await (const slice of stripes.read({ start: 0, length: size }, signal)) yield decipher.update(slice);
@@ -59,7 +60,7 @@ export async function spoolBody(
   try {
     const { size } = await writeStripes(context.uploads.stripes, reader, body, { set, layout: erasure, writers });
     await writers.close();
-    return { stream: decrypted(size), discard };
+    return { read: () => decrypted(size), discard };
   } catch (error) {
     await Promise.allSettled([reader.close(), discard()]);
     throw error;
