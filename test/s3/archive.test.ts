@@ -113,3 +113,11 @@ it.each(['storage-full', 'write-quorum'] as const)('reports %s even if errors ar
   const upload = keysAfter(code, await archiveOf({ a: 'x' }), { 'minio-snowball-ignore-errors': 'true' });
   await expect(upload).rejects.toMatchObject({ $metadata: { httpStatusCode: code === 'storage-full' ? 507 : 503 } });
 });
+
+it('a directory that states a size has no content', async () => {
+  const archive = await archiveOf({ a: 'x' });
+  // One digit of the size rises and one of the mode falls, so the header's checksum still holds.
+  archive[130]!++;
+  archive[105]!--;
+  expect(await keysAfter('sized', archive)).toEqual(['a', 'folder/']);
+});

@@ -49,6 +49,8 @@ export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerat
   try {
     for await (const entry of mapErrors(source.pipe(archive), explain)) {
       const { header } = entry;
+      // A directory has no content, whatever size it states. The reader ends its stream only if that size is 0.
+      if (header.type === 'directory') header.size = 0;
       if (!Number.isSafeInteger(header.size) || (header.size ?? 0) < 0)
         throw unreadable(new Error('a size is invalid'));
       position.limit = position.fed + (header.size ?? 0) + HEADERS_BYTES_MAX;
