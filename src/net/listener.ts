@@ -65,7 +65,8 @@ export interface ConnectionServer extends Omit<Listener, 'port'> {
   requestsEnded(matches: (request: IncomingMessage) => boolean): Promise<void>;
 }
 
-export const SOCKET_OPTIONS = { noDelay: true, highWaterMark: 256 * 1024 } as const;
+/** Each upload that waits for its turn buffers `highWaterMark` bytes. */
+export const SOCKET_OPTIONS = { noDelay: true, highWaterMark: 64 * 1024 } as const;
 
 /** Listens. Throws a UsageError if the address cannot be bound. */
 export async function listen(options: ListenerOptions & { readonly address: ListenAddress }): Promise<Listener> {

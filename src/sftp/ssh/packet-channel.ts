@@ -1,10 +1,12 @@
 /** SFTP packets on an SSH channel, with backpressure in both directions. */
 import type { Socket } from 'node:net';
 import type { Connection, ServerChannel, Session } from 'ssh2';
+import { collectAfter } from '../../base/index.js';
 import { LIMITS } from '../limits.js';
 import { SftpError } from '../status.js';
-import { collectAfter } from './garbage.js';
 import { isExchangingKeys } from './workarounds.js';
+
+const BYTES_PER_COLLECTION = 1536 * 1024;
 
 /** The client's window is not renewed while this many chunks, of at most 32 KiB each, wait. */
 const QUEUED_CHUNKS_MAX = 32;
@@ -41,7 +43,7 @@ export class PacketChannel {
     if (length === undefined) return undefined;
     if (length > LIMITS.packetBytes)
       throw new SftpError('malformed', `An SFTP packet must not exceed ${LIMITS.packetBytes} bytes.`);
-    collectAfter(length);
+    collectAfter(length, BYTES_PER_COLLECTION);
     return this.#take(length);
   }
 
@@ -56,7 +58,7 @@ export class PacketChannel {
       setImmediate(() => socket.uncork());
     }
     for (const piece of pieces) {
-      collectAfter(piece.length);
+      collectAfter(piece.length, BYTES_PER_COLLECTION);
       channel.write(piece, this.#notify);
     }
     while (!this.#isClosed && channel.writableLength > 0) await this.#changed();

@@ -2,7 +2,7 @@
  * A snapshot of an object: its version or ETag. Every request is conditional, and every response is compared with the
  * snapshot, because not every server honors the condition.
  */
-import { assert } from '../../../base/index.js';
+import { assert, collectAfter } from '../../../base/index.js';
 import {
   chunksOf,
   isS3Error,
@@ -22,6 +22,8 @@ import { findParts } from './object-parts.js';
 import { isSameEtag, listedInstead, stateOfEntry, type ObjectLocation, type ObjectState } from './object-state.js';
 import { collect, type Source } from './source.js';
 import { storedDigests, type StoredDigest } from './stored-digests.js';
+
+const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 
 /** The request that fetches the headers. The body of a GET is kept for the first read of the whole object. */
 export type FirstRequest = 'GET' | 'HEAD';
@@ -254,6 +256,7 @@ export class ObjectSource implements Source {
     let position = answer.firstByte;
     let final: Uint8Array | undefined;
     for await (const chunk of chunksOf(answer.body)) {
+      collectAfter(chunk.length, BYTES_PER_COLLECTION);
       const start = position;
       position += chunk.length;
       if (position > last + 1 && !endsLater) throw this.#wrongLength();
