@@ -59,9 +59,5 @@ async function run(argv) {
   const name = argv.find((text) => !text.startsWith('-'));
   const bundle = Object.keys(COMMANDS).find((key) => COMMANDS[key].includes(name));
   if (bundle !== undefined && (await (await load(bundle)).run(name, argv))) return;
-  const main = load('main');
-  // Keeps startup garbage from staying in every thread, until src/server/process/heap-limits.ts takes over. It is set
-  // after loading, because V8 rejects a code cache once a flag has changed.
-  if (argv[0] === 'server') require('node:v8').setFlagsFromString('--optimize-for-size');
-  await main.run(argv);
+  await load('main').run(argv);
 }

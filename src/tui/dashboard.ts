@@ -107,8 +107,8 @@ class DashboardRun {
   }
 
   async open(): Promise<void> {
-    // By default, the heap grows by half before it is garbage-collected.
-    for (const flag of ['--optimize-for-size', '--semi-space-growth-factor=1']) setFlagsFromString(flag);
+    // Otherwise the garbage of each frame makes the young generation grow.
+    setFlagsFromString('--semi-space-growth-factor=1');
     const [{ createElement }, { render }, { Dashboard }] = await Promise.all([
       import('react'),
       import('ink'),

@@ -1,11 +1,7 @@
 /** Runs a command line in the bundle of one command; bin/run.js has prepared the process. */
 import { handle } from '@oclif/core';
 import { normalizeArguments } from './cli/arguments.js';
-import { deferOptimization } from './cli/defer-optimization.js';
 import { requestsHelp, runCommand, type CommandClass } from './cli/run-command.js';
-
-const LISTINGS = ['du', 'find', 'ls'];
-const FIRST_REQUEST_MS = 60;
 
 /** Resolves to false, having done nothing, if the arguments name another command or ask for help. */
 export async function runBundled(
@@ -17,7 +13,6 @@ export async function runBundled(
   const flags = { ...Bundled.baseFlags, ...Bundled.flags };
   const [first, ...args] = normalizeArguments(argv, { commands: { [id]: { flags } } });
   if (first !== id || requestsHelp(args)) return false;
-  if (LISTINGS.includes(id)) deferOptimization(FIRST_REQUEST_MS);
   await runCommand(root, id, Bundled, args).catch(handle);
   return true;
 }

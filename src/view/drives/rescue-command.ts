@@ -1,6 +1,5 @@
 /** The base of commands that work on drive directories: the drive arguments and the source that follows them. */
 import { stat } from 'node:fs/promises';
-import { setFlagsFromString } from 'node:v8';
 import { Flags, type Command } from '@oclif/core';
 import { UsageError } from '../../base/index.js';
 import { relativeName } from '../../operations/index.js';
@@ -11,9 +10,6 @@ export interface RescueSource {
   readonly bucket: string | undefined;
   readonly prefix: string;
 }
-
-/** Heap growth that triggers a full GC. Without it, a scan of millions of objects accumulates 100 MB of garbage. */
-const HEAP_GROWING_PERCENT = 20;
 
 /** Flags of commands that read object data. */
 export const rescueKeyFlags = {
@@ -28,11 +24,6 @@ export const rescueKeyFlags = {
 };
 
 export abstract class RescueCommand<T extends typeof Command> extends ProgressCommand<T> {
-  override async init(): Promise<void> {
-    setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
-    await super.init();
-  }
-
   /** Throws a UsageError for an invalid bucket name. */
   protected source(text: string): RescueSource {
     const [bucket = '', ...rest] = text.replace(/^\/+/, '').split('/');

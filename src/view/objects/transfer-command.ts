@@ -23,11 +23,9 @@ import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
 import { Failure } from '../cli/failure.js';
 import { dryRunFlags, filterFlags, walkFlags } from './object-flags.js';
 import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
-import { deferOptimization } from '../cli/defer-optimization.js';
 
 /** The lines of this period are written together. */
 const FLUSH_MS = 20;
-const THREAD_START_MS = 120;
 
 export const writeFlags = {
   attr: Flags.string({
@@ -235,7 +233,6 @@ export abstract class TransferCommand<T extends typeof Command> extends Progress
     };
     return {
       onStart: (item, planned) => {
-        deferOptimization(THREAD_START_MS);
         if (!hasLines) return;
         flushing ??= setTimeout(flush, FLUSH_MS).unref();
         const [source, target, size] = [sourceName(item.source), locationName(item.target), item.sizeBytes ?? 0];
