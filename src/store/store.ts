@@ -117,7 +117,7 @@ export interface Store extends ObjectStore {
 }
 
 export function createStore(options: StoreOptions): Store {
-  const { deployment, clock, schedule = scheduleByTimers } = options;
+  const { clock, schedule = scheduleByTimers } = options;
   const activity = new Activity(clock);
   const notices = new DamageNotices();
   const poolStates = new PoolStates((): StoreContext => context);
@@ -236,10 +236,12 @@ export function createStore(options: StoreOptions): Store {
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     skippedDrives: () => context.uploads.skippedDrives(),
-    async idle() {
-      for (const pool of deployment.pools) for (const set of pool.sets) await context.driveQueues.idle(set.drives);
-    },
+    idle: () => drivesIdle(context),
   };
+}
+
+async function drivesIdle({ deployment, driveQueues }: StoreContext): Promise<void> {
+  for (const pool of deployment.pools) for (const set of pool.sets) await driveQueues.idle(set.drives);
 }
 
 function listingsOf(

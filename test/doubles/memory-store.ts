@@ -450,7 +450,7 @@ export class MemoryStore implements store.ObjectStore {
     });
   }
 
-  readonly spool: ObjectStore['spool'] = async (_bucket, _key, body) => {
+  readonly spool: store.ObjectStore['spool'] = async (_bucket, _key, body) => {
     const chunks: Buffer[] = [];
     for await (const chunk of body.stream) chunks.push(Buffer.from(chunk));
     return { read: () => Readable.from(chunks), discard: () => Promise.resolve() };
