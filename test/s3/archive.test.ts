@@ -121,3 +121,11 @@ it('a directory that states a size has no content', async () => {
   archive[105]!--;
   expect(await keysAfter('sized', archive)).toEqual(['a', 'folder/']);
 });
+
+it.each([1, 512, 3_000_000])('accepts %i zero bytes after a gzip member only at the end', async (count) => {
+  const archive = await archiveOf({ a: 'x' });
+  const [first, second] = [gzipSync(archive.subarray(0, 1024)), gzipSync(archive.subarray(1024))];
+  const zeros = Buffer.alloc(count);
+  expect(await keysAfter(`padded-${count}`, Buffer.concat([first, second, zeros]))).toEqual(['a', 'folder/']);
+  await expect(keysAfter(`gap-${count}`, Buffer.concat([first, zeros, second]))).rejects.toThrow('tar archive');
+});

@@ -1,5 +1,6 @@
 /** Reads a tar archive from a request body. Whatever is wrong with the archive is the client's error, never a 500. */
 import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import { createGunzip } from 'node:zlib';
 import type { Header } from 'tar-stream';
@@ -121,15 +122,8 @@ async function* decompressed(body: AsyncGenerator<Uint8Array, void>): AsyncGener
   })();
   const compression = compressionOf(start);
   if (compression === undefined) yield* all;
-  else if (compression === 'gzip') {
-    const [packed, gunzip] = [Readable.from(all, { objectMode: false }), createGunzip()];
-    packed.on('error', (error) => gunzip.destroy(error));
-    try {
-      yield* packed.pipe(gunzip) as AsyncIterable<Uint8Array>;
-    } finally {
-      packed.destroy();
-    }
-  } else if (compression === 'S2') {
+  else if (compression === 'gzip') yield* gunzipped(all);
+  else if (compression === 'S2') {
     // The decoder frees each chunk when the next one is requested.
     for await (const chunk of decodeFrames(new ByteFeed(all))) yield Buffer.from(chunk);
   } else
@@ -137,6 +131,25 @@ async function* decompressed(body: AsyncGenerator<Uint8Array, void>): AsyncGener
       'NotImplemented',
       `Archives compressed with ${compression} are not supported. Send the archive uncompressed, or use gzip or S2.`,
     );
+}
+
+/** Node.js takes a zero byte after a gzip member for padding and ignores the rest, which could hold more files. */
+async function* gunzipped(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  const [packed, gunzip] = [Readable.from(body, { objectMode: false }), createGunzip()];
+  let [size, unpaddedSize] = [0, 0];
+  packed.on('error', (error) => gunzip.destroy(error));
+  packed.on('data', (chunk: Buffer) => {
+    const last = chunk.findLastIndex((byte) => byte !== 0);
+    if (last >= 0) unpaddedSize = size + last + 1;
+    size += chunk.length;
+  });
+  try {
+    yield* packed.pipe(gunzip) as AsyncIterable<Uint8Array>;
+    await finished(packed.unpipe(gunzip).resume());
+    if (unpaddedSize > gunzip.bytesWritten) throw new Error('data follows the end of the gzip stream');
+  } finally {
+    packed.destroy();
+  }
 }
 
 /** A plain archive begins with the name of its first file, which may look like the start of a compressed stream. */
