@@ -1,14 +1,13 @@
 import { posix } from 'node:path';
 import { resolve } from '../src/platform/index.js';
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { parseSize, UsageError } from '../src/base/index.js';
 import {
   kindOf,
   list,
   loadEvents,
   loadFind,
   parseCutoff,
-  parseSize,
   type Found,
   type Listed,
   type Location,

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
-import { loadTransfers, PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/operations/index.js';
+import { parseSize, UsageError } from '../src/base/index.js';
+import { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/operations/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -63,7 +63,6 @@ export default class Perf extends RowsCommand<typeof Perf> {
 
   async run(): Promise<void> {
     const [name = ''] = await this.given();
-    const { parseSize } = await loadTransfers();
     const { flags } = this;
     if (flags.drives) return this.#drives(name, parseSize(flags['file-size'] ?? '256MiB', '--file-size'));
     const durationMs = this.durationMs(flags.duration);

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { contentTypeOf, UsageError } from '../src/base/index.js';
+import { contentTypeOf, parseSize, UsageError } from '../src/base/index.js';
 import { loadTransfers, type Location } from '../src/operations/index.js';
 import {
   argument,
@@ -48,8 +48,7 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
   }
 
   async #store(target: Location): Promise<number> {
-    const { changedHeaders, copyFromInput, copyToStream, PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } =
-      await loadTransfers();
+    const { changedHeaders, copyFromInput, copyToStream, PART_SIZE_DEFAULT, PART_SIZE_MIN } = await loadTransfers();
     const { 'part-size': partSize, concurrent } = this.flags;
     if (target.kind === 'remote' && (target.bucket === '' || target.key === ''))
       throw new UsageError('Object name cannot be empty.');

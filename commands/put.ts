@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { parseSize, UsageError } from '../src/base/index.js';
 import { loadTransfers } from '../src/operations/index.js';
 import {
   argument,
@@ -42,7 +42,7 @@ export default class Put extends TransferCommand<typeof Put> {
 
   async run(): Promise<void> {
     const [file = '', to = ''] = await this.given();
-    const { PART_SIZE_MIN, parseSize, CopyRun } = await loadTransfers();
+    const { PART_SIZE_MIN, CopyRun } = await loadTransfers();
     const { flags } = this;
     const [source, target] = [this.location(file, 'source'), this.location(to, 'target')];
     if (source.kind !== 'local')

@@ -1,6 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { parseSize } from '../../src/operations/index.js';
+import { parseSize, UsageError } from '../../src/base/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/view/index.js';
 
 export default class QuotaSet extends AdminCommand<typeof QuotaSet> {

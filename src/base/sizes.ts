@@ -1,4 +1,6 @@
 /** Human-readable sizes: powers of 1024, one decimal below ten, none above. */
+import { UsageError } from './errors.js';
+
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const;
 
 /** `19 MiB`, `2.9 KiB`, `12 B`. */
@@ -23,4 +25,20 @@ function powerOf(bytes: number): number {
   let power = 0;
   for (let rest = bytes; rest >= 1024 && power < UNITS.length - 1; rest /= 1024) power += 1;
   return power;
+}
+
+const SIZE = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(i?)b?$/i;
+const PREFIXES = ['', 'k', 'm', 'g', 't', 'p'];
+
+/**
+ * Reads `64MiB`, `1GB`, `10k`, `10ki`; without a suffix, bytes.
+ * @throws UsageError naming `what` if the text is not a valid size.
+ */
+export function parseSize(text: string, what: string): number {
+  const match = SIZE.exec(text.trim());
+  if (!match) {
+    throw new UsageError(`\`${text}\` is not a valid size for ${what}.`, 'Use a value such as 16MiB, 1GB or 4096.');
+  }
+  const [, number = '', unit = '', binary] = match;
+  return Math.round(Number(number) * (binary ? 1024 : 1000) ** PREFIXES.indexOf(unit.toLowerCase()));
 }

@@ -43,7 +43,6 @@ export const loadProbe = () => import('./session/probe.js');
 export const loadFind = () => import('./objects/find.js');
 export type { Found } from './objects/find.js';
 export { refuseCaseCollision } from './transfer/sink/case-collisions.js';
-export { parseSize } from './transfer/parts.js';
 export const loadShare = () => import('./objects/share.js');
 export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js';
 export const loadStat = () => import('./objects/stat.js');

@@ -1,9 +1,9 @@
 /** What all transfers of one command share. */
 import { join } from '../../platform/index.js';
-import { Slots } from '../../base/index.js';
+import { parseSize, Slots } from '../../base/index.js';
 import { RETRY_DEFAULT, type RetryPolicy } from '../../client/index.js';
 import type { Checksum } from './checksum.js';
-import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT, parseSize } from './parts.js';
+import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT } from './parts.js';
 import type { RateLimit } from './rate-limit.js';
 import { SessionStore } from './sink/sessions.js';
 

@@ -8,7 +8,7 @@ export { transferContext, type TransferContext } from './context.js';
 export { changedHeaders } from './metadata.js';
 export { ownStream } from './sink/local-target.js';
 export { writerOf } from './sink/stream-sink.js';
-export { PART_SIZE_DEFAULT, PART_SIZE_MIN, parseSize } from './parts.js';
+export { PART_SIZE_DEFAULT, PART_SIZE_MIN } from './parts.js';
 export { copyFromInput, copyToStream, type ReadChoice } from './streams.js';
 export { baseName, isFolder, childLocation, locationName, sourceName } from './location.js';
 export { parseRateLimit, throttled } from './rate-limit.js';

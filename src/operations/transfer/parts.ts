@@ -1,7 +1,7 @@
 /**
  * Splits an object into byte ranges, one per request.
  */
-import { PART_NUMBER_MAX, UsageError } from '../../base/index.js';
+import { PART_NUMBER_MAX } from '../../base/index.js';
 
 /** Uploads above this size are multipart, in parts of this size; what mc does, so that ETags come out the same. */
 export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
@@ -42,20 +42,4 @@ export function planParts(sizeBytes: number, partSizeBytes: number): PartRange[]
     parts.push({ number: parts.length + 1, first, last: Math.min(first + partSizeBytes, sizeBytes) - 1 });
   }
   return parts;
-}
-
-const SIZE = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)(i?)b?$/i;
-const UNITS = ['', 'k', 'm', 'g', 't', 'p'];
-
-/**
- * Reads `64MiB`, `1GB`, `10k`, `10ki`; without a suffix, bytes.
- * @throws UsageError naming `what` if the text is not a valid size.
- */
-export function parseSize(text: string, what: string): number {
-  const match = SIZE.exec(text.trim());
-  if (!match) {
-    throw new UsageError(`\`${text}\` is not a valid size for ${what}.`, 'Use a value such as 16MiB, 1GB or 4096.');
-  }
-  const [, number = '', unit = '', binary] = match;
-  return Math.round(Number(number) * (binary ? 1024 : 1000) ** UNITS.indexOf(unit.toLowerCase()));
 }

@@ -1,6 +1,6 @@
 /** The bandwidth limits of the command line. */
+import { parseSize } from '../../base/index.js';
 import { RateLimit } from '../../client/index.js';
-import { parseSize } from './parts.js';
 
 export { RateLimit };
 

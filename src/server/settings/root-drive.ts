@@ -1,5 +1,5 @@
-/** MinIO's root drive threshold. It is not in the index, so that request workers do not load the size parser's module. */
-import { parseSize } from '../../operations/index.js';
+/** MinIO's root drive threshold. */
+import { parseSize } from '../../base/index.js';
 import type { Environment } from './environment.js';
 
 /** The size up to which a file system counts as the root drive; undefined if none is set. Throws a UsageError. */

@@ -1,8 +1,7 @@
 /** Flags and output for lifecycle rules. */
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../base/index.js';
+import { parseSize, UsageError } from '../../base/index.js';
 import {
-  parseSize,
   type DueExpiration,
   type DueList,
   type Lifecycle,

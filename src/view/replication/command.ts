@@ -1,8 +1,8 @@
 /** The base of the `replicate` and `admin replicate` commands. */
 import { Flags, type Command } from '@oclif/core';
-import { UsageError } from '../../base/index.js';
+import { parseSize, UsageError } from '../../base/index.js';
 import { loadReplicationAdmin, type ReplicationAdmin, type Site, type SitesResult } from '../../client/index.js';
-import { parseSize, type LocationUse } from '../../operations/index.js';
+import type { LocationUse } from '../../operations/index.js';
 import { AdminCommand } from '../admin/admin-command.js';
 import { argument } from '../cli/positionals.js';
 import { EXIT } from '../cli/exit-codes.js';
