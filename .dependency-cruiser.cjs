@@ -71,7 +71,7 @@ const layers = {
 };
 
 /** The console is built separately for browsers. It shares the code for cluster status and anonymous access. */
-const pages = '^src/web/app/';
+const pages = '^src/server/console/app/';
 
 /** These have no imports, so code that also runs in browsers can use them. */
 const portable = '^src/(client/(admin/(job-)?types|identities/simulation)|base/(error-text|values|wildcard))\\.ts$';
@@ -106,7 +106,7 @@ module.exports = {
       name: 'view-takes-types-of-offline',
       comment: 'every command loads view, which must not pull in the engine',
       severity: 'error',
-      from: { path: '^src/view/' },
+      from: { path: '^src/cli/framework/' },
       to: { path: '^src/(offline|doctor)/', dependencyTypesNot: ['type-only'] },
     },
     {
@@ -117,7 +117,7 @@ module.exports = {
         path: '^src/',
         pathNot: [
           pages,
-          '^src/operations/(cluster/(cluster-(state|views)|prometheus)|buckets/anonymous)\\.ts$',
+          '^src/cli/operations/(cluster/(cluster-(state|views)|prometheus)|buckets/anonymous)\\.ts$',
           portable,
         ],
       },

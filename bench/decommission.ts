@@ -9,8 +9,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PoolsClient, poolPhase } from '../src/client/admin/index.js';
-import { S3 } from '../src/client/s3.js';
+import { PoolsClient, poolPhase } from '../src/shared/client/admin/index.js';
+import { S3 } from '../src/shared/client/s3.js';
 import { BenchServer } from './server.js';
 
 const MIB = 1024 * 1024;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-import type { EventTargets } from '../src/events/index.js';
+import type { EventTargets } from '../src/server/events/index.js';
 import { change, openTargets, stateOf, type EventService } from '../test/events/services/event-service.js';
 import { KafkaServer } from '../test/events/services/kafka-server.js';
 import { MariadbServer } from '../test/events/services/mariadb-server.js';

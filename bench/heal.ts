@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { decodeHealingTracker } from '../src/format/index.js';
+import { decodeHealingTracker } from '../src/shared/format/index.js';
 import { BenchServer } from './server.js';
 
 const MIB = 1024 * 1024;

@@ -3,9 +3,9 @@
  * stripes in the arena, compared with copying the same memory. `--json` prints one line for each figure.
  */
 import { pathToFileURL } from 'node:url';
-import { openBody } from '../src/erasure/codec.js';
-import { Arena, type BodyName, type Codec, type Slab } from '../src/erasure/index.js';
-import { KERNEL_RESERVED_SIZE } from '../src/erasure/simd-body.js';
+import { openBody } from '../src/shared/erasure/codec.js';
+import { Arena, type BodyName, type Codec, type Slab } from '../src/shared/erasure/index.js';
+import { KERNEL_RESERVED_SIZE } from '../src/shared/erasure/simd-body.js';
 import { bestRate } from './best-rate.js';
 
 const SHAPES = [

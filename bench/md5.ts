@@ -3,9 +3,9 @@
  * total MB/s, in 1 MiB stripes of shared memory, including the copy into the kernel.
  */
 import { createHash, randomFillSync } from 'node:crypto';
-import { MD5_LANES_MAX, Md5Kernel } from '../src/hash/md5-kernel.js';
-import { Md5Lanes } from '../src/hash/md5-lanes.js';
-import { Md5Stream } from '../src/hash/md5-stream.js';
+import { MD5_LANES_MAX, Md5Kernel } from '../src/shared/hash/md5-kernel.js';
+import { Md5Lanes } from '../src/shared/hash/md5-lanes.js';
+import { Md5Stream } from '../src/shared/hash/md5-stream.js';
 import { bestRate } from './best-rate.js';
 
 const CHUNK_SIZE = 1024 * 1024;

@@ -5,9 +5,9 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PerfEndpoint } from '../src/operations/index.js';
-import { LightClient, makePayload } from '../src/operations/perf/light-client.js';
-import { EMPTY_SHA256, LightSigner } from '../src/operations/perf/light-signer.js';
+import type { PerfEndpoint } from '../src/cli/operations/index.js';
+import { LightClient, makePayload } from '../src/cli/operations/perf/light-client.js';
+import { EMPTY_SHA256, LightSigner } from '../src/cli/operations/perf/light-signer.js';
 import { BenchServer, encryptionSettings, MIB } from './server.js';
 
 const BUCKET = 'memory';

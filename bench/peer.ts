@@ -2,8 +2,8 @@
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { sharedMemory, silentLog, SystemClock, systemRandom } from '../src/base/index.js';
-import { connectPeer, DataResponse, internodeKey, listen, PeerServer, type Peer } from '../src/net/index.js';
+import { sharedMemory, silentLog, SystemClock, systemRandom } from '../src/shared/base/index.js';
+import { connectPeer, DataResponse, internodeKey, listen, PeerServer, type Peer } from '../src/shared/net/index.js';
 
 const SHARD_BYTES = 1024 * 1024;
 const common = { key: internodeKey('root', 'bench-secret'), clock: new SystemClock(), log: silentLog };

@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Marker } from '../src/client/index.js';
+import type { Marker } from '../src/shared/client/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../test/e2e/server-process.js';
 import { Site } from '../test/replication/site.js';
 

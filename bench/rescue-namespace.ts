@@ -10,15 +10,15 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hashOrder } from '../src/cluster/index.js';
+import { hashOrder } from '../src/engine/cluster/index.js';
 import {
   encodeFormatJson,
   encodeVersion,
   INLINE_DATA_KEY,
   serializeXlMeta,
   type ObjectVersion,
-} from '../src/format/index.js';
-import { encodeInline } from '../src/store/write/inline-shards.js';
+} from '../src/shared/format/index.js';
+import { encodeInline } from '../src/engine/store/write/inline-shards.js';
 
 const BUCKET = 'bench';
 /** Objects per prefix. */

@@ -9,7 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/operations/index.js';
+import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/cli/operations/index.js';
 import { MTS_COMMAND } from '../test/e2e/server-process.js';
 import { reservePort } from '../test/ports.js';
 import { rawWrites, staticReads, type FloorRow } from './floor.js';

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
-import { loadTransfers } from '../src/operations/index.js';
-import { standardOutput } from '../src/platform/index.js';
-import { EXIT_HELP, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { loadTransfers } from '../src/cli/operations/index.js';
+import { standardOutput } from '../src/shared/platform/index.js';
+import { EXIT_HELP, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/cli/framework/index.js';
 
 export default class Cat extends TransferCommand<typeof Cat> {
   static override summary = 'Write the contents of objects and files to standard output.';

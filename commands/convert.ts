@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { sanitize, UsageError } from '../src/base/index.js';
-import type { RemoteLocation } from '../src/operations/index.js';
-import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/offline/index.js';
+import { sanitize, UsageError } from '../src/shared/base/index.js';
+import type { RemoteLocation } from '../src/cli/operations/index.js';
+import { contentKeysFrom, convertDrives, rootCredential, type ConvertListener } from '../src/cli/offline/index.js';
 import {
   argument,
   convertSummary,
@@ -9,7 +9,7 @@ import {
   ProgressCommand,
   rescueKeyFlags,
   statsFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Convert extends ProgressCommand<typeof Convert> {
   static override summary = 'Migrate objects from old MinIO drives to new drives or to a server.';

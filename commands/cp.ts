@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { loadObjectLock, loadTransfers } from '../src/operations/index.js';
-import { argument, copyFlags, EXIT_HELP, linkFlags, TransferCommand } from '../src/view/index.js';
+import { loadObjectLock, loadTransfers } from '../src/cli/operations/index.js';
+import { argument, copyFlags, EXIT_HELP, linkFlags, TransferCommand } from '../src/cli/framework/index.js';
 
 export default class Cp extends TransferCommand<typeof Cp> {
   static override summary = 'Copy files and objects.';

@@ -1,6 +1,6 @@
-import { errorMessage } from '../src/base/index.js';
-import { isS3Error, isUnsupported } from '../src/client/index.js';
-import { argument, AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/view/index.js';
+import { errorMessage } from '../src/shared/base/index.js';
+import { isS3Error, isUnsupported } from '../src/shared/client/index.js';
+import { argument, AdminCommand, EXIT, EXIT_HELP, Failure } from '../src/cli/framework/index.js';
 
 export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override summary = 'Monitor a cluster and browse its objects in a live terminal dashboard.';
@@ -51,7 +51,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
         return isS3Error(error) ? 'it needs mts or MinIO, and the permission admin:ServerInfo.' : errorMessage(error);
       },
     );
-    const { runDashboard } = await import('../src/tui/index.js');
+    const { runDashboard } = await import('../src/cli/dashboard/index.js');
     const end = await runDashboard({
       admin,
       alias,

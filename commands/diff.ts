@@ -1,9 +1,17 @@
 import { Flags } from '@oclif/core';
-import { RETRY_DEFAULT } from '../src/client/index.js';
-import { resolve } from '../src/platform/index.js';
-import { UsageError } from '../src/base/index.js';
-import { kindOf, loadMirror, loadTransfers, type Location } from '../src/operations/index.js';
-import { argument, EXIT_HELP, Failure, linkFlags, ObjectCommand, printable, walkFlags } from '../src/view/index.js';
+import { RETRY_DEFAULT } from '../src/shared/client/index.js';
+import { resolve } from '../src/shared/platform/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { kindOf, loadMirror, loadTransfers, type Location } from '../src/cli/operations/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  Failure,
+  linkFlags,
+  ObjectCommand,
+  printable,
+  walkFlags,
+} from '../src/cli/framework/index.js';
 
 /** As in diff(1). */
 const DIFF_EXIT = { different: 1, failed: 2 };

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { UsageError } from '../src/shared/base/index.js';
 import {
   kindOf,
   list,
@@ -11,7 +11,7 @@ import {
   type Location,
   type RemoteLocation,
   type Usage,
-} from '../src/operations/index.js';
+} from '../src/cli/operations/index.js';
 import {
   EXIT_HELP,
   Failure,
@@ -21,7 +21,7 @@ import {
   printable,
   targetArguments,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Du extends ObjectCommand<typeof Du> {
   static override summary = 'Show the disk usage of a bucket, prefix or directory.';

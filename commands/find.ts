@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
-import { resolve } from '../src/platform/index.js';
+import { resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
-import { parseSize, UsageError } from '../src/base/index.js';
+import { parseSize, UsageError } from '../src/shared/base/index.js';
 import {
   kindOf,
   list,
@@ -12,7 +12,7 @@ import {
   type Listed,
   type Location,
   type Selection,
-} from '../src/operations/index.js';
+} from '../src/cli/operations/index.js';
 import {
   EXIT,
   EXIT_HELP,
@@ -26,7 +26,7 @@ import {
   refuseEmptyFlags,
   targetArguments,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 /** Presigned URLs from {url} have the longest expiry that S3 allows. */
 const URL_EXPIRY_SECONDS = 604_800;

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
-import { loadTransfers } from '../src/operations/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { loadTransfers } from '../src/cli/operations/index.js';
 import {
   argument,
   dryRunFlags,
@@ -10,7 +10,7 @@ import {
   readKeyFlags,
   statsFlags,
   TransferCommand,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Get extends TransferCommand<typeof Get> {
   static override summary = 'Download one object.';

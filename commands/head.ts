@@ -1,8 +1,15 @@
 import { createGunzip } from 'node:zlib';
 import { Flags } from '@oclif/core';
-import { FirstLines, loadTransfers } from '../src/operations/index.js';
-import { standardOutput } from '../src/platform/index.js';
-import { EXIT_HELP, Failure, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/view/index.js';
+import { FirstLines, loadTransfers } from '../src/cli/operations/index.js';
+import { standardOutput } from '../src/shared/platform/index.js';
+import {
+  EXIT_HELP,
+  Failure,
+  networkFlags,
+  readKeyFlags,
+  targetArguments,
+  TransferCommand,
+} from '../src/cli/framework/index.js';
 
 /** Ends a transfer, so that the rest of its source is not read. */
 const ENOUGH = new Error('All lines were shown.');

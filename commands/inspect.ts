@@ -1,4 +1,4 @@
-import { inspectMetadata, inspectObject } from '../src/offline/index.js';
+import { inspectMetadata, inspectObject } from '../src/cli/offline/index.js';
 import {
   argument,
   EXIT,
@@ -7,7 +7,7 @@ import {
   MtsCommand,
   objectReportObject,
   objectReportText,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Inspect extends MtsCommand<typeof Inspect> {
   static override summary = "Inspect an object's on-disk metadata (xl.meta) or another metadata file.";

@@ -1,6 +1,6 @@
-import { resolve } from '../src/platform/index.js';
+import { resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
-import { kindOf, list, parseRewind, type ListingOptions, type Location } from '../src/operations/index.js';
+import { kindOf, list, parseRewind, type ListingOptions, type Location } from '../src/cli/operations/index.js';
 import {
   EXIT_HELP,
   formatSize,
@@ -10,7 +10,7 @@ import {
   ObjectCommand,
   targetArguments,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Ls extends ObjectCommand<typeof Ls> {
   static override summary = 'List buckets, objects and local files.';

@@ -1,10 +1,10 @@
 // `fs.promises` loads on first use; `ls` shares this bundle.
 import fs from 'node:fs';
 import { Flags } from '@oclif/core';
-import { isS3Error } from '../src/client/index.js';
-import type { RemoteLocation } from '../src/operations/index.js';
-import { EXIT_HELP, MtsCommand, targetArguments } from '../src/view/index.js';
-import { UsageError } from '../src/base/index.js';
+import { isS3Error } from '../src/shared/client/index.js';
+import type { RemoteLocation } from '../src/cli/operations/index.js';
+import { EXIT_HELP, MtsCommand, targetArguments } from '../src/cli/framework/index.js';
+import { UsageError } from '../src/shared/base/index.js';
 
 export default class Mb extends MtsCommand<typeof Mb> {
   static override summary = 'Create buckets or local directories.';

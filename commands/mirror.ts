@@ -1,15 +1,15 @@
 import { stat } from 'node:fs/promises';
-import type { Encryption } from '../src/client/index.js';
-import { resolve } from '../src/platform/index.js';
+import type { Encryption } from '../src/shared/client/index.js';
+import { resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
-import { monotonicMs, UsageError } from '../src/base/index.js';
+import { monotonicMs, UsageError } from '../src/shared/base/index.js';
 import {
   loadMirror,
   loadTransfers,
   type Location,
   type MirrorListener,
   type MirrorRunOptions,
-} from '../src/operations/index.js';
+} from '../src/cli/operations/index.js';
 import {
   argument,
   bulkFlags,
@@ -21,7 +21,7 @@ import {
   refuseEmptyFlags,
   TransferCommand,
   transferLine,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Mirror extends TransferCommand<typeof Mirror> {
   static override summary = 'Mirror (synchronize) a directory or bucket to another.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { loadTransfers } from '../src/operations/index.js';
-import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/view/index.js';
+import { loadTransfers } from '../src/cli/operations/index.js';
+import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/cli/framework/index.js';
 
 export default class Mv extends TransferCommand<typeof Mv> {
   static override summary = 'Move files and objects.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { parseSize, UsageError } from '../src/base/index.js';
-import { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/operations/index.js';
+import { parseSize, UsageError } from '../src/shared/base/index.js';
+import { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/cli/operations/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -11,7 +11,7 @@ import {
   perfRowJson,
   renderTable,
   RowsCommand,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 const OBJECT_FLAGS = ['vs', 'op', 'size', 'concurrency', 'objects', 'bucket'];
 const DRIVE_BLOCK_BYTES = 4 * 2 ** 20;

@@ -1,9 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
-import { errorMessage, UsageError } from '../src/base/index.js';
-import type { S3 } from '../src/client/index.js';
-import type { RemoteLocation } from '../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, renderTable, targetArguments, unknownAlias } from '../src/view/index.js';
+import { errorMessage, UsageError } from '../src/shared/base/index.js';
+import type { S3 } from '../src/shared/client/index.js';
+import type { RemoteLocation } from '../src/cli/operations/index.js';
+import {
+  EXIT_HELP,
+  Failure,
+  MtsCommand,
+  renderTable,
+  targetArguments,
+  unknownAlias,
+} from '../src/cli/framework/index.js';
 
 interface Tally {
   readonly s3: S3;

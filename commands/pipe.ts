@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { contentTypeOf, parseSize, UsageError } from '../src/base/index.js';
-import { loadTransfers, type Location } from '../src/operations/index.js';
+import { contentTypeOf, parseSize, UsageError } from '../src/shared/base/index.js';
+import { loadTransfers, type Location } from '../src/cli/operations/index.js';
 import {
   argument,
   copyFlags,
@@ -10,7 +10,7 @@ import {
   Failure,
   networkFlags,
   TransferCommand,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Pipe extends TransferCommand<typeof Pipe> {
   static override summary = 'Upload standard input as an object.';

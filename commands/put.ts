@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { parseSize, UsageError } from '../src/base/index.js';
-import { loadTransfers } from '../src/operations/index.js';
+import { parseSize, UsageError } from '../src/shared/base/index.js';
+import { loadTransfers } from '../src/cli/operations/index.js';
 import {
   argument,
   dryRunFlags,
@@ -11,7 +11,7 @@ import {
   statsFlags,
   TransferCommand,
   writeFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Put extends TransferCommand<typeof Put> {
   static override summary = 'Upload one file.';

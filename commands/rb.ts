@@ -1,6 +1,6 @@
 import { lstat, readdir, rm, rmdir } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
-import { isS3Error } from '../src/client/index.js';
+import { isS3Error } from '../src/shared/client/index.js';
 import {
   contentsOf,
   emptyBucket,
@@ -10,8 +10,15 @@ import {
   removeEmptiedBucket,
   type Location,
   type RemoteLocation,
-} from '../src/operations/index.js';
-import { dryRunFlags, EXIT_HELP, Failure, networkFlags, ObjectCommand, targetArguments } from '../src/view/index.js';
+} from '../src/cli/operations/index.js';
+import {
+  dryRunFlags,
+  EXIT_HELP,
+  Failure,
+  networkFlags,
+  ObjectCommand,
+  targetArguments,
+} from '../src/cli/framework/index.js';
 
 export default class Rb extends ObjectCommand<typeof Rb> {
   static override summary = 'Remove buckets or local directories.';

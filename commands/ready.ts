@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
-import type { S3 } from '../src/client/index.js';
-import { UsageError } from '../src/base/index.js';
-import { EXIT_HELP, Failure, MtsCommand, targetArguments, unknownAlias } from '../src/view/index.js';
+import type { S3 } from '../src/shared/client/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { EXIT_HELP, Failure, MtsCommand, targetArguments, unknownAlias } from '../src/cli/framework/index.js';
 
 const WAIT_MS = 5000;
 

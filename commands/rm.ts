@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
-import { compareKeys, LIST_KEYS_MAX } from '../src/base/index.js';
+import { compareKeys, LIST_KEYS_MAX } from '../src/shared/base/index.js';
 import {
   loadTransfers,
   type Location,
   type RemovalOptions,
   type RemovalResult,
   type TransferTotals,
-} from '../src/operations/index.js';
+} from '../src/cli/operations/index.js';
 import {
   ageFlags,
   dryRunFlags,
@@ -18,7 +18,7 @@ import {
   targetArguments,
   TransferCommand,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 const IRREVERSIBLE =
   'This operation is *IRREVERSIBLE*. Please review carefully before performing this *DANGEROUS* operation.';

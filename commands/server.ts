@@ -1,6 +1,6 @@
 import { Args, Command, Flags } from '@oclif/core';
 
-import { lenient, spellValues, UsageError } from '../src/base/index.js';
+import { lenient, spellValues, UsageError } from '../src/shared/base/index.js';
 
 /** MINIO_OPTS and scripts may repeat a flag; for a single-valued flag the last one wins. */
 const lastOf = { multiple: true, multipleNonGreedy: true } as const;
@@ -112,7 +112,7 @@ export default class Server extends Command {
   };
 
   override async run(): Promise<void> {
-    const { runServer, withFiles, wordsOf } = await import('../src/server/index.js');
+    const { runServer, withFiles, wordsOf } = await import('../src/server/main/index.js');
     const words = wordsOf(await withFiles(process.env), 'MINIO_OPTS');
     // The command line overrides MINIO_OPTS, because the last of a repeated flag wins.
     const { flags, argv } = await this.parse(
@@ -152,7 +152,7 @@ export default class Server extends Command {
 
   protected override async catch(error: Error & { oclif?: { exit?: number } }): Promise<void> {
     if (error.oclif?.exit !== undefined && error.message.startsWith('EEXIT')) throw error;
-    const { EXIT, failureSentence, parserMessage } = await import('../src/view/index.js');
+    const { EXIT, failureSentence, parserMessage } = await import('../src/cli/framework/index.js');
     const failure =
       error.oclif === undefined ? error : new UsageError(parserMessage(error), 'See `mts server --help`.');
     if (this.argv.includes('--json')) {

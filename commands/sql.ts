@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
-import { list, loadSelect, loadTransfers, relativeName, type RemoteLocation } from '../src/operations/index.js';
-import { standardOutput } from '../src/platform/index.js';
-import { EXIT_HELP, Failure, filterFlags, ObjectCommand, targetArguments } from '../src/view/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { list, loadSelect, loadTransfers, relativeName, type RemoteLocation } from '../src/cli/operations/index.js';
+import { standardOutput } from '../src/shared/platform/index.js';
+import { EXIT_HELP, Failure, filterFlags, ObjectCommand, targetArguments } from '../src/cli/framework/index.js';
 
 export default class Sql extends ObjectCommand<typeof Sql> {
   static override summary = 'Run SQL queries on CSV, JSON and Parquet objects with S3 Select.';

@@ -12,7 +12,7 @@ import {
   type ObjectStat,
   type RemoteLocation,
   type Selection,
-} from '../src/operations/index.js';
+} from '../src/cli/operations/index.js';
 import {
   bucketBlock,
   bucketObject,
@@ -25,7 +25,7 @@ import {
   statObjectJson,
   targetArguments,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 /** Concurrent stat requests. */
 const STATS_PARALLEL = 16;

@@ -1,7 +1,7 @@
 import { realpath } from 'node:fs/promises';
-import { resolve } from '../src/platform/index.js';
+import { resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
+import { UsageError } from '../src/shared/base/index.js';
 import {
   kindOf,
   list,
@@ -10,7 +10,7 @@ import {
   type Listed,
   type Location,
   type Selection,
-} from '../src/operations/index.js';
+} from '../src/cli/operations/index.js';
 import {
   EXIT_HELP,
   Failure,
@@ -20,7 +20,7 @@ import {
   printable,
   targetArguments,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Tree extends ObjectCommand<typeof Tree> {
   static override summary = 'Show buckets, prefixes and directories as a tree.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
-import { loadUndo } from '../src/operations/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { loadUndo } from '../src/cli/operations/index.js';
 import {
   argument,
   asBucket,
@@ -10,7 +10,7 @@ import {
   ObjectCommand,
   printable,
   walkFlags,
-} from '../src/view/index.js';
+} from '../src/cli/framework/index.js';
 
 export default class Undo extends ObjectCommand<typeof Undo> {
   static override summary = 'Undo the last upload or deletion of objects in a versioned bucket.';

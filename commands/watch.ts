@@ -1,9 +1,17 @@
 import { stat } from 'node:fs/promises';
-import { join, resolve } from '../src/platform/index.js';
+import { join, resolve } from '../src/shared/platform/index.js';
 import { Flags } from '@oclif/core';
-import { UsageError } from '../src/base/index.js';
-import { loadEvents, type RemoteEvent, type RemoteLocation } from '../src/operations/index.js';
-import { argument, eventFilterFlags, EXIT_HELP, Failure, failWith, formatSize, MtsCommand } from '../src/view/index.js';
+import { UsageError } from '../src/shared/base/index.js';
+import { loadEvents, type RemoteEvent, type RemoteLocation } from '../src/cli/operations/index.js';
+import {
+  argument,
+  eventFilterFlags,
+  EXIT_HELP,
+  Failure,
+  failWith,
+  formatSize,
+  MtsCommand,
+} from '../src/cli/framework/index.js';
 
 interface Seen extends Pick<RemoteEvent, 'name' | 'time' | 'sizeBytes' | 'source'> {
   readonly path: string;

@@ -6,7 +6,7 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { isBuiltin } from 'node:module';
 import { basename, dirname, posix } from 'node:path';
 import bundles from '../bin/bundles.js';
-import { join } from '../src/platform/paths.js';
+import { join } from '../src/shared/platform/paths.js';
 import { requireAllApplied } from './bundle/applied.js';
 import { bundlePackages, bundleProgram, packageFiles, type Bundle, type External } from './bundle/bundler.js';
 import { libraryTypes } from './bundle/library-types.js';
@@ -20,7 +20,7 @@ const filesIn = (folder: string, ending: string): string[] =>
     .map((file) => join(folder, file.replace(/\.ts$/, '.js')))
     .sort();
 
-const WORKER_PROCESS = 'src/server/workers/worker-process.js';
+const WORKER_PROCESS = 'src/server/main/workers/worker-process.js';
 
 /** Modules that are started by their path, as a thread or a process. */
 const STARTED = [...filesIn('src', '-thread.ts'), WORKER_PROCESS];
@@ -32,15 +32,15 @@ function write(file: string, text: string | Buffer): void {
 
 const commandsEntry = (names: readonly string[]): string => `
   ${names.map((name) => `import ${name} from './commands/${name}.js';`).join('\n')}
-  import { runBundled } from './src/view/bundle-main.js';
+  import { runBundled } from './src/cli/framework/bundle-main.js';
   const commands = { ${names.join()} };
   $exports = { run: (name, argv) => runBundled($root, name, commands[name], argv) };`;
 
 function mainEntry(): string {
-  const files = [...filesIn('commands', '.ts'), 'src/view/unknown-command.js'];
+  const files = [...filesIn('commands', '.ts'), 'src/cli/framework/unknown-command.js'];
   return `import * as library from './src/index.js';
     const modules = { ${files.map((file) => `'dist/${file}': () => import('./${file}')`).join()} };
-    const run = async (argv) => (await import('./src/view/main.js')).main($root, modules, argv);
+    const run = async (argv) => (await import('./src/cli/framework/main.js')).main($root, modules, argv);
     $exports = { framework: () => require('@oclif/core'), library, modules, run };`;
 }
 
@@ -100,7 +100,7 @@ for (const file of STARTED) {
 ${preparation}await require('${bin}/bundles.js').load('${basename(file, '.js')}');\n`,
   );
 }
-for (const file of ['src/erasure/kernel.wasm', 'src/hash/md5.wasm']) {
+for (const file of ['src/shared/erasure/kernel.wasm', 'src/shared/hash/md5.wasm']) {
   mkdirSync(dirname(`dist/${file}`), { recursive: true });
   copyFileSync(file, `dist/${file}`);
 }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { completionScripts } from '../src/view/cli/completion-scripts.js';
+import { completionScripts } from '../src/cli/framework/command/completion-scripts.js';
 import { replaceExactly } from './bundle/rewrites.js';
 import type { Component } from './inventory/components.js';
 import { licenseFile, sbomFile } from './inventory/documents.js';

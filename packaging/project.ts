@@ -1,6 +1,6 @@
 /** The checkout that is built. Paths have forward slashes on every platform. */
 import { readFileSync } from 'node:fs';
-import { join } from '../src/platform/paths.js';
+import { join } from '../src/shared/platform/paths.js';
 
 export const ROOT = join(import.meta.dirname, '..');
 

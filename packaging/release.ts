@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { errorMessage } from '../src/base/error-text.js';
+import { errorMessage } from '../src/shared/base/error-text.js';
 import { buildDeb } from './deb.js';
 import { buildExecutable } from './executable/build.js';
 import { ownRuntime, windowsRuntime, type Runtime } from './executable/runtime.js';

@@ -11,7 +11,7 @@ export default function setup(): void {
   const isKernelNew = ['erasure', 'hash'].some(
     (name) => newestIn(`src/${name}/assembly`) > newestIn(`dist/src/${name}`, '.wasm'),
   );
-  const isConsoleNew = newestIn('src/web/app') > newestIn('dist/src/web/app');
+  const isConsoleNew = newestIn('src/server/console/app') > newestIn('dist/src/server/console/app');
   const steps = ['build:ts', ...(isConsoleNew ? ['build:console'] : []), 'build:commands', 'build:manifest'];
   for (const step of isKernelNew ? ['build'] : steps)
     execFileSync('npm', ['run', step], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });

@@ -9,7 +9,7 @@ import { linkSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { LightClient, makePayload } from '../../src/operations/perf/light-client.js';
+import { LightClient, makePayload } from '../../src/cli/operations/perf/light-client.js';
 import { BenchServer } from '../server.js';
 import { median, type BenchContext } from './table.js';
 

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { PerfEndpoint, PerfOp } from '../../src/operations/index.js';
+import type { PerfEndpoint, PerfOp } from '../../src/cli/operations/index.js';
 import { TestCluster, type ClusterOptions } from '../../test/e2e/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../test/e2e/server-process.js';
 import {

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { monotonicMs, UsageError } from '../../src/base/index.js';
-import { isS3Error, type Admin } from '../../src/client/index.js';
-import { loadCluster } from '../../src/operations/index.js';
+import { monotonicMs, UsageError } from '../../src/shared/base/index.js';
+import { isS3Error, type Admin } from '../../src/shared/client/index.js';
+import { loadCluster } from '../../src/cli/operations/index.js';
 import {
   argument,
   AdminCommand,
@@ -10,7 +10,7 @@ import {
   Failure,
   loadHealView,
   type AdminTarget,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 /** Interval between redraws. */
 const REDRAW_MS = 125;

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, AdminCommand, EXIT_HELP, Failure, infoText } from '../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, infoText } from '../../src/cli/framework/index.js';
 
 export default class AdminInfo extends AdminCommand<typeof AdminInfo> {
   static override summary = 'Show server information: nodes, drives and storage usage.';

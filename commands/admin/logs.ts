@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, AdminCommand, EXIT_HELP, Failure, logObject, logText } from '../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, logObject, logText } from '../../src/cli/framework/index.js';
 
 export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
   static override summary = 'Show and follow the server log.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { checkArchivePath, saveArchive } from '../../src/operations/index.js';
-import { argument, EXIT_HELP, failWith, RowsCommand } from '../../src/view/index.js';
+import { checkArchivePath, saveArchive } from '../../src/cli/operations/index.js';
+import { argument, EXIT_HELP, failWith, RowsCommand } from '../../src/cli/framework/index.js';
 
 export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
   static override summary = 'Record a CPU profile of all nodes.';

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { DOCTOR_USER_AGENT } from '../../src/client/index.js';
-import { loadSupportBundle } from '../../src/doctor/index.js';
-import { checkArchivePath, saveArchive } from '../../src/operations/index.js';
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/view/index.js';
+import { DOCTOR_USER_AGENT } from '../../src/shared/client/index.js';
+import { loadSupportBundle } from '../../src/cli/doctor/index.js';
+import { checkArchivePath, saveArchive } from '../../src/cli/operations/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 
 export default class AdminSupportBundle extends AdminCommand<typeof AdminSupportBundle> {
   static override summary = 'Save a support bundle: findings, status, settings, metrics and log, without secrets.';

@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { parseDurationMs, UsageError } from '../../src/base/index.js';
-import { loadAdmin, type TraceType } from '../../src/client/index.js';
-import { loadCluster } from '../../src/operations/index.js';
-import { argument, AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/view/index.js';
+import { parseDurationMs, UsageError } from '../../src/shared/base/index.js';
+import { loadAdmin, type TraceType } from '../../src/shared/client/index.js';
+import { loadCluster } from '../../src/cli/operations/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, loadTraceView } from '../../src/cli/framework/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;
 

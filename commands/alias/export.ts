@@ -1,5 +1,5 @@
-import { aliasDocument } from '../../src/client/index.js';
-import { argument, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
+import { aliasDocument } from '../../src/shared/client/index.js';
+import { argument, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/cli/framework/index.js';
 
 export default class AliasExport extends MtsCommand<typeof AliasExport> {
   static override summary = 'Export an alias as JSON.';

@@ -1,7 +1,7 @@
-import { UsageError } from '../../src/base/index.js';
-import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src/client/index.js';
-import { loadDocumentFile } from '../../src/operations/index.js';
-import { argument, aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { checkAliasName, parseAlias, parseEndpoint, type Alias } from '../../src/shared/client/index.js';
+import { loadDocumentFile } from '../../src/cli/operations/index.js';
+import { argument, aliasObject, EXIT_HELP, Failure, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class AliasImport extends MtsCommand<typeof AliasImport> {
   static override summary = 'Import an alias from JSON.';

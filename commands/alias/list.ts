@@ -1,4 +1,11 @@
-import { argument, aliasBlock, aliasObject, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
+import {
+  argument,
+  aliasBlock,
+  aliasObject,
+  EXIT_HELP,
+  MtsCommand,
+  unknownAlias,
+} from '../../src/cli/framework/index.js';
 
 export default class AliasList extends MtsCommand<typeof AliasList> {
   static override summary = 'List aliases.';

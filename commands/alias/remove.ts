@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/view/index.js';
+import { argument, EXIT_HELP, MtsCommand, unknownAlias } from '../../src/cli/framework/index.js';
 
 export default class AliasRemove extends MtsCommand<typeof AliasRemove> {
   static override summary = 'Remove an alias.';

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { checkAliasName, parseEndpoint, type Alias } from '../../src/client/index.js';
-import { loadProbe } from '../../src/operations/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { checkAliasName, parseEndpoint, type Alias } from '../../src/shared/client/index.js';
+import { loadProbe } from '../../src/cli/operations/index.js';
 import {
   argument,
   ACCESS_KEY_PROMPT,
@@ -11,7 +11,7 @@ import {
   Failure,
   MtsCommand,
   SECRET_KEY_PROMPT,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class AliasSet extends MtsCommand<typeof AliasSet> {
   static override summary = 'Create or update an alias for a server and its credentials.';

@@ -1,5 +1,5 @@
-import { accessOf, getBucketPolicy } from '../../src/operations/index.js';
-import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { accessOf, getBucketPolicy } from '../../src/cli/operations/index.js';
+import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class AnonymousGet extends MtsCommand<typeof AnonymousGet> {
   static override summary = 'Show the anonymous access permission of a bucket or prefix.';

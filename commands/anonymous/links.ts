@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { accessRules, getBucketPolicy, list } from '../../src/operations/index.js';
-import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { accessRules, getBucketPolicy, list } from '../../src/cli/operations/index.js';
+import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class AnonymousLinks extends MtsCommand<typeof AnonymousLinks> {
   static override summary = 'List the URLs of objects that allow anonymous downloads.';

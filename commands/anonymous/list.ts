@@ -1,5 +1,12 @@
-import { accessRules, getBucketPolicy } from '../../src/operations/index.js';
-import { ACCESS_RULES, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { accessRules, getBucketPolicy } from '../../src/cli/operations/index.js';
+import {
+  ACCESS_RULES,
+  asBucket,
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+} from '../../src/cli/framework/index.js';
 
 export default class AnonymousList extends MtsCommand<typeof AnonymousList> {
   static override summary = 'List the anonymous access rules of a bucket by prefix.';

@@ -1,5 +1,5 @@
-import { loadPolicyFile, putBucketPolicy } from '../../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { loadPolicyFile, putBucketPolicy } from '../../src/cli/operations/index.js';
+import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class AnonymousSetJson extends MtsCommand<typeof AnonymousSetJson> {
   static override summary = 'Set a bucket policy from a JSON file, replacing the existing policy.';

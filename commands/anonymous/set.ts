@@ -1,5 +1,5 @@
-import { UsageError } from '../../src/base/index.js';
-import type { S3 } from '../../src/client/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import type { S3 } from '../../src/shared/client/index.js';
 import {
   accessOf,
   getBucketPolicy,
@@ -8,8 +8,8 @@ import {
   withAccess,
   type Access,
   type SettableAccess,
-} from '../../src/operations/index.js';
-import { argument, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+} from '../../src/cli/operations/index.js';
+import { argument, asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class AnonymousSet extends MtsCommand<typeof AnonymousSet> {
   static override summary = 'Set anonymous (public) access for a bucket or prefix.';

@@ -9,7 +9,7 @@ import {
   MtsCommand,
   shellOf,
   SHELLS,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class Autocomplete extends MtsCommand<typeof Autocomplete> {
   static override summary = 'Set up shell completion for commands, files, aliases, buckets and object keys.';

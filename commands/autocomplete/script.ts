@@ -1,5 +1,5 @@
 import { Config } from '@oclif/core';
-import { argument, completionFile, EXIT_HELP, MtsCommand, shellOf } from '../../src/view/index.js';
+import { argument, completionFile, EXIT_HELP, MtsCommand, shellOf } from '../../src/cli/framework/index.js';
 
 export default class AutocompleteScript extends MtsCommand<typeof AutocompleteScript> {
   static override summary = 'Print the shell profile line that loads shell completion.';

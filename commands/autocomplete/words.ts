@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { Flags } from '@oclif/core';
-import { join, withSlashes } from '../../src/platform/index.js';
-import { completeLocation, loadFind } from '../../src/operations/index.js';
-import { argument, expected, MtsCommand, type CommandTable, type Expected } from '../../src/view/index.js';
+import { join, withSlashes } from '../../src/shared/platform/index.js';
+import { completeLocation, loadFind } from '../../src/cli/operations/index.js';
+import { argument, expected, MtsCommand, type CommandTable, type Expected } from '../../src/cli/framework/index.js';
 
 /** The longest acceptable delay after TAB. */
 const LOOKUP_MS = 2000;

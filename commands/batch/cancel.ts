@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/view/index.js';
+import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 
 export default class BatchCancel extends BatchCommand<typeof BatchCancel> {
   static override summary = 'Cancel a batch job.';

@@ -1,4 +1,4 @@
-import { batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/view/index.js';
+import { batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 
 export default class BatchDescribe extends BatchCommand<typeof BatchDescribe> {
   static override summary = 'Print the definition of a batch job.';

@@ -1,6 +1,6 @@
-import { UsageError } from '../../src/base/index.js';
-import { loadBatchFiles } from '../../src/operations/index.js';
-import { argument, EXIT_HELP, MtsCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadBatchFiles } from '../../src/cli/operations/index.js';
+import { argument, EXIT_HELP, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class BatchGenerate extends MtsCommand<typeof BatchGenerate> {
   static override summary = 'Print a template for a batch job.';

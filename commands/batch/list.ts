@@ -1,7 +1,14 @@
 import { Flags } from '@oclif/core';
-import { sanitize } from '../../src/base/index.js';
-import type { BatchStatus } from '../../src/client/index.js';
-import { batchArguments, BatchCommand, EXIT_HELP, failWith, formatTime, renderTable } from '../../src/view/index.js';
+import { sanitize } from '../../src/shared/base/index.js';
+import type { BatchStatus } from '../../src/shared/client/index.js';
+import {
+  batchArguments,
+  BatchCommand,
+  EXIT_HELP,
+  failWith,
+  formatTime,
+  renderTable,
+} from '../../src/cli/framework/index.js';
 
 export default class BatchList extends BatchCommand<typeof BatchList> {
   static override summary = 'List the batch jobs.';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { plural, sanitize } from '../../src/base/index.js';
-import type { BatchStatus } from '../../src/client/index.js';
-import { batchArguments, BatchCommand, EXIT, failWith, formatSize } from '../../src/view/index.js';
+import { plural, sanitize } from '../../src/shared/base/index.js';
+import type { BatchStatus } from '../../src/shared/client/index.js';
+import { batchArguments, BatchCommand, EXIT, failWith, formatSize } from '../../src/cli/framework/index.js';
 
 const POLL_MS = 1000;
 

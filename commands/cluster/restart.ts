@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { monotonicMs, parseDurationMs, plural, UsageError } from '../../src/base/index.js';
-import { loadCluster, type RestartEvent } from '../../src/operations/index.js';
+import { monotonicMs, parseDurationMs, plural, UsageError } from '../../src/shared/base/index.js';
+import { loadCluster, type RestartEvent } from '../../src/cli/operations/index.js';
 import {
   argument,
   AdminCommand,
@@ -9,7 +9,7 @@ import {
   failWith,
   restartEventText,
   stopText,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 /** A wait is reported at most this often, because its counts change constantly. */
 const REPEAT_MS = 5000;

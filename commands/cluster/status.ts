@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
-import { loadCluster, type ClusterState } from '../../src/operations/index.js';
+import { loadCluster, type ClusterState } from '../../src/cli/operations/index.js';
 import {
   argument,
   AdminCommand,
@@ -8,7 +8,7 @@ import {
   CLUSTER_EXIT_HELP,
   Failure,
   loadClusterView,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
   static override summary = 'Show cluster status: health of nodes, erasure sets and drives, and failure tolerance.';
@@ -71,7 +71,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
   }
 
   async #localLook(folders: readonly string[]): Promise<() => Promise<ClusterState>> {
-    const { localCluster } = await import('../../src/offline/index.js');
+    const { localCluster } = await import('../../src/cli/offline/index.js');
     return () => localCluster(folders);
   }
 

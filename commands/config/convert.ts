@@ -1,5 +1,5 @@
-import { loadOldConfig } from '../../src/operations/index.js';
-import { argument, MtsCommand } from '../../src/view/index.js';
+import { loadOldConfig } from '../../src/cli/operations/index.js';
+import { argument, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class ConfigConvert extends MtsCommand<typeof ConfigConvert> {
   static override summary = 'Convert a legacy MinIO config.json to the current configuration format.';

@@ -1,5 +1,5 @@
-import { loadCors } from '../../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { loadCors } from '../../src/cli/operations/index.js';
+import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class CorsGet extends MtsCommand<typeof CorsGet> {
   static override summary = "Show a bucket's CORS configuration.";

@@ -1,5 +1,5 @@
-import { loadCors } from '../../src/operations/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { loadCors } from '../../src/cli/operations/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class CorsRemove extends MtsCommand<typeof CorsRemove> {
   static override summary = "Remove a bucket's CORS configuration.";

@@ -1,4 +1,4 @@
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class EncryptClear extends MtsCommand<typeof EncryptClear> {
   static override summary = 'Disable default encryption for a bucket.';

@@ -1,4 +1,4 @@
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class EncryptInfo extends MtsCommand<typeof EncryptInfo> {
   static override summary = "Show a bucket's default encryption.";

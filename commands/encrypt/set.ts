@@ -1,5 +1,5 @@
-import { UsageError } from '../../src/base/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 const ALGORITHMS = { 'sse-s3': 'AES256', 'sse-kms': 'aws:kms' } as const;
 

@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core';
-import { loadEvents } from '../../src/operations/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, targetRuleFlags } from '../../src/view/index.js';
+import { loadEvents } from '../../src/cli/operations/index.js';
+import {
+  argument,
+  asWholeBucket,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+  targetRuleFlags,
+} from '../../src/cli/framework/index.js';
 
 export default class EventAdd extends MtsCommand<typeof EventAdd> {
   static override summary = 'Add a bucket notification rule.';

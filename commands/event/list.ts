@@ -1,5 +1,5 @@
-import { loadEvents } from '../../src/operations/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { loadEvents } from '../../src/cli/operations/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class EventList extends MtsCommand<typeof EventList> {
   static override summary = 'List bucket notification rules.';

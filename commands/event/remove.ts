@@ -1,7 +1,14 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadEvents } from '../../src/operations/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, targetRuleFlags } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadEvents } from '../../src/cli/operations/index.js';
+import {
+  argument,
+  asWholeBucket,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+  targetRuleFlags,
+} from '../../src/cli/framework/index.js';
 
 export default class EventRemove extends MtsCommand<typeof EventRemove> {
   static override summary = 'Remove a bucket notification rule.';

@@ -1,4 +1,4 @@
-import { inspectFormats } from '../../src/offline/index.js';
+import { inspectFormats } from '../../src/cli/offline/index.js';
 import {
   argument,
   EXIT,
@@ -6,7 +6,7 @@ import {
   formatFlags,
   formatReportObject,
   formatReportText,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
   static override summary = 'Inspect the format.json of drives: deployment, pool, erasure set and position.';

@@ -6,8 +6,8 @@ import {
   type DriveSlot,
   type RebuildPlan,
   type SlotCandidate,
-} from '../../src/offline/index.js';
-import { argument, FormatCommand, formatFlags, rebuildObject, rebuildText } from '../../src/view/index.js';
+} from '../../src/cli/offline/index.js';
+import { argument, FormatCommand, formatFlags, rebuildObject, rebuildText } from '../../src/cli/framework/index.js';
 
 export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
   static override summary = "Rebuild a drive's missing format.json from its peers.";

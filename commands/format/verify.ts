@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { completeArguments, inspectLocations, verifyLayout } from '../../src/offline/index.js';
-import { argument, EXIT, FormatCommand, formatFlags, verifyText } from '../../src/view/index.js';
+import { completeArguments, inspectLocations, verifyLayout } from '../../src/cli/offline/index.js';
+import { argument, EXIT, FormatCommand, formatFlags, verifyText } from '../../src/cli/framework/index.js';
 
 export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
   static override summary = 'Verify that a server would start with the format of the given drives.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadLifecycle, loadTags } from '../../src/operations/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadLifecycle, loadTags } from '../../src/cli/operations/index.js';
 import {
   argument,
   asBucket,
@@ -12,8 +12,8 @@ import {
   readKeyFlags,
   tagFlags,
   walkFlags,
-} from '../../src/view/index.js';
-import type { Encryption } from '../../src/client/index.js';
+} from '../../src/cli/framework/index.js';
+import type { Encryption } from '../../src/shared/client/index.js';
 
 /** The storage class of a transitioned object is the name of its tier. */
 const LOCAL_CLASSES = ['', 'STANDARD', 'REDUCED_REDUNDANCY'];

@@ -1,4 +1,4 @@
-import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/view/index.js';
+import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/cli/framework/index.js';
 
 export default class LegalholdClear extends HoldCommand<typeof LegalholdClear> {
   static override summary = 'Clear the legal hold on objects.';

@@ -1,5 +1,12 @@
-import { loadObjectLock } from '../../src/operations/index.js';
-import { EXIT_HELP, holdObject, holdRow, LockCommand, objectArgument, versionFlags } from '../../src/view/index.js';
+import { loadObjectLock } from '../../src/cli/operations/index.js';
+import {
+  EXIT_HELP,
+  holdObject,
+  holdRow,
+  LockCommand,
+  objectArgument,
+  versionFlags,
+} from '../../src/cli/framework/index.js';
 
 export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
   static override summary = 'Show the legal hold status of objects.';

@@ -1,4 +1,4 @@
-import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/view/index.js';
+import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/cli/framework/index.js';
 
 export default class LegalholdSet extends HoldCommand<typeof LegalholdSet> {
   static override summary = 'Set a legal hold on objects, which prevents deletion until it is cleared.';

@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/cli/framework/index.js';
 
 export default class QuotaInfo extends AdminCommand<typeof QuotaInfo> {
   static override summary = "Show a bucket's quota.";

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { parseSize, UsageError } from '../../src/base/index.js';
-import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/view/index.js';
+import { parseSize, UsageError } from '../../src/shared/base/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, formatSize } from '../../src/cli/framework/index.js';
 
 export default class QuotaSet extends AdminCommand<typeof QuotaSet> {
   static override summary = "Set a bucket's quota.";

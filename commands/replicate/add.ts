@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { sanitize, UsageError } from '../../src/base/index.js';
-import { isS3Error } from '../../src/client/index.js';
-import { loadReplicationRules } from '../../src/operations/index.js';
+import { sanitize, UsageError } from '../../src/shared/base/index.js';
+import { isS3Error } from '../../src/shared/client/index.js';
+import { loadReplicationRules } from '../../src/cli/operations/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -9,7 +9,7 @@ import {
   parseBandwidth,
   ReplicationCommand,
   replicationRuleFlags,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd> {
   static override summary = 'Add a bucket replication rule.';

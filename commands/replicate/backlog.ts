@@ -1,6 +1,12 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { argument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+} from '../../src/cli/framework/index.js';
 
 export default class ReplicateBacklog extends ReplicationCommand<typeof ReplicateBacklog> {
   static override summary = 'List the versions that are waiting for replication.';

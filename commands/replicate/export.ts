@@ -1,6 +1,6 @@
-import { UsageError } from '../../src/base/index.js';
-import { loadReplicationRules } from '../../src/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadReplicationRules } from '../../src/cli/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
 
 export default class ReplicateExport extends ReplicationCommand<typeof ReplicateExport> {
   static override summary = "Export a bucket's replication rules as JSON.";

@@ -1,5 +1,5 @@
-import { loadReplicationRules } from '../../src/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/view/index.js';
+import { loadReplicationRules } from '../../src/cli/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
 
 export default class ReplicateImport extends ReplicationCommand<typeof ReplicateImport> {
   static override summary = "Import replication rules from standard input, replacing the bucket's existing rules.";

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadReplicationRules } from '../../src/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadReplicationRules } from '../../src/cli/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
 
 export default class ReplicateRemove extends ReplicationCommand<typeof ReplicateRemove> {
   static override summary = 'Remove bucket replication rules.';

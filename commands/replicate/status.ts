@@ -1,7 +1,13 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadReplicationRules } from '../../src/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadReplicationRules } from '../../src/cli/operations/index.js';
+import {
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+} from '../../src/cli/framework/index.js';
 
 export default class ReplicateStatus extends ReplicationCommand<typeof ReplicateStatus> {
   static override summary = 'Show the replication status and lag of a bucket.';

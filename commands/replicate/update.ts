@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadReplicationRules } from '../../src/operations/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadReplicationRules } from '../../src/cli/operations/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -8,7 +8,7 @@ import {
   parseBandwidth,
   ReplicationCommand,
   replicationRuleFlags,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class ReplicateUpdate extends ReplicationCommand<typeof ReplicateUpdate> {
   static override summary = 'Change a bucket replication rule or its target.';

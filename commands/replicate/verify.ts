@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { plural, UsageError } from '../../src/base/index.js';
+import { plural, UsageError } from '../../src/shared/base/index.js';
 import {
   isS3Error,
   loadVerify,
@@ -7,10 +7,10 @@ import {
   type SiteLine,
   type TargetLine,
   type Totals,
-} from '../../src/client/index.js';
-import { loadUnlistedKeys } from '../../src/doctor/index.js';
-import type { RemoteLocation } from '../../src/operations/index.js';
-import { AdminCommand, argument, EXIT, Failure } from '../../src/view/index.js';
+} from '../../src/shared/client/index.js';
+import { loadUnlistedKeys } from '../../src/cli/doctor/index.js';
+import type { RemoteLocation } from '../../src/cli/operations/index.js';
+import { AdminCommand, argument, EXIT, Failure } from '../../src/cli/framework/index.js';
 
 const WORDS = {
   missing: 'missing on the target',

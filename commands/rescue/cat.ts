@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadRescue } from '../../src/offline/index.js';
-import { standardOutput } from '../../src/platform/index.js';
-import { argument, EXIT_HELP, Failure, RescueCommand, rescueKeyFlags } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadRescue } from '../../src/cli/offline/index.js';
+import { standardOutput } from '../../src/shared/platform/index.js';
+import { argument, EXIT_HELP, Failure, RescueCommand, rescueKeyFlags } from '../../src/cli/framework/index.js';
 
 export default class RescueCat extends RescueCommand<typeof RescueCat> {
   static override summary = 'Recover an object from offline drives and write it to standard output.';

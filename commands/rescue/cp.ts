@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { monotonicMs, plural, UsageError } from '../../src/base/index.js';
-import { loadRescue, type CopyResult, type CopySink } from '../../src/offline/index.js';
+import { monotonicMs, plural, UsageError } from '../../src/shared/base/index.js';
+import { loadRescue, type CopyResult, type CopySink } from '../../src/cli/offline/index.js';
 import {
   argument,
   dryRunFlags,
@@ -12,7 +12,7 @@ import {
   rescueKeyFlags,
   statsFlags,
   walkFlags,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class RescueCp extends RescueCommand<typeof RescueCp> {
   static override summary = 'Recover objects from offline drives to a directory or a server.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { loadRescue, type FormatPlan } from '../../src/offline/index.js';
-import { argument, renderTable, RescueCommand } from '../../src/view/index.js';
+import { loadRescue, type FormatPlan } from '../../src/cli/offline/index.js';
+import { argument, renderTable, RescueCommand } from '../../src/cli/framework/index.js';
 
 export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
   static override summary = 'Recover missing format.json files from the object metadata on offline drives.';

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadRescue, type ObjectVersion, type RescuedKey } from '../../src/offline/index.js';
+import { loadRescue, type ObjectVersion, type RescuedKey } from '../../src/cli/offline/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -9,7 +9,7 @@ import {
   formatListingSize,
   formatTime,
   RescueCommand,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class RescueLs extends RescueCommand<typeof RescueLs> {
   static override summary = 'List recoverable buckets and objects on offline drives.';

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
-import { loadRescue, type ScanProblem } from '../../src/offline/index.js';
-import { argument, EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/view/index.js';
+import { loadRescue, type ScanProblem } from '../../src/cli/offline/index.js';
+import { argument, EXIT, loadRescueView, RescueCommand, type ShownScan } from '../../src/cli/framework/index.js';
 
 /** The most problems that the page shows. */
 const PAGE_PROBLEMS_MAX = 1000;

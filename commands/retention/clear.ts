@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadObjectLock } from '../../src/operations/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadObjectLock } from '../../src/cli/operations/index.js';
 import {
   asWholeBucket,
   bucketRetentionObject,
@@ -14,7 +14,7 @@ import {
   retentionChange,
   retentionChangeText,
   versionFlags,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class RetentionClear extends LockCommand<typeof RetentionClear> {
   static override summary = "Clear object retention or a bucket's default retention.";

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadObjectLock, type RemoteLocation } from '../../src/operations/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadObjectLock, type RemoteLocation } from '../../src/cli/operations/index.js';
 import {
   asBucket,
   bucketRetentionObject,
@@ -15,7 +15,7 @@ import {
   retentionObject,
   retentionRow,
   versionFlags,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
   static override summary = "Show object retention or a bucket's default retention.";

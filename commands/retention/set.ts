@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadObjectLock, type DefaultRetention } from '../../src/operations/index.js';
+import { loadObjectLock, type DefaultRetention } from '../../src/cli/operations/index.js';
 import {
   argument,
   asWholeBucket,
@@ -15,7 +15,7 @@ import {
   retentionChange,
   retentionChangeText,
   versionFlags,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class RetentionSet extends LockCommand<typeof RetentionSet> {
   static override summary = "Set object retention (object lock) or a bucket's default retention.";

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
 import {
   kindOf,
   list,
@@ -9,7 +9,7 @@ import {
   type Listed,
   type RemoteLocation,
   type ShareLink,
-} from '../../src/operations/index.js';
+} from '../../src/cli/operations/index.js';
 import {
   EXIT_HELP,
   Failure,
@@ -18,7 +18,7 @@ import {
   shareBlock,
   shareObject,
   targetArguments,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class ShareDownload extends ObjectCommand<typeof ShareDownload> {
   static override summary = 'Generate presigned URLs for downloading objects.';

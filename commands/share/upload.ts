@@ -1,7 +1,14 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadShare, ShareLinks } from '../../src/operations/index.js';
-import { EXIT_HELP, Failure, MtsCommand, shareBlock, shareObject, targetArguments } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadShare, ShareLinks } from '../../src/cli/operations/index.js';
+import {
+  EXIT_HELP,
+  Failure,
+  MtsCommand,
+  shareBlock,
+  shareObject,
+  targetArguments,
+} from '../../src/cli/framework/index.js';
 
 export default class ShareUpload extends MtsCommand<typeof ShareUpload> {
   static override summary = 'Generate presigned curl commands for uploading without credentials.';

@@ -1,5 +1,5 @@
-import { loadTags } from '../../src/operations/index.js';
-import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/view/index.js';
+import { loadTags } from '../../src/cli/operations/index.js';
+import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/cli/framework/index.js';
 
 export default class TagList extends TagCommand<typeof TagList> {
   static override summary = 'List the tags of a bucket or objects.';

@@ -1,5 +1,5 @@
-import { loadTags } from '../../src/operations/index.js';
-import { dryRunFlags, EXIT_HELP, TagCommand, tagFlags, taggableArgument } from '../../src/view/index.js';
+import { loadTags } from '../../src/cli/operations/index.js';
+import { dryRunFlags, EXIT_HELP, TagCommand, tagFlags, taggableArgument } from '../../src/cli/framework/index.js';
 
 export default class TagRemove extends TagCommand<typeof TagRemove> {
   static override summary = 'Remove all tags from a bucket or objects.';

@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core';
-import { loadTags } from '../../src/operations/index.js';
-import { argument, dryRunFlags, EXIT_HELP, TagCommand, tagFlags, taggableArgument } from '../../src/view/index.js';
+import { loadTags } from '../../src/cli/operations/index.js';
+import {
+  argument,
+  dryRunFlags,
+  EXIT_HELP,
+  TagCommand,
+  tagFlags,
+  taggableArgument,
+} from '../../src/cli/framework/index.js';
 
 export default class TagSet extends TagCommand<typeof TagSet> {
   static override summary = 'Set tags on a bucket or objects.';

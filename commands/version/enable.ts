@@ -1,5 +1,12 @@
 import { Flags } from '@oclif/core';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
+import {
+  argument,
+  asWholeBucket,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+  versioningObject,
+} from '../../src/cli/framework/index.js';
 
 export default class VersionEnable extends MtsCommand<typeof VersionEnable> {
   static override summary = 'Enable bucket versioning.';

@@ -6,7 +6,7 @@ import {
   MtsCommand,
   versioningObject,
   versioningText,
-} from '../../src/view/index.js';
+} from '../../src/cli/framework/index.js';
 
 export default class VersionInfo extends MtsCommand<typeof VersionInfo> {
   static override summary = "Show a bucket's versioning status.";

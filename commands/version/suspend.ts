@@ -1,4 +1,11 @@
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand, versioningObject } from '../../src/view/index.js';
+import {
+  argument,
+  asWholeBucket,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+  versioningObject,
+} from '../../src/cli/framework/index.js';
 
 export default class VersionSuspend extends MtsCommand<typeof VersionSuspend> {
   static override summary = 'Suspend bucket versioning.';

@@ -1,5 +1,5 @@
-import { loadWebsite } from '../../src/operations/index.js';
-import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { loadWebsite } from '../../src/cli/operations/index.js';
+import { argument, asBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class WebsiteGet extends MtsCommand<typeof WebsiteGet> {
   static override summary = "Show a bucket's website configuration.";

@@ -1,5 +1,5 @@
-import { loadWebsite } from '../../src/operations/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { loadWebsite } from '../../src/cli/operations/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class WebsiteRemove extends MtsCommand<typeof WebsiteRemove> {
   static override summary = "Remove a bucket's website configuration.";

@@ -1,7 +1,7 @@
 import { Args, Flags } from '@oclif/core';
-import { UsageError } from '../../src/base/index.js';
-import { loadWebsite } from '../../src/operations/index.js';
-import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/view/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { loadWebsite } from '../../src/cli/operations/index.js';
+import { argument, asWholeBucket, EXIT_HELP, failWith, MtsCommand } from '../../src/cli/framework/index.js';
 
 export default class WebsiteSet extends MtsCommand<typeof WebsiteSet> {
   static override summary = 'Serve a bucket as a static website.';

@@ -6,8 +6,8 @@ import { relative } from 'node:path';
 import { Script } from 'node:vm';
 import * as esbuild from 'esbuild';
 import bundles from '../../bin/bundles.js';
-import { getOrInsert } from '../../src/base/values.js';
-import { join, withSlashes } from '../../src/platform/paths.js';
+import { getOrInsert } from '../../src/shared/base/values.js';
+import { join, withSlashes } from '../../src/shared/platform/paths.js';
 import { ROOT } from '../project.js';
 import { mustApply } from './applied.js';
 import { packagePatches, withoutHelp } from './package-patches.js';
@@ -88,10 +88,10 @@ const onlyDigests: esbuild.Plugin = {
   name: 'only-digests',
   setup(build) {
     build.onResolve({ filter: /\/hash\/index\.js$/ }, ({ importer }) =>
-      withSlashes(importer).includes('/src/operations/') ? { path: 'digests', namespace: 'digests' } : undefined,
+      withSlashes(importer).includes('/src/cli/operations/') ? { path: 'digests', namespace: 'digests' } : undefined,
     );
     build.onLoad({ filter: /./, namespace: 'digests' }, () => ({
-      resolveDir: join(ROOT, 'src/hash'),
+      resolveDir: join(ROOT, 'src/shared/hash'),
       contents: "export * from './crc.js'; export * from './digest.js';",
     }));
   },
@@ -166,7 +166,7 @@ const $fileUrl = (file) => require('node:url').pathToFileURL($root + '/' + file)
 }
 
 /**
- * Bundles code of mts. The modules of src/hash compile WebAssembly and load an add-on when they are imported, so unused
+ * Bundles code of mts. The modules of src/shared/hash compile WebAssembly and load an add-on when they are imported, so unused
  * ones are always left out; `isMinimal` does that for all modules. With `isSync`, the entry cannot have a top-level await.
  */
 export async function bundleProgram(entry: string, { isMinimal = false, isSync = false } = {}): Promise<Bundle> {
@@ -174,7 +174,7 @@ export async function bundleProgram(entry: string, { isMinimal = false, isSync =
     prefix: isSync ? '' : 'async ',
     directive: "'use strict';",
     plugins: [
-      ...(isMinimal ? [onlyDigests, withoutHelp, withoutUnused('src/')] : [withoutUnused('src/hash/')]),
+      ...(isMinimal ? [onlyDigests, withoutHelp, withoutUnused('src/')] : [withoutUnused('src/shared/hash/')]),
       ownModules,
     ],
   });

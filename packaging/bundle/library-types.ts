@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import ts from 'typescript';
 
 const DECLARATIONS = {
-  'src/base/errors.ts': ['UsageError'],
-  'src/base/log.ts': ['Log'],
-  'src/server/start-server.ts': ['StartServerOptions', 'RunningServer', 'startServer'],
+  'src/shared/base/errors.ts': ['UsageError'],
+  'src/shared/base/log.ts': ['Log'],
+  'src/server/main/start-server.ts': ['StartServerOptions', 'RunningServer', 'startServer'],
 };
 
 export function libraryTypes(): string {

@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { Client } from 'minio';
 import { Agent, fetch, FormData, type RequestInit, type Response } from 'undici';
-import { errorMessage } from '../../src/base/error-text.js';
+import { errorMessage } from '../../src/shared/base/error-text.js';
 
 const HOST = '127.0.0.1';
 const BUCKET = 'check';

@@ -1,11 +1,11 @@
 /** Account information under concurrent changes. */
 import { expect, it } from 'vitest';
 
-import { accountInfo } from '../../src/admin/calls/account-info.js';
-import type { AdminRequest, AdminContext } from '../../src/admin/context.js';
-import { StorageError } from '../../src/base/index.js';
-import { Directory } from '../../src/iam/index.js';
-import { OWNER } from '../../src/s3/access/permission.js';
+import { accountInfo } from '../../src/server/admin/calls/account-info.js';
+import type { AdminRequest, AdminContext } from '../../src/server/admin/context.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { Directory } from '../../src/server/iam/index.js';
+import { OWNER } from '../../src/server/s3/access/permission.js';
 
 /** Two buckets, the second of which cannot be read. */
 const roomWhere = (fault: StorageError): AdminContext =>

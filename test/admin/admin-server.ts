@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { startServer, type RunningServer } from '../../src/server/index.js';
-import { S3Connection } from '../../src/client/s3-connection.js';
-import { readText } from '../../src/client/body.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
+import { S3Connection } from '../../src/shared/client/s3-connection.js';
+import { readText } from '../../src/shared/client/body.js';
 
 export interface AdminFixture {
   readonly server: RunningServer;

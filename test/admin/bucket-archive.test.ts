@@ -1,8 +1,8 @@
 /** The settings of buckets on their way to another server: `mc admin cluster bucket export` and `import`. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Admin } from '../../src/client/admin/admin.js';
-import { S3 } from '../../src/client/s3.js';
-import { readZip, writeZip } from '../../src/zip/index.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { readZip, writeZip } from '../../src/shared/encoding/index.js';
 import { md5, request } from '../s3/requester.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 

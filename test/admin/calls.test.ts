@@ -1,8 +1,7 @@
 import { rename } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { offlineNode } from '../../src/admin/node-report.js';
-import { openChunks, unsealPayload } from '../../src/wire/index.js';
-import { readZip } from '../../src/zip/index.js';
+import { offlineNode } from '../../src/server/admin/node-report.js';
+import { openChunks, readZip, unsealPayload } from '../../src/shared/encoding/index.js';
 import { createHmac } from 'node:crypto';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 

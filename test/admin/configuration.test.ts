@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { Configuration, readShown } from '../../src/client/configuration/index.js';
-import { S3 } from '../../src/client/s3.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { Configuration, readShown } from '../../src/shared/client/configuration/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 
 let root: string;
 let server: RunningServer;

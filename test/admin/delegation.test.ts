@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { readText } from '../../src/client/body.js';
-import { S3 } from '../../src/client/s3.js';
-import { writeZip } from '../../src/zip/index.js';
+import { readText } from '../../src/shared/client/body.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { writeZip } from '../../src/shared/encoding/index.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../server/access-fixture.js';
 import { Visitor } from '../web/visitor.js';
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { HealSequences } from '../../src/admin/heal-sequences.js';
-import type { Nodes } from '../../src/admin/node-report.js';
-import { startHeal } from '../../src/admin/start-heal.js';
-import { LocalLocker } from '../../src/cluster/index.js';
-import { silentLog, systemRandom, SystemClock } from '../../src/base/index.js';
-import type { Healing, HealItem, HealOptions, HealTarget } from '../../src/store/index.js';
+import { HealSequences } from '../../src/server/admin/heal-sequences.js';
+import type { Nodes } from '../../src/server/admin/node-report.js';
+import { startHeal } from '../../src/server/admin/start-heal.js';
+import { LocalLocker } from '../../src/engine/cluster/index.js';
+import { silentLog, systemRandom, SystemClock } from '../../src/shared/base/index.js';
+import type { Healing, HealItem, HealOptions, HealTarget } from '../../src/engine/store/index.js';
 
 const OPTIONS = { recursive: true, isDryRun: false, scan: 'normal', remove: false } as const;
 const itemOf = (index: number): HealItem => ({

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { S3 } from '../../src/client/s3.js';
-import { readText } from '../../src/client/body.js';
-import { writeZip } from '../../src/zip/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { readText } from '../../src/shared/client/body.js';
+import { writeZip } from '../../src/shared/encoding/index.js';
 import { AccessServer, keysOf, policyOf, ROOT } from '../server/access-fixture.js';
 
 const ALL = { Effect: 'Allow', Action: 's3:*', Resource: 'arn:aws:s3:::*' };

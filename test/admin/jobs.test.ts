@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { JobsClient } from '../../src/client/admin/index.js';
-import { Identities } from '../../src/client/identities/index.js';
-import { S3 } from '../../src/client/s3.js';
+import { JobsClient } from '../../src/shared/client/admin/index.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { until } from '../store/heal/healing-setup.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 

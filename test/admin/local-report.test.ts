@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
-import { driveReport } from '../../src/admin/local-report.js';
-import { NodeHealth, type NodeHealthOptions } from '../../src/admin/node-health.js';
-import type { DriveStatus } from '../../src/cluster/index.js';
+import { driveReport } from '../../src/server/admin/local-report.js';
+import { NodeHealth, type NodeHealthOptions } from '../../src/server/admin/node-health.js';
+import type { DriveStatus } from '../../src/engine/cluster/index.js';
 
 const replaced = {
   path: '/d/1',

@@ -2,12 +2,12 @@
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { METRIC_GROUPS } from '../../src/admin/prometheus/catalog.js';
-import { V2_ENDPOINTS } from '../../src/admin/prometheus/group.js';
-import { Admin } from '../../src/client/admin/admin.js';
-import { S3 } from '../../src/client/s3.js';
-import { parseMetrics } from '../../src/operations/cluster/prometheus.js';
-import { chooseMetrics } from '../../src/view/admin/prometheus.js';
+import { METRIC_GROUPS } from '../../src/server/admin/prometheus/catalog.js';
+import { V2_ENDPOINTS } from '../../src/server/admin/prometheus/group.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { parseMetrics } from '../../src/shared/health/status/prometheus.js';
+import { chooseMetrics } from '../../src/cli/framework/admin/prometheus.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 

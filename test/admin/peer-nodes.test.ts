@@ -1,10 +1,10 @@
 /** Nodes that ask each other, over peers of one process. */
 import { describe, expect, it } from 'vitest';
-import { RecentLog } from '../../src/admin/recent-log.js';
-import { offlineNode, type NodeReport } from '../../src/admin/node-report.js';
-import { peerNodes, serveAdmin } from '../../src/admin/peer-nodes.js';
-import { silentLog, StorageError, SystemClock, Tracer, type TraceEvent } from '../../src/base/index.js';
-import type { CallHandler, Peer, PeerService, StreamHandler } from '../../src/net/index.js';
+import { RecentLog } from '../../src/server/admin/recent-log.js';
+import { offlineNode, type NodeReport } from '../../src/server/admin/node-report.js';
+import { peerNodes, serveAdmin } from '../../src/server/admin/peer-nodes.js';
+import { silentLog, StorageError, SystemClock, Tracer, type TraceEvent } from '../../src/shared/base/index.js';
+import type { CallHandler, Peer, PeerService, StreamHandler } from '../../src/shared/net/index.js';
 
 const caller = { node: 'm1:9000', processId: 'p', closed: new AbortController().signal };
 const reportOf = (endpoint: string): NodeReport => ({ ...offlineNode(endpoint, '', [], 0), state: 'online' });

@@ -2,9 +2,9 @@
 /** Administrators other than the root user: each call asks for its own action. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { Admin } from '../../src/client/admin/admin.js';
-import { Identities, newCredentials } from '../../src/client/identities/index.js';
-import { S3 } from '../../src/client/s3.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { Identities, newCredentials } from '../../src/shared/client/identities/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 
 let admin: AdminFixture;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { ResourceMeter, type MachineSample } from '../../src/admin/resource-meter.js';
+import { ResourceMeter, type MachineSample } from '../../src/server/admin/resource-meter.js';
 
 /** Major 8, minor 17. */
 const SDB1 = 8 * 256 + 17;

@@ -1,11 +1,11 @@
 /** Revocation of temporary credentials that another process issued, while reads from the drives fail. */
 import { expect, it } from 'vitest';
 
-import { revokeTokens } from '../../src/admin/calls/access-keys.js';
-import type { AdminContext, AdminRequest } from '../../src/admin/context.js';
-import { silentLog } from '../../src/base/index.js';
-import { Authority, Identities } from '../../src/iam/index.js';
-import { shareIdentities } from '../../src/server/node/shared-identities.js';
+import { revokeTokens } from '../../src/server/admin/calls/access-keys.js';
+import type { AdminContext, AdminRequest } from '../../src/server/admin/context.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { Authority, Identities } from '../../src/server/iam/index.js';
+import { shareIdentities } from '../../src/server/main/node/shared-identities.js';
 import { FailingDocuments } from '../iam/failing-documents.js';
 import { NO_SOURCES } from '../iam/no-sources.js';
 

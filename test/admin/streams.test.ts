@@ -2,10 +2,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Admin } from '../../src/client/admin/admin.js';
-import { jsonObjects } from '../../src/client/admin/json-stream.js';
-import type { LogLine, TraceLine } from '../../src/client/admin/types.js';
-import { S3 } from '../../src/client/s3.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { jsonObjects } from '../../src/shared/client/admin/json-stream.js';
+import type { LogLine, TraceLine } from '../../src/shared/client/admin/types.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { openAdmin, type AdminFixture } from './admin-server.js';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { SystemClock } from '../../src/base/index.js';
+import { SystemClock } from '../../src/shared/base/index.js';
 
 class SetClock extends SystemClock {
   wallMs = 1_000_000_000_000;

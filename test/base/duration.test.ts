@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { queryDurationMs } from '../../src/admin/calls/streams.js';
-import { parseDurationMs, parseGoDurationMs } from '../../src/base/index.js';
-import { durationMs as jobDurationMs } from '../../src/batch/definition/values.js';
+import { queryDurationMs } from '../../src/server/admin/calls/streams.js';
+import { parseDurationMs, parseGoDurationMs } from '../../src/shared/base/index.js';
+import { durationMs as jobDurationMs } from '../../src/server/batch/definition/values.js';
 
 const UNIT_MS: Record<string, number> = {
   ns: 1e-6,

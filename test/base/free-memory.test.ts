@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { freeMemory } from '../../src/base/index.js';
+import { freeMemory } from '../../src/shared/base/index.js';
 
 describe('freeMemory', () => {
   it('detaches a buffer that owns its memory', () => {

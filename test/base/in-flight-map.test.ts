@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { InFlightMap } from '../../src/base/index.js';
+import { InFlightMap } from '../../src/shared/base/index.js';
 
 describe('InFlightMap', () => {
   it('has the entries of a Map, in the same order, after any changes', () => {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { mostFrequent } from '../../src/base/index.js';
+import { mostFrequent } from '../../src/shared/base/index.js';
 
 it('returns the first of the most frequent values', () => {
   expect(mostFrequent([2, 1, 3, 1, 3])).toBe(1);

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
-import { mapParallel } from '../../src/base/index.js';
+import { mapParallel } from '../../src/shared/base/index.js';
 
 it('returns results in input order and runs no more tasks than the limit', async () => {
   let [running, most] = [0, 0];

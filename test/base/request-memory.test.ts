@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { expect, it, onTestFinished } from 'vitest';
-import { allocateBytes, freeMemory, LARGE_BUFFER_BYTES, setBurst, startThread } from '../../src/base/index.js';
+import { allocateBytes, freeMemory, LARGE_BUFFER_BYTES, setBurst, startThread } from '../../src/shared/base/index.js';
 
 const isMapped = (size: number): boolean =>
   (allocateBytes(size).buffer as ArrayBuffer & { readonly resizable: boolean }).resizable;

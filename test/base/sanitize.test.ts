@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 
-import { RecentLog } from '../../src/admin/index.js';
-import { sanitize, SystemClock } from '../../src/base/index.js';
-import { auditRecord } from '../../src/events/index.js';
-import { humanLog, jsonLog } from '../../src/server/process/logs.js';
+import { RecentLog } from '../../src/server/admin/index.js';
+import { sanitize, SystemClock } from '../../src/shared/base/index.js';
+import { auditRecord } from '../../src/server/events/index.js';
+import { humanLog, jsonLog } from '../../src/server/main/process/logs.js';
 
 it.each([
   'LDAPPassword=hunter2',

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { SharedMemory } from '../../src/base/index.js';
+import { SharedMemory } from '../../src/shared/base/index.js';
 
 const MIB = 1024 * 1024;
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { Slots } from '../../src/base/index.js';
+import { Slots } from '../../src/shared/base/index.js';
 
 it('refuses a task when the queue is full, and accepts one again afterwards', async () => {
   const slots = new Slots(1, { waitingMax: 2, refusal: () => new Error('busy') });

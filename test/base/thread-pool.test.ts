@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { expect, it, onTestFinished } from 'vitest';
-import { ThreadClient, ThreadPool } from '../../src/base/index.js';
+import { ThreadClient, ThreadPool } from '../../src/shared/base/index.js';
 
 /** Responds with its thread ID, or throws. */
 const SCRIPT = `

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lastValues, lenient, spellValues } from '../../src/base/index.js';
+import { lastValues, lenient, spellValues } from '../../src/shared/base/index.js';
 
 const flags = {
   force: { type: 'boolean', aliases: ['force-start'] },

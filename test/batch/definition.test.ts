@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 
-import { readDefinition } from '../../src/batch/definition/definition.js';
-import { definitionDocument } from '../../src/batch/definition/stored.js';
-import { ruleFor } from '../../src/batch/filter.js';
-import type { Version } from '../../src/format/index.js';
-import { TEMPLATES } from '../../src/operations/batch/templates.js';
+import { readDefinition } from '../../src/server/batch/definition/definition.js';
+import { definitionDocument } from '../../src/server/batch/definition/stored.js';
+import { ruleFor } from '../../src/server/batch/filter.js';
+import type { Version } from '../../src/shared/format/index.js';
+import { TEMPLATES } from '../../src/cli/operations/batch/templates.js';
 
 const NOW_MS = Date.parse('2030-01-01T00:00:00Z');
 const read = (text: string): ReturnType<typeof readDefinition> => readDefinition(Buffer.from(text), NOW_MS);

@@ -5,7 +5,7 @@ import { isDeepStrictEqual, promisify } from 'node:util';
 import { CreateBucketCommand, PutBucketVersioningCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { BatchCalls } from '../../src/client/batch/index.js';
+import { BatchCalls } from '../../src/shared/client/batch/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { scaled, ONE_PROCESS_IN_CI } from '../soak.js';
 import { clientOf, hostOf, SOON } from '../tiers/clients.js';

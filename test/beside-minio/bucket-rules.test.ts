@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { bucketLifecycle, type Tag } from '../../src/bucket/index.js';
-import { isS3Error, type S3 } from '../../src/client/index.js';
-import { Session, type RemoteLocation } from '../../src/operations/index.js';
-import { getBucketCors, putBucketCors } from '../../src/operations/buckets/cors.js';
-import { getLifecycle, putLifecycle } from '../../src/operations/lifecycle/index.js';
+import { bucketLifecycle, type Tag } from '../../src/shared/bucket/index.js';
+import { isS3Error, type S3 } from '../../src/shared/client/index.js';
+import { Session, type RemoteLocation } from '../../src/cli/operations/index.js';
+import { getBucketCors, putBucketCors } from '../../src/cli/operations/buckets/cors.js';
+import { getLifecycle, putLifecycle } from '../../src/cli/operations/lifecycle/index.js';
 import {
   getLegalHold,
   getObjectLock,
@@ -14,8 +14,8 @@ import {
   putLegalHold,
   putObjectLock,
   putRetention,
-} from '../../src/operations/object-lock/index.js';
-import { setTags, tagsOf } from '../../src/operations/objects/tags.js';
+} from '../../src/cli/operations/object-lock/index.js';
+import { setTags, tagsOf } from '../../src/cli/operations/objects/tags.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
 import { lookAtObjects, MINIO } from './servers.js';

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 
 it('mc reaches the S3 API on the address that also serves the console', async () => {

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readZip } from '../../src/zip/index.js';
+import { readZip } from '../../src/shared/encoding/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import { doctor, featureRows, findingsOf, lineOf, mtsOn, WAIT } from '../doctor/run-doctor.js';
 import { TestCluster } from '../e2e/cluster/harness.js';

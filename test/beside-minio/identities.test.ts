@@ -11,8 +11,8 @@ import {
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { expect, it } from 'vitest';
 
-import { Identities } from '../../src/client/identities/index.js';
-import { S3 } from '../../src/client/s3.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../e2e/server-process.js';
 import { startMinio, startMts } from './servers.js';
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
-import { readText, type S3 } from '../../src/client/index.js';
+import { readText, type S3 } from '../../src/shared/client/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import { TestSite, WAIT } from '../sites/site.js';
 import { STEPS } from './migration-guide.js';

@@ -1,9 +1,9 @@
 /** A seeded MinIO deployment with years of history, and the clients that go on using it. */
 import { createHash } from 'node:crypto';
 
-import { getOrInsert } from '../../src/base/index.js';
-import { Admin } from '../../src/client/admin/admin.js';
-import { isS3Error, md5Header, readText } from '../../src/client/index.js';
+import { getOrInsert } from '../../src/shared/base/index.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { isS3Error, md5Header, readText } from '../../src/shared/client/index.js';
 import { generator } from '../mutations.js';
 import { UNPROXIED, type Member } from '../sites/model/member.js';
 import { oddPolicy, publicPolicy, retentionOf } from '../sites/model/documents.js';

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { it } from 'vitest';
 
-import type { LifecycleRule, Versioning } from '../../src/bucket/index.js';
-import type { S3 } from '../../src/client/index.js';
-import { Session } from '../../src/operations/index.js';
-import { putLifecycle } from '../../src/operations/lifecycle/index.js';
+import type { LifecycleRule, Versioning } from '../../src/shared/bucket/index.js';
+import type { S3 } from '../../src/shared/client/index.js';
+import { Session } from '../../src/cli/operations/index.js';
+import { putLifecycle } from '../../src/cli/operations/lifecycle/index.js';
 import { ManualClock } from '../doubles/manual-clock.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { expire } from '../store/model/expiry.js';

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { S3, loadIdentities } from '../../src/client/index.js';
-import type { FeatureUse } from '../../src/doctor/index.js';
+import { S3, loadIdentities } from '../../src/shared/client/index.js';
+import type { FeatureUse } from '../../src/cli/doctor/index.js';
 import { mtsOn } from '../doctor/run-doctor.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { TYPICAL_POLICIES } from '../iam/policy/typical.js';

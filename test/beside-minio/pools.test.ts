@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import { S3, type CreateMultipartUploadRequest } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
 
-import type { PoolInfo, RebalanceInfo } from '../../src/client/index.js';
-import { startServer } from '../../src/server/index.js';
+import type { PoolInfo, RebalanceInfo } from '../../src/shared/client/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { reservePort } from '../ports.js';
 import { MINIO } from './servers.js';

@@ -1,8 +1,8 @@
-import type { LegalHold, Retention, Tag, Versioning } from '../../src/bucket/index.js';
-import { isS3Error, type S3 } from '../../src/client/index.js';
-import type { RemoteLocation } from '../../src/operations/index.js';
-import { getLegalHold, getRetention, putLegalHold, putRetention } from '../../src/operations/object-lock/index.js';
-import { setTags } from '../../src/operations/objects/tags.js';
+import type { LegalHold, Retention, Tag, Versioning } from '../../src/shared/bucket/index.js';
+import { isS3Error, type S3 } from '../../src/shared/client/index.js';
+import type { RemoteLocation } from '../../src/cli/operations/index.js';
+import { getLegalHold, getRetention, putLegalHold, putRetention } from '../../src/cli/operations/object-lock/index.js';
+import { setTags } from '../../src/cli/operations/objects/tags.js';
 import type { ManualClock } from '../doubles/manual-clock.js';
 import type { ModelResponse, KeptVersion, RealBucket } from '../store/model/real.js';
 

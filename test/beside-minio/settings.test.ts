@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { Configuration, readShown } from '../../src/client/configuration/index.js';
-import { S3 } from '../../src/client/s3.js';
+import { Configuration, readShown } from '../../src/shared/client/configuration/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../e2e/server-process.js';
 import { IS_SOAK } from '../soak.js';
 import { startMinio, startMts } from './servers.js';

@@ -1,8 +1,8 @@
 /** `replicate verify --repair` copies the identities that MinIO could not deliver, and undoes no revocation. */
 import { expect, it } from 'vitest';
 
-import { Admin } from '../../src/client/admin/admin.js';
-import { compareSites } from '../../src/client/verify/site.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { compareSites } from '../../src/shared/client/verify/site.js';
 import { Site } from '../replication/site.js';
 import { Member, shortenTimers } from '../sites/model/member.js';
 import { oddPolicy } from '../sites/model/documents.js';

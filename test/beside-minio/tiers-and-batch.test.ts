@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { BatchCalls } from '../../src/client/batch/index.js';
-import type { S3 } from '../../src/client/index.js';
+import { BatchCalls } from '../../src/shared/client/batch/index.js';
+import type { S3 } from '../../src/shared/client/index.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { content, md5 } from '../store/test-set.js';

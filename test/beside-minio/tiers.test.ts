@@ -5,8 +5,8 @@ import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import type { S3 } from '../../src/client/index.js';
-import { Session } from '../../src/operations/index.js';
+import type { S3 } from '../../src/shared/client/index.js';
+import { Session } from '../../src/cli/operations/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { MINIO } from './servers.js';
 

@@ -9,7 +9,7 @@ import {
   uploadDueMs,
   type DatedVersion,
   type LifecycleRule,
-} from '../../src/bucket/index.js';
+} from '../../src/shared/bucket/index.js';
 import { ManualClock } from '../doubles/manual-clock.js';
 import { expire } from '../store/model/expiry.js';
 import { Model } from '../store/model/model.js';

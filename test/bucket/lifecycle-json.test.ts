@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { lifecycleDocument, lifecycleFromJson, lifecycleJson, parseLifecycle } from '../../src/bucket/index.js';
+import { lifecycleDocument, lifecycleFromJson, lifecycleJson, parseLifecycle } from '../../src/shared/bucket/index.js';
 
 const DAYS = '"Expiration": {"Days": 9}';
 const ZERO_DATE = '"0001-01-01T00:00:00Z"';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { checkLifecycle, lifecycleDocument, parseLifecycle, storedLifecycle } from '../../src/bucket/index.js';
+import { checkLifecycle, lifecycleDocument, parseLifecycle, storedLifecycle } from '../../src/shared/bucket/index.js';
 
 const document = (...rules: readonly string[]): Buffer =>
   Buffer.from(

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest';
 
-import { notificationDocument, notificationRules, parseNotification, targetsOf } from '../../src/bucket/index.js';
+import {
+  notificationDocument,
+  notificationRules,
+  parseNotification,
+  targetsOf,
+} from '../../src/shared/bucket/index.js';
 
 const rule = (inner: string, queue = 'arn:minio:sqs::primary:webhook'): string =>
   `<QueueConfiguration>${inner}<Queue>${queue}</Queue></QueueConfiguration>`;

@@ -18,7 +18,7 @@ import {
   type BucketSettings,
   type Retention,
   type VersionLock,
-} from '../../src/bucket/index.js';
+} from '../../src/shared/bucket/index.js';
 
 const xml = (path: string, inner: string): string =>
   path.split('/').reduceRight((text, name) => `<${name}>${text}</${name}>`, inner);

@@ -1,8 +1,8 @@
 /** Two sites change the tags of one version, and each receives the other's change before its own has arrived. */
 import { expect, it } from 'vitest';
 
-import { updatedReplica } from '../../src/bucket/replica-update.js';
-import { afterLocalChange, changeTimeNs, markedAsReplica } from '../../src/bucket/replication-state.js';
+import { updatedReplica } from '../../src/shared/bucket/replica-update.js';
+import { afterLocalChange, changeTimeNs, markedAsReplica } from '../../src/shared/bucket/replication-state.js';
 
 const MOD_TIME_NS = 1_700_000_000_000_000_000n;
 const VERSION = { modTimeNs: MOD_TIME_NS, metaUser: new Map<string, string>() };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { awaitsReplication, purgeStatus, replicationStatus } from '../../src/bucket/index.js';
-import { nsToRfc3339, rfc3339ToNs } from '../../src/format/index.js';
+import { awaitsReplication, purgeStatus, replicationStatus } from '../../src/shared/bucket/index.js';
+import { nsToRfc3339, rfc3339ToNs } from '../../src/shared/format/index.js';
 
 const [A, B] = ['arn:minio:replication::a:bkt', 'arn:minio:replication::b:bkt'];
 const [EARLY, LATE] = ['2025-03-01T10:00:00Z', '2025-03-01T10:00:00.000000001Z'];

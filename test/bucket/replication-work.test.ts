@@ -1,9 +1,9 @@
 /** Which replicas a site sends to a target that was added later. */
 import { expect, it } from 'vitest';
 
-import { pendingSinceMs, replicationDocument, withStatus } from '../../src/bucket/index.js';
-import { markedAsReplica } from '../../src/bucket/replication-state.js';
-import { msToNs, type ObjectVersion } from '../../src/format/index.js';
+import { pendingSinceMs, replicationDocument, withStatus } from '../../src/shared/bucket/index.js';
+import { markedAsReplica } from '../../src/shared/bucket/replication-state.js';
+import { msToNs, type ObjectVersion } from '../../src/shared/format/index.js';
 
 const [OLD, NEW] = ['arn:minio:replication::old:bkt', 'arn:minio:replication::new:bkt'];
 const RULES_MS = 2000;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import * as bucket from '../../src/bucket/index.js';
+import * as bucket from '../../src/shared/bucket/index.js';
 
 /** `xml('A/B', 'x')` is `<A><B>x</B></A>`. */
 const xml = (path: string, inner: string): string =>

@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
-import { S3Error } from '../../src/client/errors.js';
-import { S3 } from '../../src/client/index.js';
-import { Routes } from '../../src/client/routes.js';
+import { S3Error } from '../../src/shared/client/errors.js';
+import { S3 } from '../../src/shared/client/index.js';
+import { Routes } from '../../src/shared/client/routes.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
 const routesOf = (host: string): Routes => new Routes(new URL(`https://${host}`), 'auto');

@@ -4,8 +4,8 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
-import { S3 } from '../../src/client/index.js';
-import { ReplicationAdmin } from '../../src/client/replication/index.js';
+import { S3 } from '../../src/shared/client/index.js';
+import { ReplicationAdmin } from '../../src/shared/client/replication/index.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
 const BYTES = Buffer.from('data');

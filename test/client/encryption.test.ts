@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { Encryption } from '../../src/client/encryption.js';
+import { Encryption } from '../../src/shared/client/encryption.js';
 
 const SSE = 'x-amz-server-side-encryption';
 const key = Buffer.alloc(32, 3);

@@ -2,8 +2,8 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { S3 } from '../../src/client/s3.js';
-import type { S3Options } from '../../src/client/s3-connection.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import type { S3Options } from '../../src/shared/client/s3-connection.js';
 
 export interface ReceivedRequest {
   readonly method: string;

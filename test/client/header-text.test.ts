@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fromHeader, toHeader } from '../../src/client/header-text.js';
-import { encodeWords } from '../../src/s3/response/encoded-words.js';
+import { fromHeader, toHeader } from '../../src/shared/client/header-text.js';
+import { encodeWords } from '../../src/server/s3/response/encoded-words.js';
 
 const typed = fc
   .string({ unit: 'grapheme', minLength: 1 })

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { S3 } from '../../src/client/index.js';
-import { startServer } from '../../src/server/index.js';
+import { S3 } from '../../src/shared/client/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { ACCESS_KEY as accessKey, SECRET_KEY as secretKey, temporaryFolder } from '../e2e/server-process.js';
 
 test('header values outside ASCII are signed and stored with every kind of body', async () => {

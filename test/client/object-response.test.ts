@@ -2,7 +2,7 @@
 import { buffer, text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { knownSize, type GetOptions } from '../../src/client/index.js';
+import { knownSize, type GetOptions } from '../../src/shared/client/index.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
 const DATA = '0123456789';

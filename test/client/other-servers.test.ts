@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, test } from 'vitest';
-import { compositeEtag, md5OfEtag } from '../../src/client/etag.js';
-import { pages } from '../../src/operations/objects/list.js';
-import { S3 } from '../../src/client/s3.js';
-import type { Marker, Page } from '../../src/client/s3-types.js';
-import { walkObjectsInOrder } from '../../src/operations/transfer/walk.js';
+import { compositeEtag, md5OfEtag } from '../../src/shared/client/etag.js';
+import { pages } from '../../src/cli/operations/objects/list.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import type { Marker, Page } from '../../src/shared/client/s3-types.js';
+import { walkObjectsInOrder } from '../../src/cli/operations/transfer/walk.js';
 import { one } from '../net/test-certificates.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 

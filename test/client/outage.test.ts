@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { withRetry, type S3 } from '../../src/client/index.js';
+import { withRetry, type S3 } from '../../src/shared/client/index.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 
 const LONG = { outage: { limitMs: 300_000 } };

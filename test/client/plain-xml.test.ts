@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parsePlainXml } from '../../src/client/plain-xml.js';
-import { parseXmlText } from '../../src/xml/index.js';
+import { parsePlainXml } from '../../src/shared/client/plain-xml.js';
+import { parseXmlText } from '../../src/shared/encoding/index.js';
 
 const LIMITS = { depth: 4, elements: Infinity, textLength: Infinity };
 const PIECES = [

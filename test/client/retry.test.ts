@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { backoffMs, isRejectionStatus, withJitter } from '../../src/base/index.js';
-import { ConnectionError, isTransient, withRetry, type RetryPolicy } from '../../src/client/index.js';
+import { backoffMs, isRejectionStatus, withJitter } from '../../src/shared/base/index.js';
+import { ConnectionError, isTransient, withRetry, type RetryPolicy } from '../../src/shared/client/index.js';
 import { answer, withServer } from './fake-server.js';
 
 const quick: RetryPolicy = { attempts: 4, firstMs: 1, maxMs: 2 };

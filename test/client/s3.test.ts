@@ -2,8 +2,8 @@ import { createServer as createHttpServer } from 'node:http';
 import { Readable } from 'node:stream';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
-import { ConnectionError, S3Error } from '../../src/client/errors.js';
-import { S3 } from '../../src/client/s3.js';
+import { ConnectionError, S3Error } from '../../src/shared/client/errors.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { reservePort } from '../ports.js';
 import { answer, withServer, type Reply } from './fake-server.js';
 

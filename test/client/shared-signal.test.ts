@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { Transport } from '../../src/client/transport.js';
+import { Transport } from '../../src/shared/client/transport.js';
 
 const REQUESTS = 20;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { canonicalQuery, encodeStrict, presignQuery, sha256Hex, signHeaders } from '../../src/client/sign.js';
-import { presignQueryV2, signHeadersV2 } from '../../src/client/sign-v2.js';
+import { canonicalQuery, encodeStrict, presignQuery, sha256Hex, signHeaders } from '../../src/shared/client/sign.js';
+import { presignQueryV2, signHeadersV2 } from '../../src/shared/client/sign-v2.js';
 
 // The examples of the S3 documentation, "Signature Calculations for the Authorization Header" and "Using Query Parameters".
 const credentials = { accessKey: 'AKIAIOSFODNN7EXAMPLE', secretKey: 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY' };

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { defaultParity, storageClasses, systemParity, writeShape } from '../../src/cluster/parity.js';
-import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../../src/cluster/quorum.js';
+import { defaultParity, storageClasses, systemParity, writeShape } from '../../src/engine/cluster/parity.js';
+import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../../src/engine/cluster/quorum.js';
 
 describe('parity', () => {
   it('is by default what servers since 2021 use', () => {

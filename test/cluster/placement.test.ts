@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { choosePool, hashOrder, setChooser, type PoolSpace } from '../../src/cluster/placement.js';
-import type { DriveInfo } from '../../src/drive/index.js';
+import { choosePool, hashOrder, setChooser, type PoolSpace } from '../../src/engine/cluster/placement.js';
+import type { DriveInfo } from '../../src/engine/drive/index.js';
 
 const ID = '7d3f4c63-373a-4d1b-a89c-e7e930f93cfc';
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { parseAlias } from '../../src/client/index.js';
-import { shareDownload } from '../../src/operations/objects/share.js';
+import { parseAlias } from '../../src/shared/client/index.js';
+import { shareDownload } from '../../src/cli/operations/objects/share.js';
 import { answer, withServer, type ReceivedRequest } from '../client/fake-server.js';
 import { ended, Harness, type Ended } from './cp-harness.js';
 

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
-import { BatchCalls } from '../../src/client/batch/index.js';
-import { md5Header, type BatchStatus, type S3 } from '../../src/client/index.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
-import { openServer, type OpenServer } from '../../src/server/server.js';
-import { sealPayload } from '../../src/wire/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { BatchCalls } from '../../src/shared/client/batch/index.js';
+import { md5Header, type BatchStatus, type S3 } from '../../src/shared/client/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 import { metricValues } from '../admin/metric-values.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { temporaryFolder } from '../e2e/server-process.js';

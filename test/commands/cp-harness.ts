@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { S3 } from '../../src/client/s3.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 
 const MTS = join(import.meta.dirname, '../../bin/run.js');
 

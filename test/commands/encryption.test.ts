@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { defaultEncryption } from '../../src/bucket/index.js';
-import { parseKmsKeys } from '../../src/content/index.js';
+import { defaultEncryption } from '../../src/shared/bucket/index.js';
+import { parseKmsKeys } from '../../src/engine/content/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { ACCESS_KEY, openApi, SECRET_KEY, type ApiFixture } from '../s3/api-fixture.js';
 import { runMts, type Ended } from './mts.js';

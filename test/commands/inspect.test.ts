@@ -10,7 +10,7 @@ import {
   parseXlMeta,
   serializeXlMeta,
   type ObjectVersion,
-} from '../../src/format/index.js';
+} from '../../src/shared/format/index.js';
 import { emptyDrive, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 
 const MTS = join(import.meta.dirname, '../../bin/run.js');

@@ -1,6 +1,6 @@
 /** What an operator does about lifecycle rules, against a server in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { S3 } from '../../src/client/s3.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
 import { runMts, type Ended } from './mts.js';
 

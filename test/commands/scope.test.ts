@@ -2,8 +2,8 @@
 /** Commands that delete, overwrite or grant must not apply to more than their arguments and flags select. */
 import { symlinkSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { getLifecycle } from '../../src/operations/lifecycle/stored.js';
-import { ShareLinks } from '../../src/operations/objects/share-links.js';
+import { getLifecycle } from '../../src/cli/operations/lifecycle/stored.js';
+import { ShareLinks } from '../../src/cli/operations/objects/share-links.js';
 import { Harness } from './cp-harness.js';
 
 let h: Harness;

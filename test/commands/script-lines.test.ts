@@ -2,9 +2,9 @@
 import { symlinkSync } from 'node:fs';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { emptyBucket, isBucketEmpty } from '../../src/operations/index.js';
-import { NameFilter } from '../../src/operations/filter/name-filter.js';
-import { refuseAmbiguousFilters, type GivenFlag } from '../../src/view/cli/filter-flags.js';
+import { emptyBucket, isBucketEmpty } from '../../src/cli/operations/index.js';
+import { NameFilter } from '../../src/cli/operations/filter/name-filter.js';
+import { refuseAmbiguousFilters, type GivenFlag } from '../../src/cli/framework/command/filter-flags.js';
 import { answer, withServer, type Reply } from '../client/fake-server.js';
 import { Harness, type Ended } from './cp-harness.js';
 

@@ -1,10 +1,15 @@
 /** `--include`, `--exclude` and `--no-overwrite` of cp, mv and rm, and a copy to a server that is down. */
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { ConnectionError } from '../../src/client/index.js';
-import { TransferTotals } from '../../src/operations/index.js';
-import { planCopies, runTransfers, transferContext, untilUnreachable } from '../../src/operations/transfer/index.js';
-import type { RemoteLocation } from '../../src/operations/transfer/location.js';
+import { ConnectionError } from '../../src/shared/client/index.js';
+import { TransferTotals } from '../../src/cli/operations/index.js';
+import {
+  planCopies,
+  runTransfers,
+  transferContext,
+  untilUnreachable,
+} from '../../src/cli/operations/transfer/index.js';
+import type { RemoteLocation } from '../../src/cli/operations/transfer/location.js';
 import { Harness } from './cp-harness.js';
 
 let h: Harness;

@@ -4,12 +4,12 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
-import { JobsClient } from '../../src/client/admin/jobs.js';
-import type { S3 } from '../../src/client/index.js';
-import { Identities } from '../../src/client/identities/index.js';
-import { TierCalls } from '../../src/client/tiers/index.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
-import { sealPayload } from '../../src/wire/index.js';
+import { JobsClient } from '../../src/shared/client/admin/jobs.js';
+import type { S3 } from '../../src/shared/client/index.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { TierCalls } from '../../src/shared/client/tiers/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
 import { metricValues } from '../admin/metric-values.js';
 import { runMts, type Ended } from './mts.js';

@@ -1,12 +1,12 @@
 /** `mv`, `rm` with a filter and `undo` remove only the state that they saw. */
 import { existsSync, utimesSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { inVersionOrder } from '../../src/client/s3-entries.js';
-import type { VersionChoice, VersionEntry } from '../../src/client/index.js';
-import { undo } from '../../src/operations/objects/undo.js';
-import { planCopies } from '../../src/operations/transfer/copy-plan.js';
-import type { RemoteLocation } from '../../src/operations/transfer/location.js';
-import { removeLocation, type RemovalOptions } from '../../src/operations/transfer/removal.js';
+import { inVersionOrder } from '../../src/shared/client/s3-entries.js';
+import type { VersionChoice, VersionEntry } from '../../src/shared/client/index.js';
+import { undo } from '../../src/cli/operations/objects/undo.js';
+import { planCopies } from '../../src/cli/operations/transfer/copy-plan.js';
+import type { RemoteLocation } from '../../src/cli/operations/transfer/location.js';
+import { removeLocation, type RemovalOptions } from '../../src/cli/operations/transfer/removal.js';
 import { answer, withServer } from '../client/fake-server.js';
 import { contextIn, copy } from '../operations/transfer/copy.js';
 import { Harness } from './cp-harness.js';

@@ -2,14 +2,14 @@
 /** The comparison of two deployments, between two servers in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { Admin } from '../../src/client/admin/admin.js';
-import { Identities } from '../../src/client/identities/index.js';
-import { md5Header, parseResponse, type S3 } from '../../src/client/index.js';
-import { canonicalXml, policyPermissions } from '../../src/client/verify/canonical.js';
-import { compareSites } from '../../src/client/verify/site.js';
-import { silentLog } from '../../src/base/index.js';
-import { openServer, type OpenServer } from '../../src/server/server.js';
-import { writeZip } from '../../src/zip/index.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { md5Header, parseResponse, type S3 } from '../../src/shared/client/index.js';
+import { canonicalXml, policyPermissions } from '../../src/shared/client/verify/canonical.js';
+import { compareSites } from '../../src/shared/client/verify/site.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
+import { writeZip } from '../../src/shared/encoding/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { clientOf, hostOf, type Endpoint } from '../tiers/clients.js';
 import { runMts } from './mts.js';

@@ -2,7 +2,7 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { runMts } from './mts.js';

@@ -1,7 +1,7 @@
 /** The `config.json` of old servers. */
 import { describe, expect, it } from 'vitest';
 
-import { openStored, readConfigJson, Settings } from '../../src/config/index.js';
+import { openStored, readConfigJson, Settings } from '../../src/shared/config/index.js';
 
 const read = (document: object) => readConfigJson(JSON.stringify(document), 'config.json');
 const credential = { accessKey: 'minio', secretKey: 'minio123' };

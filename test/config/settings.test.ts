@@ -13,7 +13,7 @@ import {
   SUBSYSTEMS,
   type StoredSettings,
   type Subsystem,
-} from '../../src/config/index.js';
+} from '../../src/shared/config/index.js';
 
 const set = (text: string, stored: StoredSettings = {}): StoredSettings => setLines(stored, text).stored;
 const shown = (stored: StoredSettings, configTarget: string, environment = {}): string =>

@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { findInIndex } from '../../src/content/read/s2/seek.js';
-import { encodeIndex, ENTRY_DISTANCE } from '../../src/content/write/s2/seek.js';
+import { findInIndex } from '../../src/engine/content/read/s2/seek.js';
+import { encodeIndex, ENTRY_DISTANCE } from '../../src/engine/content/write/s2/seek.js';
 import {
   clientSize,
   Content,
@@ -12,7 +12,7 @@ import {
   transformations,
   type CompressionRules,
   type Encryption,
-} from '../../src/content/index.js';
+} from '../../src/engine/content/index.js';
 import { streamOf } from './sealing.js';
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { clientSize, Content, isTransformed } from '../../src/content/index.js';
+import { clientSize, Content, isTransformed } from '../../src/engine/content/index.js';
 import { dataChunk, S2_BEGIN, chunk, seal, streamOf } from './sealing.js';
 
 const NAME = { bucket: 'bucket', key: 'folder/key' };

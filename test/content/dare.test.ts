@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { openedSize, openSealed, packagesOf, PACKAGE_BYTES } from '../../src/content/dare.js';
-import { openPackages } from '../../src/content/read/packages.js';
+import { openedSize, openSealed, packagesOf, PACKAGE_BYTES } from '../../src/engine/content/dare.js';
+import { openPackages } from '../../src/engine/content/read/packages.js';
 import { seal, streamOf } from './sealing.js';
 
 const key = Buffer.from('0123456789abcdef0123456789abcdef');

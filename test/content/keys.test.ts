@@ -1,10 +1,10 @@
 import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { clientEtag, encryptionKind, parseKmsKeys, type Kms } from '../../src/content/index.js';
-import { hchacha20 } from '../../src/content/kms/hchacha20.js';
-import { contextText } from '../../src/content/kms/kms.js';
+import { clientEtag, encryptionKind, parseKmsKeys, type Kms } from '../../src/engine/content/index.js';
+import { hchacha20 } from '../../src/engine/content/kms/hchacha20.js';
+import { contextText } from '../../src/engine/content/kms/kms.js';
 import { seal } from './sealing.js';
-import { openObjectKey, partKey } from '../../src/content/object-key.js';
+import { openObjectKey, partKey } from '../../src/engine/content/object-key.js';
 
 const parseKmsKey = (secret: string): Kms => parseKmsKeys({ secret })!;
 const PREFIX = 'X-Minio-Internal-Server-Side-Encryption-';

@@ -10,8 +10,8 @@ import {
   parseKmsKeys,
   type Encryption,
   type ContentEncoding,
-} from '../../src/content/index.js';
-import { CHECKSUM_RECORD_KEY } from '../../src/format/index.js';
+} from '../../src/engine/content/index.js';
+import { CHECKSUM_RECORD_KEY } from '../../src/shared/format/index.js';
 import { scribbleOnFreeMemory } from '../doubles/scribbler.js';
 import { streamOf } from './sealing.js';
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { ByteFeed } from '../../src/base/index.js';
-import { decodeBlock } from '../../src/content/read/s2/block.js';
-import { decodeFrames } from '../../src/content/read/s2/frames.js';
-import { findInIndex } from '../../src/content/read/s2/seek.js';
+import { ByteFeed } from '../../src/shared/base/index.js';
+import { decodeBlock } from '../../src/engine/content/read/s2/block.js';
+import { decodeFrames } from '../../src/engine/content/read/s2/frames.js';
+import { findInIndex } from '../../src/engine/content/read/s2/seek.js';
 import { chunk, dataChunk, encodeBlock, S2_BEGIN, streamOf, uvarint, type Element } from './sealing.js';
 
 const MAX = 4 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Writers of what MinIO keeps, from the description of the formats: encrypted packages and compressed frames. */
 import { createCipheriv, randomBytes } from 'node:crypto';
-import { maskedCrc } from '../../src/content/read/s2/frames.js';
+import { maskedCrc } from '../../src/engine/content/read/s2/frames.js';
 
 interface SealOptions {
   readonly cipher?: 0 | 1;

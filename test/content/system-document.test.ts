@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { openDocument, parseKmsKeys, sealOf } from '../../src/content/index.js';
-import { sealPayload } from '../../src/wire/index.js';
+import { openDocument, parseKmsKeys, sealOf } from '../../src/engine/content/index.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 
 /** `config/iam/format.json` as a MinIO of 2025 sealed it with this key. */
 const SEALED = Buffer.from(

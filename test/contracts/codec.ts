@@ -3,7 +3,7 @@
  * read or refused with a StorageError, quickly, whatever they are.
  */
 import { expect, it } from 'vitest';
-import { StorageError } from '../../src/base/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
 
 interface CodecContract<T> {
   readonly decode: (bytes: Uint8Array) => T;

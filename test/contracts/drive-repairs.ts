@@ -1,9 +1,9 @@
 /** What drives offer to healing: bitrot checks, data moved aside, and notes of what others missed. */
 import { describe, expect, it } from 'vitest';
 
-import type { Drive } from '../../src/drive/index.js';
-import { SYSTEM_VOLUME } from '../../src/format/index.js';
-import { highwayHash256 } from '../../src/hash/index.js';
+import type { Drive } from '../../src/engine/drive/index.js';
+import { SYSTEM_VOLUME } from '../../src/shared/format/index.js';
+import { highwayHash256 } from '../../src/shared/hash/index.js';
 import { bytesOf, change, putOf, putWithParts, readPart, refusal } from './drive-samples.js';
 
 export function describeRepairs(current: () => Drive): void {

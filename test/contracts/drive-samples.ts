@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto';
 
 import { expect } from 'vitest';
 
-import { isStorageError, type DriveErrorCode } from '../../src/base/index.js';
-import type { Drive, VersionChange, WalkEntry, WalkOptions } from '../../src/drive/index.js';
-import { encodeVersion, parseXlMeta, type ObjectVersion } from '../../src/format/index.js';
+import { isStorageError, type DriveErrorCode } from '../../src/shared/base/index.js';
+import type { Drive, VersionChange, WalkEntry, WalkOptions } from '../../src/engine/drive/index.js';
+import { encodeVersion, parseXlMeta, type ObjectVersion } from '../../src/shared/format/index.js';
 
 export const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 export const textOf = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 
 import { describe, expect, it } from 'vitest';
 
-import type { Drive, WalkEntry, WalkOptions } from '../../src/drive/index.js';
-import { parseXlMetaIndex } from '../../src/format/index.js';
+import type { Drive, WalkEntry, WalkOptions } from '../../src/engine/drive/index.js';
+import { parseXlMetaIndex } from '../../src/shared/format/index.js';
 import { bytesOf, change, keysOf, putOf, putWithParts, walkAll } from './drive-samples.js';
 
 export function describeWalks(current: () => Drive): void {

@@ -1,15 +1,15 @@
 /**
  * What every drive must do, whatever lies behind it. `describeDrive` is given a factory and holds its drives to the
- * comments of src/drive/drive.ts.
+ * comments of src/engine/drive/drive.ts.
  */
 import { randomUUID } from 'node:crypto';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { isStorageError } from '../../src/base/index.js';
-import type { Drive } from '../../src/drive/index.js';
-import { decodeVersion, parseXlMeta, parseXlMetaIndex, SYSTEM_VOLUME } from '../../src/format/index.js';
-import { highwayHash256 } from '../../src/hash/index.js';
+import { isStorageError } from '../../src/shared/base/index.js';
+import type { Drive } from '../../src/engine/drive/index.js';
+import { decodeVersion, parseXlMeta, parseXlMetaIndex, SYSTEM_VOLUME } from '../../src/shared/format/index.js';
+import { highwayHash256 } from '../../src/shared/hash/index.js';
 import {
   bytesOf,
   change,

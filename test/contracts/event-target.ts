@@ -10,7 +10,7 @@ import {
   type DeliveryState,
   type EventRecord,
   type EventTargets,
-} from '../../src/events/index.js';
+} from '../../src/server/events/index.js';
 import { change, openTargets, stateOf, testConnection, type EventService } from '../events/services/event-service.js';
 
 export { change, openTargets, testConnection, type EventService } from '../events/services/event-service.js';

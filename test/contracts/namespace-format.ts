@@ -1,7 +1,7 @@
 /** What the targets hold to that keep a row for each object (format `namespace`), tried with their real services. */
 import { describe, expect, it } from 'vitest';
 
-import type { EventRecord } from '../../src/events/index.js';
+import type { EventRecord } from '../../src/server/events/index.js';
 import { change, openTargets, type EventService } from './event-target.js';
 
 /** What such a target keeps, by `bucket/key`. */

@@ -1,9 +1,9 @@
 /** What every ObjectStore must do about object lock, whoever asks and by whatever way. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { StorageError } from '../../src/base/index.js';
-import { lockOf, NEW_VERSIONING_DOCUMENTS, objectLockDocument, type Retention } from '../../src/bucket/index.js';
-import type { ObjectInfo, ObjectStore, PutOptions } from '../../src/store/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { lockOf, NEW_VERSIONING_DOCUMENTS, objectLockDocument, type Retention } from '../../src/shared/bucket/index.js';
+import type { ObjectInfo, ObjectStore, PutOptions } from '../../src/engine/store/index.js';
 import { ManualClock } from '../doubles/manual-clock.js';
 import { body, content, finalizeWithMd5 } from '../store/test-set.js';
 

@@ -1,12 +1,12 @@
 /**
- * What every ObjectStore must do, whatever lies behind it, by the comments of src/store/types.ts. `describeReads` is for all, also
+ * What every ObjectStore must do, whatever lies behind it, by the comments of src/engine/store/types.ts. `describeReads` is for all, also
  * those that refuse changes; `describeStore` for those that take them.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { StorageError } from '../../src/base/index.js';
-import { NEW_VERSIONING_DOCUMENTS, versioningDocument } from '../../src/bucket/index.js';
-import type { Body, ListOptions, ObjectInfo, ObjectStore, PutOptions } from '../../src/store/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { NEW_VERSIONING_DOCUMENTS, versioningDocument } from '../../src/shared/bucket/index.js';
+import type { Body, ListOptions, ObjectInfo, ObjectStore, PutOptions } from '../../src/engine/store/index.js';
 import { body, content, finalizeWithMd5, md5 } from '../store/test-set.js';
 
 interface StoreUnderTest {

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { volumesIn } from '../../src/offline/format/minio-volumes.js';
-import { splitWords } from '../../src/server/settings/index.js';
+import { volumesIn } from '../../src/cli/offline/format/minio-volumes.js';
+import { splitWords } from '../../src/server/main/settings/index.js';
 
 const root = join(import.meta.dirname, '../..');
 const deploy = (name: string): string => join(root, 'deploy', name);

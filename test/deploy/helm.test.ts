@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 
-import { VERSION } from '../../src/server/version.js';
+import { VERSION } from '../../src/server/main/version.js';
 import { NamespaceHosts } from '../e2e/cluster/hosts.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';

@@ -10,8 +10,8 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
-import { Admin } from '../../src/client/admin/admin.js';
-import { S3 } from '../../src/client/s3.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { S3 } from '../../src/shared/client/s3.js';
 import { API_KEY, KesServer } from '../doubles/kes-server.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../e2e/service-process.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
-import { VERSION } from '../../src/server/version.js';
+import { VERSION } from '../../src/server/main/version.js';
 
 const root = join(import.meta.dirname, '../..');
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { EXIT_HELP } from '../../src/view/cli/exit-codes.js';
+import { EXIT_HELP } from '../../src/cli/framework/command/exit-codes.js';
 
 interface Flag {
   readonly name: string;

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { SUBSYSTEMS, type Subsystem } from '../../src/config/index.js';
+import { SUBSYSTEMS, type Subsystem } from '../../src/shared/config/index.js';
 import { readCommands } from './commands.js';
 
 const root = join(import.meta.dirname, '../..');

@@ -5,20 +5,20 @@
 import { createRequire } from 'node:module';
 import { posix } from 'node:path';
 
-import { ADMIN_ERRORS } from '../../src/admin/errors.js';
-import { METRIC_GROUPS } from '../../src/admin/prometheus/catalog.js';
-import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
-import { STORAGE_ERROR_CODES, StorageError } from '../../src/base/index.js';
-import { CLIENT_DIFFERENCES } from '../../src/doctor/migration/client-differences.js';
-import { DIFFERENCES } from '../../src/doctor/migration/differences.js';
-import { KEYS_OF_ACTION } from '../../src/iam/policy/action-keys.js';
-import { S3_ERRORS } from '../../src/s3/error-table.js';
-import { toS3Error } from '../../src/s3/errors.js';
-import { operations } from '../../src/s3/operations.js';
-import { SUBSYSTEMS, type Subsystem } from '../../src/config/index.js';
-import { OWN_SETTINGS, type Treatment } from '../../src/server/settings/known.js';
-import { DRIVE_MARKS } from '../../src/tui/drive-marks.js';
-import { EXIT, EXIT_HELP } from '../../src/view/cli/exit-codes.js';
+import { ADMIN_ERRORS } from '../../src/server/admin/errors.js';
+import { METRIC_GROUPS } from '../../src/server/admin/prometheus/catalog.js';
+import { ADMIN_CALLS, KMS_CALLS } from '../../src/server/admin/routes.js';
+import { STORAGE_ERROR_CODES, StorageError } from '../../src/shared/base/index.js';
+import { CLIENT_DIFFERENCES } from '../../src/cli/doctor/migration/client-differences.js';
+import { DIFFERENCES } from '../../src/cli/doctor/migration/differences.js';
+import { KEYS_OF_ACTION } from '../../src/server/iam/policy/action-keys.js';
+import { S3_ERRORS } from '../../src/server/s3/error-table.js';
+import { toS3Error } from '../../src/server/s3/errors.js';
+import { operations } from '../../src/server/s3/operations.js';
+import { SUBSYSTEMS, type Subsystem } from '../../src/shared/config/index.js';
+import { OWN_SETTINGS, type Treatment } from '../../src/server/main/settings/known.js';
+import { DRIVE_MARKS } from '../../src/cli/dashboard/drive-marks.js';
+import { EXIT, EXIT_HELP } from '../../src/cli/framework/command/exit-codes.js';
 import { readCommands } from './commands.js';
 
 type Rows = readonly (readonly string[])[];

@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { silentLog } from '../../src/base/index.js';
-import { Identities } from '../../src/client/identities/index.js';
-import type { S3 } from '../../src/client/index.js';
-import type { Check, Finding } from '../../src/doctor/index.js';
-import { openServer, type OpenServer } from '../../src/server/server.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import type { S3 } from '../../src/shared/client/index.js';
+import type { Check, Finding } from '../../src/cli/doctor/index.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { API_KEY, KesServer } from '../doubles/kes-server.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { temporaryFolder } from '../e2e/server-process.js';

@@ -5,9 +5,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { SystemClock } from '../../src/base/index.js';
-import { ListedLocker, LocalLocker } from '../../src/cluster/index.js';
-import { readZip } from '../../src/zip/index.js';
+import { SystemClock } from '../../src/shared/base/index.js';
+import { ListedLocker, LocalLocker } from '../../src/engine/cluster/index.js';
+import { readZip } from '../../src/shared/encoding/index.js';
 import { TestCluster, until } from '../e2e/cluster/harness.js';
 import { makeBucket, put } from '../e2e/cluster/s3.js';
 import { SECRET_KEY } from '../e2e/server-process.js';

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { assess } from '../../src/doctor/migration/assess.js';
-import { DIFFERENCES } from '../../src/doctor/migration/differences.js';
-import type { Inventory } from '../../src/doctor/migration/inventory.js';
-import { BUILT_IN_DOCUMENTS } from '../../src/iam/policy/built-in.js';
+import { assess } from '../../src/cli/doctor/migration/assess.js';
+import { DIFFERENCES } from '../../src/cli/doctor/migration/differences.js';
+import type { Inventory } from '../../src/cli/doctor/migration/inventory.js';
+import { BUILT_IN_DOCUMENTS } from '../../src/server/iam/policy/built-in.js';
 
 const allow = (Action: string, name = 'docs/*', key?: string, operator = 'StringEquals', value = 'AES256'): object => ({
   Statement: [

@@ -5,9 +5,9 @@
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { silentLog } from '../../src/base/index.js';
-import type { Finding } from '../../src/doctor/index.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import type { Finding } from '../../src/cli/doctor/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { temporaryFolder, wipe } from '../e2e/server-process.js';
 import { clientOf } from '../tiers/clients.js';
 import { findingsOf, isNotSlowDrive, KEYS, lineOf, runFix, WAIT } from './run-doctor.js';

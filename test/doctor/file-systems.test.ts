@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { WireDrive } from '../../src/client/index.js';
-import { partitionType } from '../../src/doctor/migration/file-systems.js';
+import type { WireDrive } from '../../src/shared/client/index.js';
+import { partitionType } from '../../src/cli/doctor/migration/file-systems.js';
 
 const PARTITIONS = [
   { mountpoint: '/mnt/a', fs_type: 'xfs', space_total: 9000, inode_total: 500 },

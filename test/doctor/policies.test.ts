@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest';
 
-import { Admin } from '../../src/client/admin/admin.js';
-import { S3 } from '../../src/client/index.js';
-import { assess } from '../../src/doctor/migration/assess.js';
-import { serverInventory } from '../../src/doctor/migration/from-server.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { S3 } from '../../src/shared/client/index.js';
+import { assess } from '../../src/cli/doctor/migration/assess.js';
+import { serverInventory } from '../../src/cli/doctor/migration/from-server.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../server/access-fixture.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { findingsOf } from './run-doctor.js';

@@ -2,10 +2,10 @@
 import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { promisify } from 'node:util';
-import { Admin } from '../../src/client/admin/admin.js';
-import { S3 } from '../../src/client/index.js';
-import { examine, type ExamineOptions } from '../../src/doctor/examine.js';
-import type { FeatureUse, Finding } from '../../src/doctor/index.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { S3 } from '../../src/shared/client/index.js';
+import { examine, type ExamineOptions } from '../../src/cli/doctor/examine.js';
+import type { FeatureUse, Finding } from '../../src/cli/doctor/index.js';
 import { runMts, type Ended } from '../../test/commands/mts.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../e2e/server-process.js';
 

@@ -3,11 +3,11 @@
  * @module-tag long
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import type { S3 } from '../../src/client/index.js';
-import { ReplicationAdmin } from '../../src/client/replication/index.js';
-import { TierCalls } from '../../src/client/tiers/index.js';
-import type { Check, Finding } from '../../src/doctor/index.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import type { S3 } from '../../src/shared/client/index.js';
+import { ReplicationAdmin } from '../../src/shared/client/replication/index.js';
+import { TierCalls } from '../../src/shared/client/tiers/index.js';
+import type { Check, Finding } from '../../src/cli/doctor/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { RemoteLink } from '../doubles/remote-link.js';
 import { clientOf, hostOf, versionsIn } from '../tiers/clients.js';
 import { findingsOf, KEYS, mtsOn, WAIT } from './run-doctor.js';

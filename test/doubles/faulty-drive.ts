@@ -1,8 +1,8 @@
 /**
  * A drive that does as another does, until it is told to misbehave: fail, be slow, hang, flip bits, forget the end.
  */
-import { StorageError, totalLength, type DriveErrorCode } from '../../src/base/index.js';
-import { FrameTargets } from '../../src/drive/frame.js';
+import { StorageError, totalLength, type DriveErrorCode } from '../../src/shared/base/index.js';
+import { FrameTargets } from '../../src/engine/drive/frame.js';
 import type {
   ChangedName,
   CommitOptions,
@@ -19,7 +19,7 @@ import type {
   VolumeInfo,
   WalkEntry,
   WalkOptions,
-} from '../../src/drive/index.js';
+} from '../../src/engine/drive/index.js';
 
 /** Calls that can go wrong. The three `part...` are a ShardWriter's, `readData` is a DataReader's. */
 export type FaultyCall =

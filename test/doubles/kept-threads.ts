@@ -1,7 +1,7 @@
 /** Drives as a server has them on one disk, on two threads that outlive them: to start one takes longer than most tests. */
-import { arenaMemory } from '../../src/erasure/index.js';
-import { DriveThreads } from '../../src/drive/local/drive-threads.js';
-import { LocalDrive } from '../../src/drive/index.js';
+import { arenaMemory } from '../../src/shared/erasure/index.js';
+import { DriveThreads } from '../../src/engine/drive/local/drive-threads.js';
+import { LocalDrive } from '../../src/engine/drive/index.js';
 
 const THREADS = 2;
 

@@ -1,5 +1,5 @@
 /** Nodes with lock tables in one process, and a network between them that can be cut, slow or silent. For virtual time. */
-import type { Clock, Random } from '../../src/base/index.js';
+import type { Clock, Random } from '../../src/shared/base/index.js';
 import {
   LockGroup,
   LockTable,
@@ -7,7 +7,7 @@ import {
   type LockOwner,
   type LockVote,
   type LockVoter,
-} from '../../src/cluster/index.js';
+} from '../../src/engine/cluster/index.js';
 
 /** As long as a call may take on the wire. */
 const DEADLINE_MS = 2000;

@@ -1,4 +1,4 @@
-import type { Clock } from '../../src/base/index.js';
+import type { Clock } from '../../src/shared/base/index.js';
 
 /** A clock that advances only on request, and can be set wrong. */
 export class ManualClock implements Clock {

@@ -18,8 +18,8 @@ import {
   type VersionEntry,
   type WriteOptions,
   type Written,
-} from '../../src/client/index.js';
-import type { RemoteLocation } from '../../src/operations/transfer/location.js';
+} from '../../src/shared/client/index.js';
+import type { RemoteLocation } from '../../src/cli/operations/transfer/location.js';
 
 export const s3Error = (status: number, Code: string): S3Error => new S3Error(status, { Code, Message: Code } as never);
 

@@ -1,12 +1,12 @@
 /**
  * An ObjectStore that keeps everything in maps: what the S3 API is tested against where drives would only be in the way.
- * It follows the contract of src/store/types.ts; keys sort by code units, which suffices for tests.
+ * It follows the contract of src/engine/store/types.ts; keys sort by code units, which suffices for tests.
  */
 import { Readable } from 'node:stream';
 import { createHash } from 'node:crypto';
-import { StorageError } from '../../src/base/index.js';
-import { NULL_VERSION_ID, type BucketDocumentName } from '../../src/format/index.js';
-import { crc, type CrcName, type DigestName } from '../../src/hash/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { NULL_VERSION_ID, type BucketDocumentName } from '../../src/shared/format/index.js';
+import { crc, type CrcName, type DigestName } from '../../src/shared/hash/index.js';
 import {
   changedLock,
   defaultRetention,
@@ -20,8 +20,8 @@ import {
   type BucketSettings,
   type ReplicaUpdate,
   type VersionLock,
-} from '../../src/bucket/index.js';
-import type * as store from '../../src/store/index.js';
+} from '../../src/shared/bucket/index.js';
+import type * as store from '../../src/engine/store/index.js';
 
 type Info = store.VersionInfo;
 type ObjectInfo = store.ObjectInfo;

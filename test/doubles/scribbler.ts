@@ -1,7 +1,7 @@
 import { vi } from 'vitest';
-import { SharedMemory } from '../../src/base/index.js';
-import type { Drive } from '../../src/drive/index.js';
-import { Arena, type Slab } from '../../src/erasure/index.js';
+import { SharedMemory } from '../../src/shared/base/index.js';
+import type { Drive } from '../../src/engine/drive/index.js';
+import { Arena, type Slab } from '../../src/shared/erasure/index.js';
 
 function scribble(bytes: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += 1021) bytes[at] = 0xa5;

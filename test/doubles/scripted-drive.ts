@@ -1,6 +1,6 @@
 /** A drive without files, which reports given versions and logs its calls, and the records of such versions. */
-import { StorageError, type DriveErrorCode } from '../../src/base/index.js';
-import type { ErasureSet } from '../../src/cluster/index.js';
+import { StorageError, type DriveErrorCode } from '../../src/shared/base/index.js';
+import type { ErasureSet } from '../../src/engine/cluster/index.js';
 import type {
   ChangedName,
   CommitOptions,
@@ -9,14 +9,14 @@ import type {
   MissedChanges,
   StagedTransaction,
   StageResult,
-} from '../../src/drive/index.js';
+} from '../../src/engine/drive/index.js';
 import {
   encodeVersion,
   serializeXlMeta,
   type DeleteMarker,
   type ObjectVersion,
   type XlVersionEntry,
-} from '../../src/format/index.js';
+} from '../../src/shared/format/index.js';
 
 export const uuid = (number: number): string => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
 

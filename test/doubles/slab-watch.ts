@@ -1,4 +1,4 @@
-import { Arena } from '../../src/erasure/index.js';
+import { Arena } from '../../src/shared/erasure/index.js';
 
 /** Counts the slabs of the arena that are in use. */
 export function watchSlabs(): Disposable & { held: number; peak: number } {

@@ -3,7 +3,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { accessHint } from '../../src/drive/access.js';
+import { accessHint } from '../../src/engine/drive/access.js';
 
 const isRoot = process.getuid?.() === 0;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Mailbox, type BatchEnvelope } from '../../src/drive/mailbox.js';
+import { Mailbox, type BatchEnvelope } from '../../src/engine/drive/mailbox.js';
 
 function mailbox() {
   const posts: BatchEnvelope<string>[] = [];

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { Tracer } from '../../src/base/index.js';
-import { DriveThreads, LocalDrive, SharedDrive, serveDrives } from '../../src/drive/index.js';
+import { Tracer } from '../../src/shared/base/index.js';
+import { DriveThreads, LocalDrive, SharedDrive, serveDrives } from '../../src/engine/drive/index.js';
 import { describeDrive } from '../contracts/drive.js';
 import { driveAt } from '../doubles/kept-threads.js';
 import { listeningNode, connectionTo, stateOf } from '../net/peer/peers.js';

@@ -5,9 +5,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { Tracer } from '../../src/base/index.js';
-import { DriveThreads, LocalDrive, PeerDrive, serveDrives, SharedDrive, type Drive } from '../../src/drive/index.js';
-import type { Peer } from '../../src/net/index.js';
+import { Tracer } from '../../src/shared/base/index.js';
+import {
+  DriveThreads,
+  LocalDrive,
+  PeerDrive,
+  serveDrives,
+  SharedDrive,
+  type Drive,
+} from '../../src/engine/drive/index.js';
+import type { Peer } from '../../src/shared/net/index.js';
 import { change, putOf, putWithParts, readPart, textOf } from '../contracts/drive-samples.js';
 import { listeningNode, connectionTo, stateOf, type TestNode } from '../net/peer/peers.js';
 import { WAIT_MS } from '../e2e/server-process.js';

@@ -3,9 +3,9 @@ import { createServer, request as httpRequest } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 
-import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
-import { operations } from '../../src/s3/operations.js';
-import { sealPayload } from '../../src/wire/index.js';
+import { ADMIN_CALLS, KMS_CALLS } from '../../src/server/admin/routes.js';
+import { operations } from '../../src/server/s3/operations.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 import { sign } from '../s3/requester.js';
 import { s3Request, type TableRequest } from '../server/table-requests.js';
 import { ROOT, Visitor } from '../web/visitor.js';

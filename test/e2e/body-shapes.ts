@@ -1,7 +1,7 @@
 /** Bodies that are as expensive to parse as their size allows: wide, deep, or with one costly thing repeated. */
 import { gzipSync } from 'node:zlib';
 
-import { writeZip } from '../../src/zip/index.js';
+import { writeZip } from '../../src/shared/encoding/index.js';
 import { formPart } from '../server/table-requests.js';
 
 export type Shapes = Readonly<Record<string, (size: number) => Buffer>>;

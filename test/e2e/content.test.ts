@@ -18,8 +18,8 @@ import {
   type GetObjectCommandInput,
 } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
-import { silentLog } from '../../src/base/index.js';
-import { openServer } from '../../src/server/server.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { openServer } from '../../src/server/main/server.js';
 import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { one as certificate } from '../net/test-certificates.js';
 import { temporaryFolder } from './server-process.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { clientOf, countVersions, expectEverything, writeTimes } from '../fixtures/served.js';
 import { snapshotOf } from '../fixtures/snapshot.js';

@@ -17,7 +17,7 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { afterAll, describe, expect, it } from 'vitest';
-import { decodeVersion, parseXlMeta } from '../../src/format/index.js';
+import { decodeVersion, parseXlMeta } from '../../src/shared/format/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 
 const WORKERS = 8;

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { decodeHealingTracker } from '../../src/format/index.js';
+import { decodeHealingTracker } from '../../src/shared/format/index.js';
 import { ACCESS_KEY, MTS, SECRET_KEY } from './server-process.js';
 
 interface Status {

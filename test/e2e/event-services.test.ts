@@ -15,7 +15,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import type { EventRecord } from '../../src/events/index.js';
+import type { EventRecord } from '../../src/server/events/index.js';
 import type { EventService } from '../contracts/event-target.js';
 import { KafkaServer } from '../events/services/kafka-server.js';
 import { MariadbServer } from '../events/services/mariadb-server.js';

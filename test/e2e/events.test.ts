@@ -11,7 +11,7 @@ import {
 import { Client as MinioClient } from 'minio';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import type { EventRecord } from '../../src/events/index.js';
+import type { EventRecord } from '../../src/server/events/index.js';
 import { WebhookReceiver } from '../events/services/webhook-receiver.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
 

@@ -4,8 +4,8 @@ import { buffer } from 'node:stream/consumers';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { S3Connection } from '../../src/client/s3-connection.js';
-import { unsealPayload } from '../../src/wire/index.js';
+import { S3Connection } from '../../src/shared/client/s3-connection.js';
+import { unsealPayload } from '../../src/shared/encoding/index.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
 

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { entriesIn } from '../../src/drive/thread/files/entries.js';
+import { entriesIn } from '../../src/engine/drive/thread/files/entries.js';
 import { featureRows, findingsOf, KEYS, lineOf, mtsOn, WAIT } from '../doctor/run-doctor.js';
 import { request, type RawResponse } from '../s3/requester.js';
 import { ServerProcess, stagedOn } from './server-process.js';

@@ -28,7 +28,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
 
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { snapshotOf } from '../fixtures/snapshot.js';
 import { temporaryFolder } from './server-process.js';

@@ -283,7 +283,7 @@ it('recovers from a shortage of file descriptors, and starts no worker from the 
   for (const socket of held) socket.destroy();
   await vi.waitFor(isServing, WAIT);
 
-  appendFileSync(at('dist/src/server/workers/worker-process.js'), '// Another release.\n');
+  appendFileSync(at('dist/src/server/main/workers/worker-process.js'), '// Another release.\n');
   for (const pid of workersOf(server)) process.kill(pid, 'SIGKILL');
   await vi.waitFor(() => expect(server.output).toContain('the installed files of mts have changed'), WAIT);
   await vi.waitFor(() => expect(workersOf(server)).toEqual([]), WAIT);

@@ -1,6 +1,6 @@
 /** A server on the drives of a fixture, in this process where that will do: many tests need one each. */
 import type { S3Client } from '@aws-sdk/client-s3';
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import type { Fixture } from '../fixtures/fixture.js';
 import { clientOf } from '../fixtures/served.js';
 import { ServerProcess } from './server-process.js';

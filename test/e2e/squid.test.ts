@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createServer as createTlsServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { certificate, HOST } from '../outbound/certificate.js';
 import { reservePort } from '../ports.js';
 import { RemoteSetup, withKeys } from './remote-server.js';

@@ -2,8 +2,8 @@
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/server/index.js';
-import { SYSTEM_VOLUME } from '../../src/format/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
+import { SYSTEM_VOLUME } from '../../src/shared/format/index.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { expectEverything, writeTimes } from '../fixtures/served.js';
 import { FixtureDeployment, storeOver } from '../store/deployment.js';

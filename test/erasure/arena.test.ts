@@ -8,7 +8,7 @@ import {
   acquireSlab,
   tryAcquireSlab,
   type Slab,
-} from '../../src/erasure/index.js';
+} from '../../src/shared/erasure/index.js';
 import { countSlabs } from '../store/slabs.js';
 
 /** An arena with room for so many large slabs. */

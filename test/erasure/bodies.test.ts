@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { xxh64 } from '../../src/hash/index.js';
-import { Arena, erasureBodyName, erasureCodec, type Slab } from '../../src/erasure/index.js';
-import { chooseBody, openBody } from '../../src/erasure/codec.js';
-import { KERNEL_RESERVED_SIZE } from '../../src/erasure/simd-body.js';
+import { xxh64 } from '../../src/shared/hash/index.js';
+import { Arena, erasureBodyName, erasureCodec, type Slab } from '../../src/shared/erasure/index.js';
+import { chooseBody, openBody } from '../../src/shared/erasure/codec.js';
+import { KERNEL_RESERVED_SIZE } from '../../src/shared/erasure/simd-body.js';
 import { noise, testErasureBody } from '../contracts/kernel.js';
 
 const arena = new Arena({ sizeBytes: 16 * 1024 * 1024, reservedBytes: KERNEL_RESERVED_SIZE });

@@ -9,7 +9,7 @@ import {
   shardFileSize,
   shardSize,
   type BlockShape,
-} from '../../src/erasure/index.js';
+} from '../../src/shared/erasure/index.js';
 
 const MIB = 1024 * 1024;
 

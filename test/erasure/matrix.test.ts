@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { inverse, multiply, raise } from '../../src/erasure/galois.js';
-import { decodingMatrix, encodingMatrix, invert, times } from '../../src/erasure/matrix.js';
+import { inverse, multiply, raise } from '../../src/shared/erasure/galois.js';
+import { decodingMatrix, encodingMatrix, invert, times } from '../../src/shared/erasure/matrix.js';
 
 const hex = (rows: readonly Uint8Array[]) => rows.map((row) => Buffer.from(row).toString('hex'));
 const identity = (size: number) =>

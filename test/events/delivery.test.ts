@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { silentLog, SystemClock } from '../../src/base/index.js';
-import { DeadLetterStore } from '../../src/events/dead-letter-store.js';
-import { Delivery } from '../../src/events/delivery.js';
-import { EventQueue, type QueueRecord } from '../../src/events/event-queue.js';
-import { RejectedError } from '../../src/events/receiver.js';
+import { silentLog, SystemClock } from '../../src/shared/base/index.js';
+import { DeadLetterStore } from '../../src/server/events/dead-letter-store.js';
+import { Delivery } from '../../src/server/events/delivery.js';
+import { EventQueue, type QueueRecord } from '../../src/server/events/event-queue.js';
+import { RejectedError } from '../../src/server/events/receiver.js';
 
 const MINUTE = 60_000;
 const FAILURES = {

@@ -3,7 +3,7 @@ import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { EventQueue, type QueueRecord } from '../../src/events/event-queue.js';
+import { EventQueue, type QueueRecord } from '../../src/server/events/event-queue.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 
 const event = (record: string): QueueRecord => ({ path: 'bucket/key', record });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { gather } from '../../src/events/targets/gather.js';
+import { gather } from '../../src/server/events/targets/gather.js';
 
 it('batches concurrent events, and retries them individually if the batch is rejected', async () => {
   const written: (readonly number[])[] = [];

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { expect, it } from 'vitest';
-import { openTopic } from '../../src/events/targets/kafka.js';
+import { openTopic } from '../../src/server/events/targets/kafka.js';
 
 it('tries the next Kafka broker if one closes the connection or does not respond', async () => {
   // On a busy machine, loading the library could use up the time limit of `openTopic`.

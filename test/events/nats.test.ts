@@ -6,7 +6,7 @@ import { createServer } from 'node:tls';
 import { nkeys } from '@nats-io/transport-node';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
-import type { EventTargets } from '../../src/events/index.js';
+import type { EventTargets } from '../../src/server/events/index.js';
 import { change, describeEventTarget, openTargets, testConnection } from '../contracts/event-target.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { ipOnly, nameOnly, one } from '../net/test-certificates.js';

@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { EventQueue } from '../../src/events/event-queue.js';
-import { QueueHome } from '../../src/events/queue-home.js';
+import { EventQueue } from '../../src/server/events/event-queue.js';
+import { QueueHome } from '../../src/server/events/queue-home.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 
 it('a queue that moves to another drive while it is in use keeps exactly its undelivered events', async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { auditRecord } from '../../src/events/index.js';
+import { auditRecord } from '../../src/server/events/index.js';
 
 it("an audit record has MinIO's field names", () => {
   const record = auditRecord({

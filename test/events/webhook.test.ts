@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { RejectedError } from '../../src/events/receiver.js';
-import { openWebhook } from '../../src/events/targets/webhook.js';
+import { RejectedError } from '../../src/server/events/receiver.js';
+import { openWebhook } from '../../src/server/events/targets/webhook.js';
 import { describeEventTarget } from '../contracts/event-target.js';
 import { WebhookReceiver } from './services/webhook-receiver.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { isStorageError } from '../../src/base/index.js';
-import { decodeFormatJson, encodeFormatJson, generationName, type FormatJson } from '../../src/format/index.js';
+import { isStorageError } from '../../src/shared/base/index.js';
+import { decodeFormatJson, encodeFormatJson, generationName, type FormatJson } from '../../src/shared/format/index.js';
 import { filesOf, FIXTURES_2025 } from './fixture-files.js';
 
 const A = '0a9b6674-9fb5-4102-8f52-c6c9ab4af4f4';

@@ -28,11 +28,11 @@ import {
   withShardIndex,
   xlMetaIndexLength,
   type XlMeta,
-} from '../../src/format/index.js';
-import { MsgpackReader } from '../../src/format/msgpack/reader.js';
-import { MsgpackWriter } from '../../src/format/msgpack/writer.js';
-import { parseHeader } from '../../src/format/xl-meta/header.js';
-import { xxh64Low32 } from '../../src/hash/index.js';
+} from '../../src/shared/format/index.js';
+import { MsgpackReader } from '../../src/shared/format/msgpack/reader.js';
+import { MsgpackWriter } from '../../src/shared/format/msgpack/writer.js';
+import { parseHeader } from '../../src/shared/format/xl-meta/header.js';
+import { xxh64Low32 } from '../../src/shared/hash/index.js';
 import { describeCodec } from '../contracts/codec.js';
 import { filesOf, FIXTURES_2025, singleFile } from './fixture-files.js';
 import { systemObjects } from './system-objects.js';

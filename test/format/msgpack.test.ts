@@ -1,10 +1,10 @@
 import { decode, encode, ExtensionCodec } from '@msgpack/msgpack';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StorageError } from '../../src/base/index.js';
-import { MsgpackReader } from '../../src/format/msgpack/reader.js';
-import { MsgpackWriter } from '../../src/format/msgpack/writer.js';
-import { ZERO_TIME_NS } from '../../src/format/time.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { MsgpackReader } from '../../src/shared/format/msgpack/reader.js';
+import { MsgpackWriter } from '../../src/shared/format/msgpack/writer.js';
+import { ZERO_TIME_NS } from '../../src/shared/format/time.js';
 
 const fromHex = (text: string): Uint8Array => new Uint8Array(Buffer.from(text.replaceAll(' ', ''), 'hex'));
 const written = (write: (writer: MsgpackWriter) => void): string => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StorageError } from '../../src/base/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
 import {
   CHECKSUM_RECORD_KEY,
   decodeBucketMetadata,
@@ -35,9 +35,9 @@ import {
   versionIdText,
   ZERO_TIME_NS,
   type ChecksumAlgorithm,
-} from '../../src/format/index.js';
-import { MsgpackWriter } from '../../src/format/msgpack/writer.js';
-import { highwayHash256 } from '../../src/hash/index.js';
+} from '../../src/shared/format/index.js';
+import { MsgpackWriter } from '../../src/shared/format/msgpack/writer.js';
+import { highwayHash256 } from '../../src/shared/hash/index.js';
 import { filesOf, FIXTURES_2025, singleFile } from './fixture-files.js';
 import { systemObjects } from './system-objects.js';
 

@@ -9,7 +9,7 @@ import {
   SpliceableMeta,
   type ObjectVersion,
   type XlMeta,
-} from '../../src/format/index.js';
+} from '../../src/shared/format/index.js';
 import { filesOf } from './fixture-files.js';
 
 const NOW = 1_795_373_102_221_643_314n;

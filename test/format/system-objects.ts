@@ -1,5 +1,5 @@
 /** Whole small system objects of a fixture, put together from the inline data of its drives. */
-import { decodeVersion, entryShardIndex, parseXlMeta, unframeShard } from '../../src/format/index.js';
+import { decodeVersion, entryShardIndex, parseXlMeta, unframeShard } from '../../src/shared/format/index.js';
 import { filesOf } from './fixture-files.js';
 
 interface SystemObject {

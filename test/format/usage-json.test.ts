@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { StorageError } from '../../src/base/index.js';
-import { decodeUsageJson, encodeUsageJson, sizeRange, versionRange } from '../../src/format/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { decodeUsageJson, encodeUsageJson, sizeRange, versionRange } from '../../src/shared/format/index.js';
 
 describe('.usage.json', () => {
   it('has the members that real servers read, totals included', () => {

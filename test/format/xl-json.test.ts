@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { StorageError } from '../../src/base/index.js';
-import { framedFileSize, shardFileSize } from '../../src/erasure/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { framedFileSize, shardFileSize } from '../../src/shared/erasure/index.js';
 import {
   compareHeaders,
   decodeFsJson,
@@ -16,8 +16,8 @@ import {
   xlMetaFileVersion,
   xlMetaIndexLength,
   type ObjectVersion,
-} from '../../src/format/index.js';
-import { createFileHash } from '../../src/hash/index.js';
+} from '../../src/shared/format/index.js';
+import { createFileHash } from '../../src/shared/hash/index.js';
 import { filesOf, singleFile } from './fixture-files.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

@@ -11,7 +11,7 @@ import {
   versionHeadersOf,
   withShardIndex,
   xlMetaIndexLength,
-} from '../../src/format/index.js';
+} from '../../src/shared/format/index.js';
 import { filesOf, FIXTURES_2025 } from './fixture-files.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

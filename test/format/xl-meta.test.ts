@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { isStorageError, StorageError } from '../../src/base/index.js';
+import { isStorageError, StorageError } from '../../src/shared/base/index.js';
 import {
   compareHeaders,
   decodeVersion,
@@ -22,11 +22,11 @@ import {
   type DeleteMarker,
   type ObjectVersion,
   type XlMeta,
-} from '../../src/format/index.js';
-import { MsgpackReader } from '../../src/format/msgpack/reader.js';
-import { MsgpackWriter } from '../../src/format/msgpack/writer.js';
-import { legacySignature } from '../../src/format/xl-meta/legacy-record.js';
-import { xxh64Low32 } from '../../src/hash/index.js';
+} from '../../src/shared/format/index.js';
+import { MsgpackReader } from '../../src/shared/format/msgpack/reader.js';
+import { MsgpackWriter } from '../../src/shared/format/msgpack/writer.js';
+import { legacySignature } from '../../src/shared/format/xl-meta/legacy-record.js';
+import { xxh64Low32 } from '../../src/shared/hash/index.js';
 import { filesOf, singleFile } from './fixture-files.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

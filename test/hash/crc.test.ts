@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { combineCrcs, crc, createCrc, type CrcName } from '../../src/hash/index.js';
+import { combineCrcs, crc, createCrc, type CrcName } from '../../src/shared/hash/index.js';
 
 const names: readonly CrcName[] = ['crc32', 'crc32c', 'crc64nvme'];
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');

@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import { closeDigestThreads, crc, createDigest, type DigestName, type DigestValues } from '../../src/hash/index.js';
+import {
+  closeDigestThreads,
+  crc,
+  createDigest,
+  type DigestName,
+  type DigestValues,
+} from '../../src/shared/hash/index.js';
 
 const names: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'crc32', 'crc32c', 'crc64nvme'];
 

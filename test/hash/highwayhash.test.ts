@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { HighwayHash, WasmHighwayHash } from 'highwayhasher';
 import { describe, expect, it } from 'vitest';
-import { HIGHWAY_HASH_SIZE, highwayHash256, highwayHash256Into } from '../../src/hash/index.js';
+import { HIGHWAY_HASH_SIZE, highwayHash256, highwayHash256Into } from '../../src/shared/hash/index.js';
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 const counting = (size: number) => Uint8Array.from({ length: size }, (_, i) => i);

@@ -1,9 +1,9 @@
 import { createHash, randomFillSync } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { MD5_LANES_MAX, Md5Kernel } from '../../src/hash/md5-kernel.js';
-import { Md5Lanes } from '../../src/hash/md5-lanes.js';
-import { Md5Stream } from '../../src/hash/md5-stream.js';
+import { MD5_LANES_MAX, Md5Kernel } from '../../src/shared/hash/md5-kernel.js';
+import { Md5Lanes } from '../../src/shared/hash/md5-lanes.js';
+import { Md5Stream } from '../../src/shared/hash/md5-stream.js';
 
 const kernel = Md5Kernel.open()!;
 const source = randomFillSync(Buffer.from(new SharedArrayBuffer(1024 * 1024)));

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { Md5Scheduler, type ScheduledMd5 } from '../../src/hash/md5-scheduler.js';
+import { Md5Scheduler, type ScheduledMd5 } from '../../src/shared/hash/md5-scheduler.js';
 
 const WAIT_MS = 100;
 const chunk = new Uint8Array(6400);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import siphash from 'siphash';
 import { describe, expect, it } from 'vitest';
-import { sipHash24 } from '../../src/hash/index.js';
+import { sipHash24 } from '../../src/shared/hash/index.js';
 
 describe('sipHash24', () => {
   const deploymentId = Buffer.from('7d3f4c63373a4d1ba89ce7e930f93cfc', 'hex');

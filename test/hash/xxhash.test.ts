@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { xxh3, xxh64, xxh64Low32 } from '../../src/hash/index.js';
+import { xxh3, xxh64, xxh64Low32 } from '../../src/shared/hash/index.js';
 
 describe('xxHash', () => {
   it.each([

@@ -8,7 +8,7 @@ import {
   type ClusterFacts,
   type DriveFacts,
   type NodeFacts,
-} from '../../src/health/index.js';
+} from '../../src/shared/health/index.js';
 
 interface Faults {
   /** By endpoint: `n0/d1`. */

@@ -1,8 +1,8 @@
 import { createHmac } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
-import { Authority, Identities, type IamDocuments, type RootSettings } from '../../src/iam/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { Authority, Identities, type IamDocuments, type RootSettings } from '../../src/server/iam/index.js';
 import { NO_SOURCES } from './no-sources.js';
 
 const ROOT = { accessKey: 'root', secretKey: 'root-secret' };

@@ -1,7 +1,7 @@
 /** Two servers on the same drives, each with what it knows in memory. */
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
 import {
   addAccessKey,
   adoptRoot,
@@ -27,7 +27,7 @@ import {
   type Draft,
   type IdentityArchive,
   type IamDocuments,
-} from '../../src/iam/index.js';
+} from '../../src/server/iam/index.js';
 import { NO_SOURCES } from './no-sources.js';
 
 const NOW = Date.parse('2026-06-01T00:00:00Z');

@@ -1,5 +1,5 @@
-import { StorageError } from '../../src/base/index.js';
-import type { IamDocuments } from '../../src/iam/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import type { IamDocuments } from '../../src/server/iam/index.js';
 
 /** IAM documents in memory. Listing a prefix or reading a path fails while it is in `failing`. */
 export class FailingDocuments implements IamDocuments {

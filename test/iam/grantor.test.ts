@@ -1,7 +1,15 @@
 import { expect, it } from 'vitest';
 
-import { decide, Directory, Grantor, parsePolicy, pathOf, type Policy, type Requester } from '../../src/iam/index.js';
-import { isWithin } from '../../src/iam/policy/containment.js';
+import {
+  decide,
+  Directory,
+  Grantor,
+  parsePolicy,
+  pathOf,
+  type Policy,
+  type Requester,
+} from '../../src/server/iam/index.js';
+import { isWithin } from '../../src/server/iam/policy/containment.js';
 import { scaled } from '../soak.js';
 import { generatePolicies, PROBES } from './policy/generated.js';
 

@@ -1,8 +1,8 @@
 /** Changes whose announcement a node missed, or could not read. */
 import { beforeEach, expect, it, vi } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
-import { Identities } from '../../src/iam/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { Identities } from '../../src/server/iam/index.js';
 import { FailingDocuments } from './failing-documents.js';
 
 const ALICE = 'users/alice/identity.json';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog, type Log } from '../../src/base/index.js';
+import { silentLog, type Log } from '../../src/shared/base/index.js';
 import {
   addAccessKey,
   Authority,
@@ -14,7 +14,7 @@ import {
   signToken,
   type Document,
   type IamDocuments,
-} from '../../src/iam/index.js';
+} from '../../src/server/iam/index.js';
 import { NO_SOURCES } from './no-sources.js';
 
 // One nanosecond apart, as Silo orders the changes of one document.

@@ -6,8 +6,8 @@ import { connect, type AddressInfo } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { Transport } from '../../src/client/index.js';
-import { discardBody, MessageReader } from '../../src/inbound/index.js';
+import { Transport } from '../../src/shared/client/index.js';
+import { discardBody, MessageReader } from '../../src/shared/http/index.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(8 * MIB);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { discardBody, MessageReader } from '../../src/inbound/index.js';
+import { discardBody, MessageReader } from '../../src/shared/http/index.js';
 
 it('reclaims a buffer when the next one is requested', async () => {
   const server = createServer().listen(0, '127.0.0.1');

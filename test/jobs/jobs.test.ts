@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest';
 
-import { StorageError, silentLog } from '../../src/base/index.js';
-import type { LockHandle, Locker } from '../../src/cluster/index.js';
-import type { JobKind, JobStatus } from '../../src/jobs/index.js';
-import type { StoreContext } from '../../src/store/context.js';
-import { createStore, walkSet, type Store } from '../../src/store/index.js';
+import { StorageError, silentLog } from '../../src/shared/base/index.js';
+import type { LockHandle, Locker } from '../../src/engine/cluster/index.js';
+import type { JobKind, JobStatus } from '../../src/engine/jobs/index.js';
+import type { StoreContext } from '../../src/engine/store/context.js';
+import { createStore, walkSet, type Store } from '../../src/engine/store/index.js';
 import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { poolOf } from '../store/deployment.js';
 import { fastPause, until } from '../store/heal/healing-setup.js';

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { SystemClock } from '../../src/base/index.js';
-import type { ErasureSet } from '../../src/cluster/index.js';
-import { scheduleByTimers } from '../../src/base/index.js';
-import { TaskRun, Throttle, newRecord, type Speed } from '../../src/jobs/index.js';
-import { DEFAULT_SPEEDS } from '../../src/store/index.js';
+import { SystemClock } from '../../src/shared/base/index.js';
+import type { ErasureSet } from '../../src/engine/cluster/index.js';
+import { scheduleByTimers } from '../../src/shared/base/index.js';
+import { TaskRun, Throttle, newRecord, type Speed } from '../../src/engine/jobs/index.js';
+import { DEFAULT_SPEEDS } from '../../src/engine/store/index.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

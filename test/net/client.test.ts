@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import { describe, expect, it } from 'vitest';
 
-import { clientOf, TrustedProxies, trustProxies, type ClientInfo } from '../../src/net/client.js';
+import { clientOf, TrustedProxies, trustProxies, type ClientInfo } from '../../src/shared/net/client.js';
 
 function client(peer: string, headers: IncomingHttpHeaders, proxies?: readonly string[]): ClientInfo {
   const socket = { remoteAddress: peer } as Socket;

@@ -6,7 +6,13 @@ import { connect, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { expect, it, onTestFinished } from 'vitest';
-import { connectInMemory, endResponse, listen, type ClientInfo, type RequestHandler } from '../../src/net/index.js';
+import {
+  connectInMemory,
+  endResponse,
+  listen,
+  type ClientInfo,
+  type RequestHandler,
+} from '../../src/shared/net/index.js';
 import { one } from './test-certificates.js';
 
 const DATA = randomBytes(24 * 1024 * 1024);

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { UsageError } from '../../src/base/index.js';
-import { MessageReader } from '../../src/inbound/index.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { MessageReader } from '../../src/shared/http/index.js';
 import {
   certificateFault,
   listen,
@@ -18,7 +18,7 @@ import {
   type Listener,
   type ListenerLimits,
   type RequestHandler,
-} from '../../src/net/index.js';
+} from '../../src/shared/net/index.js';
 import { reservePort } from '../ports.js';
 import { one, two } from './test-certificates.js';
 

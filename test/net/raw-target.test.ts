@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { expect, it } from 'vitest';
-import { listen } from '../../src/net/listener.js';
+import { listen } from '../../src/shared/net/listener.js';
 import { one } from './test-certificates.js';
 
 it.each(['HTTP', 'HTTPS'])('serves unencoded UTF-8 in a target over %s, and keeps the connection', async (scheme) => {

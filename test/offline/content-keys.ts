@@ -1,5 +1,5 @@
-import { parseKmsKeys } from '../../src/content/index.js';
-import { keysFor, type KeysFor } from '../../src/offline/content/keys.js';
+import { parseKmsKeys } from '../../src/engine/content/index.js';
+import { keysFor, type KeysFor } from '../../src/cli/offline/content/keys.js';
 
 /** `kms` is as in MINIO_KMS_SECRET_KEY, and `master` as in MINIO_KMS_MASTER_KEY. */
 export function contentKeys({

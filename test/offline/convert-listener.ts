@@ -1,5 +1,5 @@
-import type { ConvertListener } from '../../src/offline/index.js';
-import { TransferTotals } from '../../src/operations/index.js';
+import type { ConvertListener } from '../../src/cli/offline/index.js';
+import { TransferTotals } from '../../src/cli/operations/index.js';
 
 /** @param onVersion called after each version */
 export function convertListener(onVersion?: () => void): ConvertListener {

@@ -3,10 +3,9 @@ import { mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { decodeFormatJson } from '../../src/format/index.js';
-import { sealChunks } from '../../src/wire/index.js';
-import { writeZip } from '../../src/zip/index.js';
-import { applyRebuild, inspectFormats } from '../../src/offline/index.js';
+import { decodeFormatJson } from '../../src/shared/format/index.js';
+import { sealChunks, writeZip } from '../../src/shared/encoding/index.js';
+import { applyRebuild, inspectFormats } from '../../src/cli/offline/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../e2e/server-process.js';
 import { withServer, type Reply } from '../client/fake-server.js';
 import { emptyDrive, unpackFixture } from '../fixtures/fixture.js';

@@ -14,10 +14,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { decodeFormatJson, decodeHealingTracker, encodeFormatJson, type FormatJson } from '../../src/format/index.js';
-import { applyRebuild, inspectFormats } from '../../src/offline/index.js';
-import { planRebuild } from '../../src/offline/rebuild/plan.js';
-import type { FormatObservation } from '../../src/offline/format/observation.js';
+import {
+  decodeFormatJson,
+  decodeHealingTracker,
+  encodeFormatJson,
+  type FormatJson,
+} from '../../src/shared/format/index.js';
+import { applyRebuild, inspectFormats } from '../../src/cli/offline/index.js';
+import { planRebuild } from '../../src/cli/offline/rebuild/plan.js';
+import type { FormatObservation } from '../../src/cli/offline/format/observation.js';
 import { emptyDrive, ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { FIXTURES, formatFile, prepare, treeOf } from './rebuild-harness.js';
 

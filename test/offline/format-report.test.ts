@@ -2,8 +2,13 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { encodeFormatJson, encodeHealingTracker, newHealingTracker, type FormatJson } from '../../src/format/index.js';
-import { inspectFormats } from '../../src/offline/index.js';
+import {
+  encodeFormatJson,
+  encodeHealingTracker,
+  newHealingTracker,
+  type FormatJson,
+} from '../../src/shared/format/index.js';
+import { inspectFormats } from '../../src/cli/offline/index.js';
 import { emptyDrive, unpackFixture, type Fixture } from '../fixtures/fixture.js';
 
 const ID = '34985dc1-0b5b-41f9-9ce6-59a6b67f56ac';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { verifyLayout, type VerifyReport } from '../../src/offline/index.js';
+import { verifyLayout, type VerifyReport } from '../../src/cli/offline/index.js';
 import { emptyDrive, unpackFixture } from '../fixtures/fixture.js';
 import { treeOf } from './rebuild-harness.js';
 

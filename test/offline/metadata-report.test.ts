@@ -2,9 +2,9 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync, readFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { encodeHealingTracker, newHealingTracker } from '../../src/format/index.js';
-import { inspectMetadata, inspectObject } from '../../src/offline/index.js';
-import { clientRead, findObject, openRescue, readChecked } from '../../src/offline/rescue/index.js';
+import { encodeHealingTracker, newHealingTracker } from '../../src/shared/format/index.js';
+import { inspectMetadata, inspectObject } from '../../src/cli/offline/index.js';
+import { clientRead, findObject, openRescue, readChecked } from '../../src/cli/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { contentKeys } from './content-keys.js';
 

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import type { DriveView } from '../../src/operations/index.js';
-import { withMissingObjects } from '../../src/offline/inspect/missing-objects.js';
+import type { DriveView } from '../../src/cli/operations/index.js';
+import { withMissingObjects } from '../../src/cli/offline/inspect/missing-objects.js';
 
 it('drives of a stopped server are not reported as healthy if other drives show that they lack objects', async () => {
   const root = mkdtempSync(join(tmpdir(), 'mts-test-lacks-'));

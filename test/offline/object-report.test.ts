@@ -12,8 +12,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { encodeObjectPath } from '../../src/format/index.js';
-import { inspectObject } from '../../src/offline/index.js';
+import { encodeObjectPath } from '../../src/shared/format/index.js';
+import { inspectObject } from '../../src/cli/offline/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 
 let root: string;

@@ -1,8 +1,8 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { Session, type SshOptions } from '../../src/operations/index.js';
-import { prepareRebuild, type RebuildPlan } from '../../src/offline/index.js';
+import { Session, type SshOptions } from '../../src/cli/operations/index.js';
+import { prepareRebuild, type RebuildPlan } from '../../src/cli/offline/index.js';
 
 /** Of all erasure generations, 4 to 16 drives in one set, in several, in two pools. */
 export const FIXTURES = [

@@ -16,7 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { blocksOf, FRAME_HASH_SIZE } from '../../src/erasure/index.js';
+import { blocksOf, FRAME_HASH_SIZE } from '../../src/shared/erasure/index.js';
 import {
   decodeVersion,
   encodeObjectPath,
@@ -29,7 +29,7 @@ import {
   serializeXlMeta,
   type ObjectVersion,
   type XlMeta,
-} from '../../src/format/index.js';
+} from '../../src/shared/format/index.js';
 import { ofFixture, unpackFixture, type Fixture, type FixtureVersion } from '../fixtures/fixture.js';
 import { randomOf, saveAll, sha256Of } from './rescue-harness.js';
 

@@ -11,8 +11,8 @@ import {
   openRescue,
   type CopyResult,
   type Rescue,
-} from '../../src/offline/rescue/index.js';
-import { TransferTotals } from '../../src/operations/index.js';
+} from '../../src/cli/offline/rescue/index.js';
+import { TransferTotals } from '../../src/cli/operations/index.js';
 import { MTS } from '../e2e/server-process.js';
 import { contentKeys } from './content-keys.js';
 

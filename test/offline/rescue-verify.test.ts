@@ -2,7 +2,12 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openRescue, verifyDrives, type VerifySummary, type ShardMismatch } from '../../src/offline/rescue/index.js';
+import {
+  openRescue,
+  verifyDrives,
+  type VerifySummary,
+  type ShardMismatch,
+} from '../../src/cli/offline/rescue/index.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 import { saveAll, sha256Of, driveSnapshot } from './rescue-harness.js';
 

@@ -14,9 +14,9 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openRescue, prepareFormats, scanDrives, type CopyResult } from '../../src/offline/rescue/index.js';
+import { openRescue, prepareFormats, scanDrives, type CopyResult } from '../../src/cli/offline/rescue/index.js';
 import { ofFixture, unpackFixture, type Fixture, type FixtureVersion } from '../fixtures/fixture.js';
-import { updateMetadata } from '../../src/store/write/update-metadata.js';
+import { updateMetadata } from '../../src/engine/store/write/update-metadata.js';
 import { BUCKET, content, TestSet } from '../store/test-set.js';
 import { scrambleDrives, saveAll, sha256Of, shuffled, randomOf, driveSnapshot } from './rescue-harness.js';
 

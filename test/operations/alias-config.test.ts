@@ -3,8 +3,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { checkAliasName, parseEndpoint } from '../../src/client/alias.js';
-import { AliasConfig } from '../../src/operations/session/alias-config.js';
+import { checkAliasName, parseEndpoint } from '../../src/shared/client/alias.js';
+import { AliasConfig } from '../../src/cli/operations/session/alias-config.js';
 
 let dir: string;
 beforeEach(() => {

@@ -5,7 +5,7 @@ import {
   withAccess,
   type BucketPolicy,
   type SettableAccess,
-} from '../../src/operations/buckets/anonymous.js';
+} from '../../src/shared/bucket/anonymous.js';
 
 /** The policy after these steps, `prefix=access` each. */
 const after = (steps: readonly string[], policy?: BucketPolicy): BucketPolicy | undefined =>

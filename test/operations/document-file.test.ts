@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { readCorsFile } from '../../src/operations/buckets/cors.js';
-import { readPolicyFile } from '../../src/operations/input/policy-file.js';
-import { readLifecycleFile } from '../../src/operations/lifecycle/index.js';
+import { readCorsFile } from '../../src/cli/operations/buckets/cors.js';
+import { readPolicyFile } from '../../src/cli/operations/input/policy-file.js';
+import { readLifecycleFile } from '../../src/cli/operations/lifecycle/index.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'mts-documents-'));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makePathTest, type PathPatterns } from '../../src/operations/objects/find-patterns.js';
+import { makePathTest, type PathPatterns } from '../../src/cli/operations/objects/find-patterns.js';
 
 const NAMES = ['keep/', 'keep/1.tar', 'daily/a.TXT', 'daily/é[1]'];
 

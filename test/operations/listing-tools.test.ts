@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { sumFolders } from '../../src/operations/objects/disk-usage.js';
-import { expandFormat, makeFilter, splitCommand } from '../../src/operations/objects/find.js';
-import { FirstLines } from '../../src/operations/objects/first-lines.js';
-import type { Listed } from '../../src/operations/objects/list.js';
-import { matchesWildcard } from '../../src/base/index.js';
+import { sumFolders } from '../../src/cli/operations/objects/disk-usage.js';
+import { expandFormat, makeFilter, splitCommand } from '../../src/cli/operations/objects/find.js';
+import { FirstLines } from '../../src/cli/operations/objects/first-lines.js';
+import type { Listed } from '../../src/cli/operations/objects/list.js';
+import { matchesWildcard } from '../../src/shared/base/index.js';
 
 const file = (name: string, sizeBytes = 1, modifiedAt = new Date(0)): Listed => ({
   type: 'file',

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Session } from '../../src/operations/session/session.js';
-import { refuseForeignSyntax, type LocationUse } from '../../src/operations/session/location-guard.js';
+import { Session } from '../../src/cli/operations/session/session.js';
+import { refuseForeignSyntax, type LocationUse } from '../../src/cli/operations/session/location-guard.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'mts-test-places-'));
 const session = new Session({ configDir: folder });

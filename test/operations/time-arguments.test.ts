@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test } from 'vitest';
-import { parseDurationMs, UsageError } from '../../src/base/index.js';
-import { parseAgeMs, parseCutoff, parseRewind } from '../../src/operations/input/time-arguments.js';
-import { formatJsonTime, formatLongDuration, formatTime } from '../../src/view/output/time.js';
-import { formatRemaining, formatRoughDuration } from '../../src/view/output/short-time.js';
+import { parseDurationMs, UsageError } from '../../src/shared/base/index.js';
+import { parseAgeMs, parseCutoff, parseRewind } from '../../src/cli/operations/input/time-arguments.js';
+import { formatJsonTime, formatLongDuration, formatTime } from '../../src/cli/framework/output/time.js';
+import { formatRemaining, formatRoughDuration } from '../../src/cli/framework/output/short-time.js';
 
 const DAY_MS = 86_400_000;
 const zone = process.env['TZ'];

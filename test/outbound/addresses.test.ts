@@ -2,7 +2,7 @@ import type { LookupAddress } from 'node:dns';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
-import { addressOptions } from '../../src/outbound/index.js';
+import { addressOptions } from '../../src/shared/http/index.js';
 
 test('the family that accepts connections is tried first, with enough time for a slow link', async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, createServer } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
-import { secureContextOf, trustedCaCertificates } from '../../src/outbound/authorities.js';
+import { secureContextOf, trustedCaCertificates } from '../../src/shared/http/authorities.js';
 import { one } from '../net/test-certificates.js';
 
 let dir: string;

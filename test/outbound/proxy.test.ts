@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { proxyFor } from '../../src/outbound/proxy.js';
+import { proxyFor } from '../../src/shared/http/proxy.js';
 
 afterEach(() => vi.unstubAllEnvs());
 const server = new URL('https://s3.example.com');

@@ -5,8 +5,8 @@ import * as https from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Transport } from '../../src/client/index.js';
-import { openAgent } from '../../src/net/index.js';
+import { Transport } from '../../src/shared/client/index.js';
+import { openAgent } from '../../src/shared/net/index.js';
 import { one } from '../net/test-certificates.js';
 import { certificate, HOST } from './certificate.js';
 

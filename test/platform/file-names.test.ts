@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { windowsNameProblem } from '../../src/platform/index.js';
+import { windowsNameProblem } from '../../src/shared/platform/index.js';
 
 const positions = (name: string): string[] => [name, `${name}/`, `a/${name}`, `a/${name}/b`];
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { replicationDocument, settingsOf, withDocuments, withStatus } from '../../src/bucket/index.js';
-import { encodeVersion, type DeleteMarker } from '../../src/format/index.js';
-import { scanBacklog, type ScanOptions } from '../../src/replication/send/backlog-scan.js';
-import { Backlog } from '../../src/replication/send/backlog.js';
+import { replicationDocument, settingsOf, withDocuments, withStatus } from '../../src/shared/bucket/index.js';
+import { encodeVersion, type DeleteMarker } from '../../src/shared/format/index.js';
+import { scanBacklog, type ScanOptions } from '../../src/server/replication/send/backlog-scan.js';
+import { Backlog } from '../../src/server/replication/send/backlog.js';
 
 const arn = 'arn:minio:replication::id:papers';
 const pending = { count: 1, bytes: 10, sinceMs: 5 };

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, wipe } from '../e2e/server-process.js';
 import { reservePort } from '../ports.js';
 import { ONE_PROCESS_IN_CI, scaled } from '../soak.js';

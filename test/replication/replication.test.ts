@@ -3,10 +3,10 @@
 import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { legalHoldDocument, retentionDocument } from '../../src/bucket/index.js';
-import { loadAdmin, md5Header } from '../../src/client/index.js';
-import { inspectVersion } from '../../src/replication/transfer/inspect.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { legalHoldDocument, retentionDocument } from '../../src/shared/bucket/index.js';
+import { loadAdmin, md5Header } from '../../src/shared/client/index.js';
+import { inspectVersion } from '../../src/server/replication/transfer/inspect.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
 import { Link, Site, WAIT, type Disposition } from './site.js';
 

@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { createServer, request, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
-import { replicationDocument, taggingDocument, type ReplicationRule } from '../../src/bucket/index.js';
-import { md5Header, readText, S3, type S3Request } from '../../src/client/index.js';
-import type { ReplicationStatus, TargetStatus } from '../../src/replication/index.js';
-import { sealPayload } from '../../src/wire/index.js';
+import { replicationDocument, taggingDocument, type ReplicationRule } from '../../src/shared/bucket/index.js';
+import { md5Header, readText, S3, type S3Request } from '../../src/shared/client/index.js';
+import type { ReplicationStatus, TargetStatus } from '../../src/server/replication/index.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 
 export const WAIT = { timeout: WAIT_MS, interval: 50 };

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls, createServer } from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { acceptConnections, serveConnections } from '../../src/net/index.js';
-import { detachParser, handleOf, setTlsHost } from '../../src/platform/index.js';
+import { acceptConnections, serveConnections } from '../../src/shared/net/index.js';
+import { detachParser, handleOf, setTlsHost } from '../../src/shared/platform/index.js';
 import { one } from '../net/test-certificates.js';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -33,7 +33,7 @@ it('a connection arrives in another process with nothing read', async () => {
         socket.once('data', (data) => socket.end(data)).resume();
       }, 100);
     });`;
-  const args = ['-e', script, join(ROOT, 'dist/src/platform/node-internals.js')];
+  const args = ['-e', script, join(ROOT, 'dist/src/shared/platform/node-internals.js')];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const client = await connectTo((socket) => child.once('exit', () => socket.destroy()).send('', handleOf(socket)));
   client.write(' request');
@@ -83,5 +83,5 @@ it('no other source file uses private members or modules', () => {
       readdirSync(join(ROOT, top), { recursive: true, encoding: 'utf8' }).map((name) => join(top, name)),
     )
     .filter((file) => /\.m?[jt]sx?$/.test(file) && pattern.test(readFileSync(join(ROOT, file), 'utf8')));
-  expect(files.toSorted()).toEqual(['src/platform/node-internals.ts', 'src/sftp/ssh/workarounds.ts']);
+  expect(files.toSorted()).toEqual(['src/server/sftp/ssh/workarounds.ts', 'src/shared/platform/node-internals.ts']);
 });

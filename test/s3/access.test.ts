@@ -14,7 +14,7 @@ import {
 import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
-import { Directory } from '../../src/iam/index.js';
+import { Directory } from '../../src/server/iam/index.js';
 import { openApi, override, type ApiFixture } from './api-fixture.js';
 import { presign, rawRequest, request } from './requester.js';
 

@@ -5,8 +5,8 @@ import { CreateBucketCommand, GetObjectCommand, ListObjectsV2Command, PutObjectC
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
-import { StorageError } from '../../src/base/index.js';
-import { encodeChunk, STREAM_BEGIN } from '../../src/content/write/s2/chunk.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { encodeChunk, STREAM_BEGIN } from '../../src/engine/content/write/s2/chunk.js';
 import { openApi, type ApiFixture } from './api-fixture.js';
 
 let api: ApiFixture;

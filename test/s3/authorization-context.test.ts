@@ -7,12 +7,12 @@ import {
 } from '@aws-sdk/client-s3';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { originOfKey, type Requester } from '../../src/iam/index.js';
-import { CONDITION_KEYS, keyName } from '../../src/iam/policy/condition-keys.js';
-import { Access } from '../../src/s3/access/access.js';
-import { AuthorizationContext } from '../../src/s3/access/context.js';
-import { parseTarget } from '../../src/s3/request/query.js';
-import type { RawRequest } from '../../src/s3/request/request.js';
+import { originOfKey, type Requester } from '../../src/server/iam/index.js';
+import { CONDITION_KEYS, keyName } from '../../src/server/iam/policy/condition-keys.js';
+import { Access } from '../../src/server/s3/access/access.js';
+import { AuthorizationContext } from '../../src/server/s3/access/context.js';
+import { parseTarget } from '../../src/server/s3/request/query.js';
+import type { RawRequest } from '../../src/server/s3/request/request.js';
 import { AccessServer, policyOf, ROOT, type Keys } from '../server/access-fixture.js';
 import { Visitor } from '../web/visitor.js';
 import { request as send } from './requester.js';

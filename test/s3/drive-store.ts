@@ -2,11 +2,11 @@
 import { mkdir, mkdtemp, rm, rmdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { silentLog, SystemClock, systemRandom } from '../../src/base/index.js';
-import { LocalLocker, openDeployment, parseDriveArguments } from '../../src/cluster/index.js';
-import { systemHosts } from '../../src/net/index.js';
+import { silentLog, SystemClock, systemRandom } from '../../src/shared/base/index.js';
+import { LocalLocker, openDeployment, parseDriveArguments } from '../../src/engine/cluster/index.js';
+import { systemHosts } from '../../src/shared/net/index.js';
 import { driveAt } from '../doubles/kept-threads.js';
-import { createStore, type ObjectStore } from '../../src/store/index.js';
+import { createStore, type ObjectStore } from '../../src/engine/store/index.js';
 
 export interface OpenedStore {
   readonly store: ObjectStore;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { StorageError } from '../../src/base/index.js';
-import { S3Error, reasonsOf, toS3Error } from '../../src/s3/errors.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { S3Error, reasonsOf, toS3Error } from '../../src/server/s3/errors.js';
 
 describe('errors', () => {
   it('of the store get their S3 code and status', () => {

@@ -1,12 +1,12 @@
 /** Every parser that reads bytes of clients, fed with mutations of good input from a seed: it may refuse, never crash or hang. */
 import type { IncomingMessage } from 'node:http';
 import { describe, expect, it } from 'vitest';
-import { authenticate } from '../../src/s3/signature/auth.js';
-import { toS3Error } from '../../src/s3/errors.js';
-import { parseTarget } from '../../src/s3/request/query.js';
-import { SigningKeys } from '../../src/s3/signature/sigv4/signing-key.js';
-import { ChunkParser } from '../../src/s3/signature/sigv4/chunk-parser.js';
-import { parseXml } from '../../src/xml/reader.js';
+import { authenticate } from '../../src/server/s3/signature/auth.js';
+import { toS3Error } from '../../src/server/s3/errors.js';
+import { parseTarget } from '../../src/server/s3/request/query.js';
+import { SigningKeys } from '../../src/server/s3/signature/sigv4/signing-key.js';
+import { ChunkParser } from '../../src/server/s3/signature/sigv4/chunk-parser.js';
+import { parseXml } from '../../src/shared/encoding/xml/reader.js';
 import { generator, mutate } from '../mutations.js';
 import { ACCESS_KEY, NOW_MS, SECRET_KEY } from './api-fixture.js';
 import { encodeChunks, presign, sign } from './requester.js';

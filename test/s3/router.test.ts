@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { S3Error } from '../../src/s3/errors.js';
-import { operations } from '../../src/s3/operations.js';
-import { parseTarget } from '../../src/s3/request/query.js';
-import { route } from '../../src/s3/router.js';
+import { S3Error } from '../../src/server/s3/errors.js';
+import { operations } from '../../src/server/s3/operations.js';
+import { parseTarget } from '../../src/server/s3/request/query.js';
+import { route } from '../../src/server/s3/router.js';
 
 const routed = (method: string, url: string, headers = {}) => route(method, parseTarget(url), headers);
 const copy = { 'x-amz-copy-source': '/a/b' };

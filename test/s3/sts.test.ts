@@ -5,7 +5,7 @@ import { CreateBucketCommand, GetObjectCommand, PutObjectCommand, type S3Client 
 import { AssumeRoleWithWebIdentityCommand, STSClient } from '@aws-sdk/client-sts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { Directory, type Values } from '../../src/iam/index.js';
+import { Directory, type Values } from '../../src/server/iam/index.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
 import { openApi, type ApiFixture } from './api-fixture.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { defineSchema, readDictionary } from '../../src/schema/index.js';
+import { defineSchema, readDictionary } from '../../src/shared/encoding/index.js';
 
 const schema = defineSchema((v) => v.dictionary(v.string(), v.array(v.string())));
 /** About a megabyte, with one entry on each line and everything that could be mistaken for its end. */

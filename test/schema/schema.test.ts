@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { defineSchema, parseJson, readJson, SchemaError, validate } from '../../src/schema/index.js';
+import { defineSchema, parseJson, readJson, SchemaError, validate } from '../../src/shared/encoding/index.js';
 
 const schema = defineSchema((v) =>
   v.fields({

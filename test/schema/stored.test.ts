@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { storedDocument } from '../../src/schema/index.js';
+import { storedDocument } from '../../src/shared/encoding/index.js';
 
 const document = storedDocument({
   name: 'test state',

@@ -1,7 +1,7 @@
 /** Parquet values that have a structure of their own, in files that are written here. */
 import { expect, it } from 'vitest';
-import { select } from '../../src/select/select.js';
-import { QueryQueue } from '../../src/select/query-queue.js';
+import { select } from '../../src/server/select/select.js';
+import { QueryQueue } from '../../src/server/select/query-queue.js';
 import { AS_JSON, query, requestOf, sourceOf } from './query.js';
 
 type Struct = { readonly [id: number]: Thrift };

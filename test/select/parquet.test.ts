@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SelectError } from '../../src/select/index.js';
+import { SelectError } from '../../src/server/select/index.js';
 import { AS_JSON, fixture, query, sourceOf } from './query.js';
 
 const input = { kind: 'parquet' } as const;

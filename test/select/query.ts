@@ -1,8 +1,8 @@
 /** Runs queries in this thread, on bytes in memory. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CsvInput, Output, SelectRequest, Source } from '../../src/select/request.js';
-import { runQuery } from '../../src/select/run-query.js';
+import type { CsvInput, Output, SelectRequest, Source } from '../../src/server/select/request.js';
+import { runQuery } from '../../src/server/select/run-query.js';
 
 const SYNTAX = { kind: 'csv', fieldDelimiter: ',', recordDelimiter: '\n', quote: '"', escape: '"' } as const;
 export const CSV: CsvInput = { ...SYNTAX, header: 'USE', comments: '' };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { SelectRequest, Source } from '../../src/select/index.js';
-import { select, type SelectProgress } from '../../src/select/select.js';
-import { QueryQueue } from '../../src/select/query-queue.js';
+import type { SelectRequest, Source } from '../../src/server/select/index.js';
+import { select, type SelectProgress } from '../../src/server/select/select.js';
+import { QueryQueue } from '../../src/server/select/query-queue.js';
 import { JSON_TO_JSON, requestOf, sourceOf } from './query.js';
 
 const COUNT = requestOf('SELECT COUNT(*) FROM S3Object');

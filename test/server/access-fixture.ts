@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 
-import { openServer, type OpenServer } from '../../src/server/server.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { request } from '../s3/requester.js';
 import { Visitor } from '../web/visitor.js';
 

@@ -5,9 +5,9 @@
  */
 import { expect, it } from 'vitest';
 
-import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
-import { validatePolicy } from '../../src/iam/index.js';
-import { operations } from '../../src/s3/operations.js';
+import { ADMIN_CALLS, KMS_CALLS } from '../../src/server/admin/routes.js';
+import { validatePolicy } from '../../src/server/iam/index.js';
+import { operations } from '../../src/server/s3/operations.js';
 import type { ReferenceStatement } from '../iam/policy/aws-reference.js';
 import { S3, type Need } from '../iam/policy/oracle.js';
 import { generator } from '../mutations.js';

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 
-import { silentLog, SystemClock } from '../../src/base/index.js';
-import { openSources } from '../../src/iam/index.js';
-import { guardLocalPolicies } from '../../src/server/node/authorization-guard.js';
-import { ServedSettings } from '../../src/server/node/served-settings.js';
+import { silentLog, SystemClock } from '../../src/shared/base/index.js';
+import { openSources } from '../../src/server/iam/index.js';
+import { guardLocalPolicies } from '../../src/server/main/node/authorization-guard.js';
+import { ServedSettings } from '../../src/server/main/node/served-settings.js';
 import { AccessServer, ROOT } from './access-fixture.js';
 
 it.each(['policy_plugin', 'policy_opa'])('denies users until the stored %s is removed', async (name) => {

@@ -9,10 +9,9 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { ADMIN_CALLS, KMS_CALLS } from '../../src/admin/routes.js';
-import { operations, type OperationName } from '../../src/s3/operations.js';
-import { sealPayload } from '../../src/wire/index.js';
-import { writeZip } from '../../src/zip/index.js';
+import { ADMIN_CALLS, KMS_CALLS } from '../../src/server/admin/routes.js';
+import { operations, type OperationName } from '../../src/server/s3/operations.js';
+import { sealPayload, writeZip } from '../../src/shared/encoding/index.js';
 import { presign, rawRequest, request, type RawResponse } from '../s3/requester.js';
 import { Visitor } from '../web/visitor.js';
 import { AccessServer, policyOf, ROOT, type Keys } from './access-fixture.js';

@@ -1,9 +1,9 @@
 /** Caches converge although every notification is lost. The oracle is a map of the acknowledged values. */
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 
-import { silentLog, StorageError, SystemClock, systemRandom } from '../../src/base/index.js';
-import { LocalLocker } from '../../src/cluster/index.js';
-import { CacheSync } from '../../src/server/node/cache-sync.js';
+import { silentLog, StorageError, SystemClock, systemRandom } from '../../src/shared/base/index.js';
+import { LocalLocker } from '../../src/engine/cluster/index.js';
+import { CacheSync } from '../../src/server/main/node/cache-sync.js';
 import { scaled } from '../soak.js';
 
 const LOG = 'mts/config-changes.json';

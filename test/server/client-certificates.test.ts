@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import type { Log } from '../../src/base/index.js';
-import { openServer, type OpenServer } from '../../src/server/server.js';
+import type { Log } from '../../src/shared/base/index.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';
 

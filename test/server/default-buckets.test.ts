@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import { StorageError, silentLog } from '../../src/base/index.js';
-import { defaultBuckets } from '../../src/server/settings/index.js';
-import { createDefaultBuckets } from '../../src/server/upkeep/default-buckets.js';
+import { StorageError, silentLog } from '../../src/shared/base/index.js';
+import { defaultBuckets } from '../../src/server/main/settings/index.js';
+import { createDefaultBuckets } from '../../src/server/main/upkeep/default-buckets.js';
 import { openApiOn, override, openApi } from '../s3/api-fixture.js';
 
 it('creates the missing buckets with their anonymous access, and leaves existing ones private', async () => {

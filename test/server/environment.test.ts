@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { driveArguments, rootKeys, withFiles } from '../../src/server/settings/index.js';
-import { splitWords } from '../../src/server/settings/words.js';
+import { driveArguments, rootKeys, withFiles } from '../../src/server/main/settings/index.js';
+import { splitWords } from '../../src/server/main/settings/words.js';
 
 let folder: string;
 beforeAll(() => {

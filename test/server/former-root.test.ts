@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 
-import { Identities } from '../../src/client/identities/index.js';
-import { S3 } from '../../src/client/s3.js';
-import { startServer } from '../../src/server/index.js';
-import { openServer, type OpenServer } from '../../src/server/server.js';
-import type { Environment } from '../../src/server/settings/index.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { startServer } from '../../src/server/main/index.js';
+import { openServer, type OpenServer } from '../../src/server/main/server.js';
+import type { Environment } from '../../src/server/main/settings/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 import { AccessServer, keysOf } from './access-fixture.js';

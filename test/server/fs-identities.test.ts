@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { startServer } from '../../src/server/index.js';
+import { startServer } from '../../src/server/main/index.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { unpackFixture } from '../fixtures/fixture.js';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { systemRandom } from '../../src/base/index.js';
-import { startHousekeeping } from '../../src/server/upkeep/housekeeping.js';
+import { systemRandom } from '../../src/shared/base/index.js';
+import { startHousekeeping } from '../../src/server/main/upkeep/housekeeping.js';
 
 const LOOK_MS = 10_000;
 const ABANDONED = [{ abandonedMs: 60_000 }];

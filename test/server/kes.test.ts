@@ -10,11 +10,11 @@ import {
   type S3ServiceException,
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
-import type { Log } from '../../src/base/index.js';
-import { Admin } from '../../src/client/admin/admin.js';
-import { Identities } from '../../src/client/identities/index.js';
-import { S3 } from '../../src/client/s3.js';
-import { openServer } from '../../src/server/server.js';
+import type { Log } from '../../src/shared/base/index.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { S3 } from '../../src/shared/client/s3.js';
+import { openServer } from '../../src/server/main/server.js';
 import { API_KEY, KesServer } from '../doubles/kes-server.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 import { one } from '../net/test-certificates.js';

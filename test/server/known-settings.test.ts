@@ -1,7 +1,7 @@
 /** What becomes of MinIO's settings. */
 import { describe, expect, it } from 'vitest';
 
-import { validateEnvironment } from '../../src/server/settings/validate.js';
+import { validateEnvironment } from '../../src/server/main/settings/validate.js';
 
 const KEYS = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator123' };
 const validate = (environment: Record<string, string>, changes = true) =>

@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, it, vi } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
 import {
   decodeBucketMetadata,
   encodeBucketMetadata,
   SYSTEM_VOLUME,
   ZERO_TIME_NS,
   type BucketDocumentName,
-} from '../../src/format/index.js';
-import { startServer } from '../../src/server/index.js';
-import { openSource, openTarget } from '../../src/offline/convert/open-drives.js';
-import { sealPayload } from '../../src/wire/index.js';
+} from '../../src/shared/format/index.js';
+import { startServer } from '../../src/server/main/index.js';
+import { openSource, openTarget } from '../../src/cli/offline/convert/open-drives.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 import { temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { request } from '../s3/requester.js';
 import { AccessServer, ROOT, type Keys } from './access-fixture.js';

@@ -2,11 +2,11 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { RecentLog } from '../../src/admin/index.js';
-import { silentLog, SystemClock, Tracer } from '../../src/base/index.js';
-import { QueueHome } from '../../src/events/index.js';
-import { ServedSettings } from '../../src/server/node/served-settings.js';
-import { sendLogs } from '../../src/server/upkeep/records.js';
+import { RecentLog } from '../../src/server/admin/index.js';
+import { silentLog, SystemClock, Tracer } from '../../src/shared/base/index.js';
+import { QueueHome } from '../../src/server/events/index.js';
+import { ServedSettings } from '../../src/server/main/node/served-settings.js';
+import { sendLogs } from '../../src/server/main/upkeep/records.js';
 
 it('does not pause the audit log of request workers while the settings are reloaded', async () => {
   const [clock, tracer] = [new SystemClock(), new Tracer()];

@@ -3,10 +3,10 @@ import { request, type IncomingMessage } from 'node:http';
 import { buffer, text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { silentLog, SystemClock } from '../../src/base/index.js';
-import { clientOf, listen, parseListenAddress, type RequestHandler } from '../../src/net/index.js';
-import { NodeEndpoint } from '../../src/server/workers/node-endpoint.js';
-import { relayRequest } from '../../src/server/workers/relay.js';
+import { silentLog, SystemClock } from '../../src/shared/base/index.js';
+import { clientOf, listen, parseListenAddress, type RequestHandler } from '../../src/shared/net/index.js';
+import { NodeEndpoint } from '../../src/server/main/workers/node-endpoint.js';
+import { relayRequest } from '../../src/server/main/workers/relay.js';
 import { breakNextRequest, PARSER_FAULTS } from '../doubles/faulty-parser.js';
 
 async function open(handler: RequestHandler, key?: Uint8Array): Promise<string> {

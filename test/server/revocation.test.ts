@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { describe, expect, it } from 'vitest';
 
-import { sealPayload } from '../../src/wire/index.js';
-import { writeZip } from '../../src/zip/index.js';
+import { sealPayload, writeZip } from '../../src/shared/encoding/index.js';
 import { md5, sign } from '../s3/requester.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from './access-fixture.js';
 

@@ -1,8 +1,8 @@
 /** What a process serves by while settings come and go, right or wrong. */
 import { expect, it, vi } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
-import { ServedSettings } from '../../src/server/node/served-settings.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { ServedSettings } from '../../src/server/main/node/served-settings.js';
 
 function open(environment = {}) {
   const logged: string[] = [];

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 
-import { Settings } from '../../src/config/index.js';
-import { bannerFields, bannerLines, type BannerInfo } from '../../src/server/process/banner.js';
-import { humanLog, jsonLog } from '../../src/server/process/logs.js';
-import { rateLimitedLog } from '../../src/server/process/rate-limited-log.js';
+import { Settings } from '../../src/shared/config/index.js';
+import { bannerFields, bannerLines, type BannerInfo } from '../../src/server/main/process/banner.js';
+import { humanLog, jsonLog } from '../../src/server/main/process/logs.js';
+import { rateLimitedLog } from '../../src/server/main/process/rate-limited-log.js';
 import {
   checkCompression,
   compressionIn,
@@ -16,7 +16,7 @@ import {
   rootKeys,
   shutdownTimeoutMs,
   splitWords,
-} from '../../src/server/settings/index.js';
+} from '../../src/server/main/settings/index.js';
 
 describe('compression', () => {
   const rules = (environment: Record<string, string>, stored: Record<string, string> = {}) =>

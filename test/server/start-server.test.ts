@@ -11,9 +11,9 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
 import { startServer, UsageError, type RunningServer } from '../../src/index.js';
-import { openServer } from '../../src/server/server.js';
+import { openServer } from '../../src/server/main/server.js';
 import { WAIT_MS, wipe } from '../e2e/server-process.js';
 import { reservePort } from '../ports.js';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { unsupportedSettings } from '../../src/server/upkeep/stored-settings.js';
+import { unsupportedSettings } from '../../src/server/main/upkeep/stored-settings.js';
 
 const of = (settings: object): string[] => unsupportedSettings(Buffer.from(JSON.stringify(settings)));
 const pairs = (values: Record<string, string>): object[] =>

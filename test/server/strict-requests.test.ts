@@ -4,7 +4,7 @@ import { GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { pack } from 'tar-stream';
 import { expect, it } from 'vitest';
 
-import { checkPolicy } from '../../src/s3/form/policy.js';
+import { checkPolicy } from '../../src/server/s3/form/policy.js';
 import { md5 } from '../s3/requester.js';
 import { AccessServer, ROOT, type Keys } from './access-fixture.js';
 

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { Demand, type LoadSample } from '../../src/server/workers/demand.js';
-import { LoadMeter } from '../../src/server/workers/load-meter.js';
-import { HEARTBEAT_MS, Supervisor, type SupervisedLink } from '../../src/server/workers/supervisor.js';
+import { Demand, type LoadSample } from '../../src/server/main/workers/demand.js';
+import { LoadMeter } from '../../src/server/main/workers/load-meter.js';
+import { HEARTBEAT_MS, Supervisor, type SupervisedLink } from '../../src/server/main/workers/supervisor.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

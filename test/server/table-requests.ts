@@ -1,7 +1,7 @@
 /** Requests that are built from the rows of the S3 routing table. */
 import { createHmac } from 'node:crypto';
 
-import type { operations } from '../../src/s3/operations.js';
+import type { operations } from '../../src/server/s3/operations.js';
 import { md5, sign } from '../s3/requester.js';
 
 export interface TableRequest {

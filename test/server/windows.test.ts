@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { silentLog } from '../../src/base/index.js';
-import { openTarget } from '../../src/offline/convert/open-drives.js';
-import { writeIdentity, type NewIdentity } from '../../src/offline/rebuild/write-identity.js';
-import { startServer } from '../../src/server/index.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { openTarget } from '../../src/cli/offline/convert/open-drives.js';
+import { writeIdentity, type NewIdentity } from '../../src/cli/offline/rebuild/write-identity.js';
+import { startServer } from '../../src/server/main/index.js';
 
 const { platform } = process;
 beforeEach(() => void Object.defineProperty(process, 'platform', { value: 'win32' }));

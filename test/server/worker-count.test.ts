@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { cgroupLimits, type Resources } from '../../src/server/process/resources.js';
-import { defaultWorkerCount } from '../../src/server/workers/worker-count.js';
+import { cgroupLimits, type Resources } from '../../src/server/main/process/resources.js';
+import { defaultWorkerCount } from '../../src/server/main/workers/worker-count.js';
 import { temporaryFolder } from '../e2e/server-process.js';
 
 const GIB = 1024 ** 3;

@@ -8,10 +8,10 @@ import { Attribute, Change, Client } from 'ldapts';
 import ssh2, { type AnyAuthMethod, type ParsedKey } from 'ssh2';
 import { expect, it } from 'vitest';
 
-import { silentLog } from '../../src/base/index.js';
-import { readSftpSettings } from '../../src/sftp/index.js';
-import { certifiedKey } from '../../src/sftp/ssh/certificates.js';
-import { Logins, type LoginTools } from '../../src/sftp/ssh/logins.js';
+import { silentLog } from '../../src/shared/base/index.js';
+import { readSftpSettings } from '../../src/server/sftp/index.js';
+import { certifiedKey } from '../../src/server/sftp/ssh/certificates.js';
+import { Logins, type LoginTools } from '../../src/server/sftp/ssh/logins.js';
 import { LdapServer } from '../iam/sources/ldap-server.js';
 import { keysOf, ROOT, type AccessServer } from '../server/access-fixture.js';
 import { Session, sftpOptions, startSftp, statusOf, testFolder } from './fixture.js';

@@ -1,8 +1,8 @@
 /** Clients of the simulated cluster: each asks any node for this and that, one thing after another, and keeps a record. */
 import { createHash } from 'node:crypto';
 
-import { isStorageError, PART_SIZE_MIN, StorageError } from '../../src/base/index.js';
-import type { Body, FinalizeBody, PutOptions, Store } from '../../src/store/index.js';
+import { isStorageError, PART_SIZE_MIN, StorageError } from '../../src/shared/base/index.js';
+import type { Body, FinalizeBody, PutOptions, Store } from '../../src/engine/store/index.js';
 import type { Cluster } from './cluster.js';
 import type { Effect, History } from './history.js';
 import type { NodeProcess } from './node.js';

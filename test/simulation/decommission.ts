@@ -1,5 +1,5 @@
 /** An operator who decommissions one of two pools while the other faults strike. */
-import type { PoolMoves, Store } from '../../src/store/index.js';
+import type { PoolMoves, Store } from '../../src/engine/store/index.js';
 import type { Clients } from './clients.js';
 import type { Cluster } from './cluster.js';
 

@@ -3,9 +3,9 @@
  * until the cluster is healthy. Nothing reads the objects, so only the journal and the rebuild heal them. The oracle
  * compares the files on the disks with those of a disk that was not disturbed.
  */
-import { parseXlMeta } from '../../src/format/index.js';
-import { SystemDocuments } from '../../src/server/node/system-documents.js';
-import type { Store } from '../../src/store/index.js';
+import { parseXlMeta } from '../../src/shared/format/index.js';
+import { SystemDocuments } from '../../src/server/main/node/system-documents.js';
+import type { Store } from '../../src/engine/store/index.js';
 import { body, Clients } from './clients.js';
 import { Cluster, type ClusterShape } from './cluster.js';
 import type { Disk } from './disk.js';

@@ -4,7 +4,7 @@
  * That holds only if half of the shards are parity. Otherwise a write is acknowledged without a spare shard, so a seed
  * either destroys data or makes drives miss writes.
  */
-import { defaultParity } from '../../src/cluster/index.js';
+import { defaultParity } from '../../src/engine/cluster/index.js';
 import { damageFile } from './bitrot.js';
 import type { Cluster } from './cluster.js';
 import type { Decommission } from './decommission.js';

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Decoder } from '@msgpack/msgpack';
 
-import { IdleRelease } from '../../src/base/index.js';
-import { Arena } from '../../src/erasure/arena.js';
+import { IdleRelease } from '../../src/shared/base/index.js';
+import { Arena } from '../../src/shared/erasure/arena.js';
 import { fileCalls } from './file-calls.js';
 import type { FileSystems } from './file-systems.js';
 import { watchSlabs } from './slabs.js';

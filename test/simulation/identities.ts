@@ -1,14 +1,14 @@
 /** The users and policies of a simulated node, cached and synchronized by the server's own code. */
-import type { Clock, Log, Random } from '../../src/base/index.js';
-import type { Locker } from '../../src/cluster/index.js';
-import { Identities, type Changes, type IamDocuments } from '../../src/iam/index.js';
-import type { PeerService } from '../../src/net/index.js';
-import { CacheSync } from '../../src/server/node/cache-sync.js';
-import { IDENTITIES } from '../../src/server/node/identities.js';
-import type { Peers } from '../../src/server/node/peers.js';
-import { shareIdentities } from '../../src/server/node/shared-identities.js';
-import { SystemDocuments } from '../../src/server/node/system-documents.js';
-import type { Store } from '../../src/store/index.js';
+import type { Clock, Log, Random } from '../../src/shared/base/index.js';
+import type { Locker } from '../../src/engine/cluster/index.js';
+import { Identities, type Changes, type IamDocuments } from '../../src/server/iam/index.js';
+import type { PeerService } from '../../src/shared/net/index.js';
+import { CacheSync } from '../../src/server/main/node/cache-sync.js';
+import { IDENTITIES } from '../../src/server/main/node/identities.js';
+import type { Peers } from '../../src/server/main/node/peers.js';
+import { shareIdentities } from '../../src/server/main/node/shared-identities.js';
+import { SystemDocuments } from '../../src/server/main/node/system-documents.js';
+import type { Store } from '../../src/engine/store/index.js';
 
 interface Tools {
   readonly store: Store;

@@ -6,8 +6,8 @@ import {
   entryShardIndex,
   withShardIndex,
   type XlMeta,
-} from '../../src/format/index.js';
-import { encodeInline } from '../../src/store/write/inline-shards.js';
+} from '../../src/shared/format/index.js';
+import { encodeInline } from '../../src/engine/store/write/inline-shards.js';
 /** A drive's files, as they are. */
 export interface InspectedDisk {
   readonly path: string;

@@ -3,8 +3,8 @@
  * document, as IAM and settings are stored. Each is a register of the history, so an acknowledged change that is undone
  * is a contradiction.
  */
-import { SystemDocuments } from '../../src/server/node/system-documents.js';
-import type { Store } from '../../src/store/index.js';
+import { SystemDocuments } from '../../src/server/main/node/system-documents.js';
+import type { Store } from '../../src/engine/store/index.js';
 import type { BucketUnderTest, Clients } from './clients.js';
 import type { NodeProcess } from './node.js';
 

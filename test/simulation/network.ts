@@ -11,10 +11,10 @@ import type {
   PeerState,
   PeerStream,
   StreamHandler,
-} from '../../src/net/index.js';
-import { DataResponse, DeferrableResponse, PEER_TIMEOUTS, PeerError } from '../../src/net/index.js';
-import { isExpected } from '../../src/net/peer/errors.js';
-import { decodeFailure, decodeValue, encodeFailure, encodeValue } from '../../src/net/peer/wire/values.js';
+} from '../../src/shared/net/index.js';
+import { DataResponse, DeferrableResponse, PEER_TIMEOUTS, PeerError } from '../../src/shared/net/index.js';
+import { isExpected } from '../../src/shared/net/peer/errors.js';
+import { decodeFailure, decodeValue, encodeFailure, encodeValue } from '../../src/shared/net/peer/framing/values.js';
 import type { SimulatedProcess, World } from './world.js';
 
 /** What one process of a node answers. */

@@ -1,6 +1,6 @@
-/** A node of the simulated cluster: what src/server puts together, over simulated drives and peers. */
-import { NodeHealth } from '../../src/admin/node-health.js';
-import { SystemClock, type Clock, type Log, type Random } from '../../src/base/index.js';
+/** A node of the simulated cluster: what src/server/main puts together, over simulated drives and peers. */
+import { NodeHealth } from '../../src/server/admin/node-health.js';
+import { SystemClock, type Clock, type Log, type Random } from '../../src/shared/base/index.js';
 import {
   LockGroup,
   LockTable,
@@ -14,11 +14,11 @@ import {
   type Locker,
   type LockVoter,
   type OpenedDeployment,
-} from '../../src/cluster/index.js';
-import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/drive/index.js';
-import { clusterHealth, decideStop } from '../../src/health/index.js';
-import { startHousekeeping } from '../../src/server/upkeep/housekeeping.js';
-import { createStore, type Store } from '../../src/store/index.js';
+} from '../../src/engine/cluster/index.js';
+import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/engine/drive/index.js';
+import { clusterHealth, decideStop } from '../../src/shared/health/index.js';
+import { startHousekeeping } from '../../src/server/main/upkeep/housekeeping.js';
+import { createStore, type Store } from '../../src/engine/store/index.js';
 import type { Cluster } from './cluster.js';
 import { openIdentities, type NodeIdentities } from './identities.js';
 import { SimulatedPeer, SimulatedService } from './network.js';

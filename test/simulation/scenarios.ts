@@ -2,8 +2,8 @@
  * Situations in which requests must succeed or a change must take effect, which random faults cannot require. Each runs
  * on a healthy cluster. What went wrong is returned, or recorded by the clients.
  */
-import { putUser, setPolicies } from '../../src/iam/index.js';
-import type { Store } from '../../src/store/index.js';
+import { putUser, setPolicies } from '../../src/server/iam/index.js';
+import type { Store } from '../../src/engine/store/index.js';
 import type { BucketUnderTest, Clients, Reply } from './clients.js';
 import { LIFECYCLE_DAY_MS, type NodeProcess } from './node.js';
 

@@ -1,6 +1,6 @@
 // @module-tag long
 /** The drives of simulations are held to the contract of all drives, at the world's pace. */
-import { LocalDrive } from '../../src/drive/index.js';
+import { LocalDrive } from '../../src/engine/drive/index.js';
 import { describeDrive } from '../contracts/drive.js';
 import { Disk } from './disk.js';
 import { FileSystems, MOUNTS } from './file-systems.js';

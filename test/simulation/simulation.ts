@@ -1,5 +1,5 @@
 /** One run of a cluster from a seed: it is used, suffers, recovers, and is looked at. */
-import { loadPoolJobs } from '../../src/store/pools/open-pools.js';
+import { loadPoolJobs } from '../../src/engine/store/pools/open-pools.js';
 import { Clients, type BucketUnderTest } from './clients.js';
 import { Cluster } from './cluster.js';
 import { Decommission } from './decommission.js';

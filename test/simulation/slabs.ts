@@ -1,5 +1,5 @@
 /** The arena is the process's; in a simulation, what a node's process holds of it goes with that process. */
-import { Arena, type Slab } from '../../src/erasure/arena.js';
+import { Arena, type Slab } from '../../src/shared/erasure/arena.js';
 import type { SimulatedProcess, World } from './world.js';
 
 /** Replacements for the arena's methods, and what gives back all that is still held. */

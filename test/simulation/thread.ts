@@ -1,8 +1,8 @@
 /** The thread of a simulated drive: production's calls, each batch of which takes its time to get there and back. */
-import { AlignedMemory } from '../../src/drive/thread/parts/aligned-memory.js';
-import { Responder } from '../../src/drive/thread/responder.js';
-import type { ResponseBatch, RequestBatch, ThreadData } from '../../src/drive/messages.js';
-import type { DriveThread } from '../../src/drive/local/thread-link.js';
+import { AlignedMemory } from '../../src/engine/drive/thread/parts/aligned-memory.js';
+import { Responder } from '../../src/engine/drive/thread/responder.js';
+import type { ResponseBatch, RequestBatch, ThreadData } from '../../src/engine/drive/messages.js';
+import type { DriveThread } from '../../src/engine/drive/local/thread-link.js';
 import type { Disk } from './disk.js';
 import type { World } from './world.js';
 

@@ -4,8 +4,8 @@ import { cpSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { Identities } from '../../src/client/identities/index.js';
-import { ReplicationAdmin } from '../../src/client/replication/index.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { ReplicationAdmin } from '../../src/shared/client/replication/index.js';
 import { TestCluster } from '../e2e/cluster/harness.js';
 import { Site } from '../replication/site.js';
 import { Member, ROOT, shortenTimers } from './model/member.js';

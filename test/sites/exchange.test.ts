@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
-import type { SiteContext } from '../../src/sites/context.js';
-import { Exchange } from '../../src/sites/exchange.js';
-import type { SiteState } from '../../src/sites/state.js';
+import type { SiteContext } from '../../src/server/sites/context.js';
+import { Exchange } from '../../src/server/sites/exchange.js';
+import type { SiteState } from '../../src/server/sites/state.js';
 
 it('waits for the deletions of a peer again after another node has handled a rejoin', async () => {
   const site = { deploymentID: 'id-of-b', name: 'b' };

@@ -1,11 +1,11 @@
 /** MinIO takes a change of a group in several calls, and dates the group by the last one. */
 import { expect, it } from 'vitest';
 
-import type { SiteContext } from '../../src/sites/context.js';
-import { sendIdentity } from '../../src/sites/identities/send.js';
-import type { Change, Entry } from '../../src/sites/outbox.js';
-import { PeerClock } from '../../src/sites/peer-clock.js';
-import type { Peer } from '../../src/sites/peer.js';
+import type { SiteContext } from '../../src/server/sites/context.js';
+import { sendIdentity } from '../../src/server/sites/identities/send.js';
+import type { Change, Entry } from '../../src/server/sites/outbox.js';
+import { PeerClock } from '../../src/server/sites/peer-clock.js';
+import type { Peer } from '../../src/server/sites/peer.js';
 
 it('completes a change of a group whose delivery was interrupted', async () => {
   let entry: Entry = { kind: 'group', name: 'team', atMs: 1000, id: '', writtenMs: 1000 };

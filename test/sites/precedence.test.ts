@@ -1,9 +1,9 @@
 /** Which value of a bucket setting prevails, and how the times of a peer with another clock compare. */
 import { expect, it } from 'vitest';
 
-import { prevails } from '../../src/sites/buckets/precedence.js';
-import { SETTINGS } from '../../src/sites/buckets/settings.js';
-import { PeerClock } from '../../src/sites/peer-clock.js';
+import { prevails } from '../../src/server/sites/buckets/precedence.js';
+import { SETTINGS } from '../../src/server/sites/buckets/settings.js';
+import { PeerClock } from '../../src/server/sites/peer-clock.js';
 import { publicPolicy, retentionOf } from './model/documents.js';
 
 const LOCK = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>';

@@ -1,8 +1,8 @@
 /** What the reports of a site say while a third one is offline. */
 import { expect, it } from 'vitest';
 
-import type { SitesStatus } from '../../src/client/replication/index.js';
-import { sitesStatusText } from '../../src/view/replication/sites.js';
+import type { SitesStatus } from '../../src/shared/client/replication/index.js';
+import { sitesStatusText } from '../../src/cli/framework/replication/sites.js';
 import { Member, shortenTimers, skewClocks } from './model/member.js';
 import { WAIT } from './site.js';
 

@@ -1,7 +1,7 @@
 /** What must hold between any two joined sites, whichever programs they run. The scenarios share one pair of sites. */
 import { expect, vi } from 'vitest';
 
-import { Admin } from '../../src/client/admin/index.js';
+import { Admin } from '../../src/shared/client/admin/index.js';
 import { allowing, BUCKET, keyOf, setPolicy, WAIT, type Key, type TestSite } from './site.js';
 
 export const tagging = (value: string): string =>

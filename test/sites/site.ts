@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 
-import { IdentityCalls } from '../../src/client/identities/calls.js';
-import { Identities } from '../../src/client/identities/index.js';
-import { isS3Error, md5Header, readText, S3 } from '../../src/client/index.js';
-import { ReplicationAdmin } from '../../src/client/replication/index.js';
-import { sealPayload } from '../../src/wire/index.js';
+import { IdentityCalls } from '../../src/shared/client/identities/calls.js';
+import { Identities } from '../../src/shared/client/identities/index.js';
+import { isS3Error, md5Header, readText, S3 } from '../../src/shared/client/index.js';
+import { ReplicationAdmin } from '../../src/shared/client/replication/index.js';
+import { sealPayload } from '../../src/shared/encoding/index.js';
 import { ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { ONE_PROCESS_IN_CI } from '../soak.js';
 

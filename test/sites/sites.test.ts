@@ -2,11 +2,11 @@
 /** Site replication between mts servers. test/beside-minio runs the same scenarios with MinIO. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { IdentityCalls } from '../../src/client/identities/calls.js';
-import { loadAdmin } from '../../src/client/index.js';
-import { ReplicationAdmin } from '../../src/client/replication/index.js';
-import { signToken } from '../../src/iam/index.js';
-import { readZip } from '../../src/zip/index.js';
+import { IdentityCalls } from '../../src/shared/client/identities/calls.js';
+import { loadAdmin } from '../../src/shared/client/index.js';
+import { ReplicationAdmin } from '../../src/shared/client/replication/index.js';
+import { signToken } from '../../src/server/iam/index.js';
+import { readZip } from '../../src/shared/encoding/index.js';
 import { runMts } from '../../test/commands/mts.js';
 import {
   bucketsFollow,

@@ -2,7 +2,7 @@
 /** What a site does while it waits for a peer, and how it reports the wait. */
 import { expect, it } from 'vitest';
 
-import { Admin } from '../../src/client/admin/admin.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
 import { runMts } from '../../test/commands/mts.js';
 import { Site } from '../replication/site.js';
 import { Member, shortenTimers } from './model/member.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest';
-import { isStorageError } from '../../src/base/index.js';
-import { deleteObject } from '../../src/store/write/delete.js';
+import { isStorageError } from '../../src/shared/base/index.js';
+import { deleteObject } from '../../src/engine/store/write/delete.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { poolOf } from './deployment.js';
 import { TestSet, BUCKET, content, contextOver, leftovers } from './test-set.js';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
-import { openFsStore } from '../../src/store/fs/open.js';
+import { openFsStore } from '../../src/engine/store/fs/open.js';
 import { describeReads, describeStore, OBJECTS } from '../contracts/store.js';
 import { MemoryStore } from '../doubles/memory-store.js';
 import { FreshDeployment, storeOver } from './deployment.js';

@@ -1,11 +1,11 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SystemClock, systemRandom, type Clock, type Log } from '../../src/base/index.js';
-import { LocalLocker, setChooser, type Deployment, type ErasureSet } from '../../src/cluster/index.js';
-import type { Drive, LocalDrive } from '../../src/drive/index.js';
-import { decodeFormatJson, type FormatAlgorithm } from '../../src/format/index.js';
-import { createStore } from '../../src/store/index.js';
+import { SystemClock, systemRandom, type Clock, type Log } from '../../src/shared/base/index.js';
+import { LocalLocker, setChooser, type Deployment, type ErasureSet } from '../../src/engine/cluster/index.js';
+import type { Drive, LocalDrive } from '../../src/engine/drive/index.js';
+import { decodeFormatJson, type FormatAlgorithm } from '../../src/shared/format/index.js';
+import { createStore } from '../../src/engine/store/index.js';
 import { driveAt } from '../doubles/kept-threads.js';
 import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
 

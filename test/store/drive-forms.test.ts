@@ -11,10 +11,10 @@ import {
   parseXlMeta,
   serializeXlMeta,
   type ObjectVersion,
-} from '../../src/format/index.js';
-import { healObject } from '../../src/store/heal/heal-object.js';
-import { readSalvaged, salvagedKey, type HealScan } from '../../src/store/index.js';
-import { updateMetadata } from '../../src/store/write/update-metadata.js';
+} from '../../src/shared/format/index.js';
+import { healObject } from '../../src/engine/store/heal/heal-object.js';
+import { readSalvaged, salvagedKey, type HealScan } from '../../src/engine/store/index.js';
+import { updateMetadata } from '../../src/engine/store/write/update-metadata.js';
 import { ObjectFiles, choices } from './heal/damage.js';
 import { BUCKET, TestSet, content } from './test-set.js';
 

@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { SystemClock, isStorageError, silentLog, systemRandom } from '../../src/base/index.js';
-import { NEW_VERSIONING_DOCUMENTS } from '../../src/bucket/index.js';
-import { LocalLocker, defaultParity } from '../../src/cluster/index.js';
-import { NULL_VERSION_ID } from '../../src/format/index.js';
-import { createStore, type Store } from '../../src/store/index.js';
+import { SystemClock, isStorageError, silentLog, systemRandom } from '../../src/shared/base/index.js';
+import { NEW_VERSIONING_DOCUMENTS } from '../../src/shared/bucket/index.js';
+import { LocalLocker, defaultParity } from '../../src/engine/cluster/index.js';
+import { NULL_VERSION_ID } from '../../src/shared/format/index.js';
+import { createStore, type Store } from '../../src/engine/store/index.js';
 import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { driveAt } from '../doubles/kept-threads.js';
 import { poolOf } from './deployment.js';

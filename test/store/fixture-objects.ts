@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { expect } from 'vitest';
-import { findName } from '../../src/format/index.js';
-import type { StoreContext } from '../../src/store/context.js';
-import { statObject } from '../../src/store/read/get.js';
+import { findName } from '../../src/shared/format/index.js';
+import type { StoreContext } from '../../src/engine/store/context.js';
+import { statObject } from '../../src/engine/store/read/get.js';
 import type { Fixture } from '../fixtures/fixture.js';
 import { readAll } from './test-set.js';
 

@@ -7,7 +7,7 @@ import { S3 } from '@aws-sdk/client-s3';
 import fc from 'fast-check';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import type { Store } from '../../src/store/index.js';
+import type { Store } from '../../src/engine/store/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../e2e/server-process.js';
 import { scaled } from '../soak.js';
 import { FreshDeployment, poolOf, storeOver } from './deployment.js';

@@ -1,10 +1,10 @@
 // @module-tag long
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { SystemClock, silentLog, systemRandom } from '../../src/base/index.js';
-import { LocalLocker } from '../../src/cluster/index.js';
-import { createStore } from '../../src/store/index.js';
-import { Latency } from '../../src/store/read/latency.js';
-import { raceShards } from '../../src/store/read/shard-race.js';
+import { SystemClock, silentLog, systemRandom } from '../../src/shared/base/index.js';
+import { LocalLocker } from '../../src/engine/cluster/index.js';
+import { createStore } from '../../src/engine/store/index.js';
+import { Latency } from '../../src/engine/store/read/latency.js';
+import { raceShards } from '../../src/engine/store/read/shard-race.js';
 import { FaultyDrive } from '../doubles/faulty-drive.js';
 import { IS_SOAK } from '../soak.js';
 import { WAIT_MS } from '../e2e/server-process.js';

@@ -9,12 +9,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/drive/index.js';
-import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../src/erasure/index.js';
-import { highwayHash256 } from '../../src/hash/index.js';
-import type { StoreContext } from '../../src/store/context.js';
-import { openObject } from '../../src/store/read/get.js';
-import { putObject } from '../../src/store/write/put.js';
+import { LocalDrive, RemoteDrive, serveDrives, type Drive } from '../../src/engine/drive/index.js';
+import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../src/shared/erasure/index.js';
+import { highwayHash256 } from '../../src/shared/hash/index.js';
+import type { StoreContext } from '../../src/engine/store/context.js';
+import { openObject } from '../../src/engine/store/read/get.js';
+import { putObject } from '../../src/engine/store/write/put.js';
 import { scribbleOnFreeMemory, scribbleWhileReading } from '../doubles/scribbler.js';
 import { connectionTo, listeningNode, stateOf } from '../net/peer/peers.js';
 import { scaled } from '../soak.js';

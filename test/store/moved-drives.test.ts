@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 import { describe, expect, it, vi } from 'vitest';
-import type { Drive } from '../../src/drive/index.js';
-import { SYSTEM_VOLUME } from '../../src/format/index.js';
-import { healObject } from '../../src/store/heal/heal-object.js';
-import { putObject } from '../../src/store/write/put.js';
+import type { Drive } from '../../src/engine/drive/index.js';
+import { SYSTEM_VOLUME } from '../../src/shared/format/index.js';
+import { healObject } from '../../src/engine/store/heal/heal-object.js';
+import { putObject } from '../../src/engine/store/write/put.js';
 import { ObjectFiles } from './heal/damage.js';
 import { BUCKET, TestSet, content, finalizeWithMd5 } from './test-set.js';
 

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { encodePoolBin } from '../../src/format/index.js';
-import { MsgpackWriter } from '../../src/format/msgpack/writer.js';
-import { systemObjects } from '../../src/store/system-objects.js';
+import { encodePoolBin } from '../../src/shared/format/index.js';
+import { MsgpackWriter } from '../../src/shared/format/msgpack/writer.js';
+import { systemObjects } from '../../src/engine/store/system-objects.js';
 import { FreshDeployment, poolOf, storeOver } from './deployment.js';
 import { body, contextOver, finalizeWithMd5 } from './test-set.js';
 

@@ -2,12 +2,12 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import fc from 'fast-check';
-import { setBurst, StorageError } from '../../src/base/index.js';
-import { deleteObject } from '../../src/store/write/delete.js';
-import { openObject, statObject } from '../../src/store/read/get.js';
-import { importVersion } from '../../src/store/transfer/import-version.js';
-import { putObject } from '../../src/store/write/put.js';
-import { updateMetadata } from '../../src/store/write/update-metadata.js';
+import { setBurst, StorageError } from '../../src/shared/base/index.js';
+import { deleteObject } from '../../src/engine/store/write/delete.js';
+import { openObject, statObject } from '../../src/engine/store/read/get.js';
+import { importVersion } from '../../src/engine/store/transfer/import-version.js';
+import { putObject } from '../../src/engine/store/write/put.js';
+import { updateMetadata } from '../../src/engine/store/write/update-metadata.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5, leftovers, md5, readAll } from './test-set.js';
 
 describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {

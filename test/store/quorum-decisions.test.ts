@@ -1,15 +1,15 @@
 /** Quorums of special versions, and the questions that reads and heals ask about a decision. */
 import { describe, expect, it } from 'vitest';
 
-import { StorageError } from '../../src/base/index.js';
-import { lockOf, withLock, type Retention } from '../../src/bucket/index.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { lockOf, withLock, type Retention } from '../../src/shared/bucket/index.js';
 import {
   withRevision,
   type ObjectVersion,
   type XlVersionEntry,
   decodeVersion,
   encodeVersion,
-} from '../../src/format/index.js';
+} from '../../src/shared/format/index.js';
 import {
   decideFreeVersion,
   decideVersion,
@@ -22,9 +22,9 @@ import {
   versionsOfError,
   type AgreedVersion,
   type DriveVersions,
-} from '../../src/store/quorum.js';
-import { mergeVersions } from '../../src/store/read/merge-versions.js';
-import { latestRecord } from '../../src/store/record-order.js';
+} from '../../src/engine/store/quorum.js';
+import { mergeVersions } from '../../src/engine/store/read/merge-versions.js';
+import { latestRecord } from '../../src/engine/store/record-order.js';
 import { erasureOf, freeEntry, internal, markerEntry, objectEntry, ON_TIER, uuid } from '../doubles/scripted-drive.js';
 
 const [old, young] = [objectEntry(1), objectEntry(2)];

@@ -1,9 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StorageError } from '../../src/base/index.js';
-import { writeQuorum } from '../../src/cluster/index.js';
-import { encodeVersion, withShardIndex, type ObjectVersion, type XlVersionEntry } from '../../src/format/index.js';
-import { decideVersion, requireWriteQuorum, type DriveVersions, type Outcome } from '../../src/store/quorum.js';
+import { StorageError } from '../../src/shared/base/index.js';
+import { writeQuorum } from '../../src/engine/cluster/index.js';
+import {
+  encodeVersion,
+  withShardIndex,
+  type ObjectVersion,
+  type XlVersionEntry,
+} from '../../src/shared/format/index.js';
+import { decideVersion, requireWriteQuorum, type DriveVersions, type Outcome } from '../../src/engine/store/quorum.js';
 
 const uuid = (n: number): string => `00000000-0000-4000-8000-${String(n).padStart(12, '0')}`;
 

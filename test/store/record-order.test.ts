@@ -1,15 +1,21 @@
 import { describe, expect, it } from 'vitest';
 
-import { lockOf, withChangeTime, withLock, type VersionLock } from '../../src/bucket/index.js';
-import { decodeVersion, encodeVersion, revisionOf, withRevision, type ObjectVersion } from '../../src/format/index.js';
-import { healObject } from '../../src/store/heal/heal-object.js';
-import { decideVersion, type DriveVersions } from '../../src/store/quorum.js';
-import { statObject } from '../../src/store/read/get.js';
-import { mergeVersions } from '../../src/store/read/merge-versions.js';
-import { versionRecords } from '../../src/store/replication/version-records.js';
-import { deleteObject } from '../../src/store/write/delete.js';
-import { setLock } from '../../src/store/write/set-lock.js';
-import { updateMetadata } from '../../src/store/write/update-metadata.js';
+import { lockOf, withChangeTime, withLock, type VersionLock } from '../../src/shared/bucket/index.js';
+import {
+  decodeVersion,
+  encodeVersion,
+  revisionOf,
+  withRevision,
+  type ObjectVersion,
+} from '../../src/shared/format/index.js';
+import { healObject } from '../../src/engine/store/heal/heal-object.js';
+import { decideVersion, type DriveVersions } from '../../src/engine/store/quorum.js';
+import { statObject } from '../../src/engine/store/read/get.js';
+import { mergeVersions } from '../../src/engine/store/read/merge-versions.js';
+import { versionRecords } from '../../src/engine/store/replication/version-records.js';
+import { deleteObject } from '../../src/engine/store/write/delete.js';
+import { setLock } from '../../src/engine/store/write/set-lock.js';
+import { updateMetadata } from '../../src/engine/store/write/update-metadata.js';
 import { BUCKET, TestSet, content } from './test-set.js';
 
 const YEAR_2100_MS = 4_102_444_800_000;

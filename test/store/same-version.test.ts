@@ -8,9 +8,9 @@ import {
   parseXlMeta,
   serializeXlMeta,
   withShardIndex,
-} from '../../src/format/index.js';
-import { healObject } from '../../src/store/heal/heal-object.js';
-import { updateMetadata } from '../../src/store/write/update-metadata.js';
+} from '../../src/shared/format/index.js';
+import { healObject } from '../../src/engine/store/heal/heal-object.js';
+import { updateMetadata } from '../../src/engine/store/write/update-metadata.js';
 import { ObjectFiles } from './heal/damage.js';
 import { BUCKET, TestSet, content } from './test-set.js';
 

@@ -1,5 +1,5 @@
 /** Makes the memory of the process's arena scarce, and counts what is left of it. */
-import type { Slab } from '../../src/erasure/index.js';
+import type { Slab } from '../../src/shared/erasure/index.js';
 
 type Take = (size: number) => Slab | undefined;
 

@@ -3,10 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import type { JobKind } from '../../src/jobs/index.js';
-import { createStore, type Store } from '../../src/store/index.js';
-import { systemObjects } from '../../src/store/system-objects.js';
-import { TierJournal } from '../../src/store/tier/journal.js';
+import type { JobKind } from '../../src/engine/jobs/index.js';
+import { createStore, type Store } from '../../src/engine/store/index.js';
+import { systemObjects } from '../../src/engine/store/system-objects.js';
+import { TierJournal } from '../../src/engine/store/tier/journal.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { fastPause, until } from './heal/healing-setup.js';
 import { TestSet, content } from './test-set.js';

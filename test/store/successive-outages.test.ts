@@ -6,10 +6,10 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { isStorageError } from '../../src/base/index.js';
-import { healObject } from '../../src/store/heal/heal-object.js';
-import { statObject } from '../../src/store/read/get.js';
-import { updateMetadata } from '../../src/store/write/update-metadata.js';
+import { isStorageError } from '../../src/shared/base/index.js';
+import { healObject } from '../../src/engine/store/heal/heal-object.js';
+import { statObject } from '../../src/engine/store/read/get.js';
+import { updateMetadata } from '../../src/engine/store/write/update-metadata.js';
 import { scaled } from '../soak.js';
 import { BUCKET, TestSet, content } from './test-set.js';
 

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { Drive } from '../../src/drive/index.js';
-import { parseXlMeta } from '../../src/format/index.js';
-import { exportVersion, type ObjectInfo, type Store } from '../../src/store/index.js';
+import type { Drive } from '../../src/engine/drive/index.js';
+import { parseXlMeta } from '../../src/shared/format/index.js';
+import { exportVersion, type ObjectInfo, type Store } from '../../src/engine/store/index.js';
 import { FreshDeployment, storeOver } from './deployment.js';
 import { body, content, finalizeWithMd5 } from './test-set.js';
 

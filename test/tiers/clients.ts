@@ -1,7 +1,7 @@
 /** Small helpers for the tests of tiers and batch jobs. */
 import { buffer } from 'node:stream/consumers';
-import { S3, type VersionEntry } from '../../src/client/index.js';
-import { crc } from '../../src/hash/index.js';
+import { S3, type VersionEntry } from '../../src/shared/client/index.js';
+import { crc } from '../../src/shared/hash/index.js';
 import { md5 } from '../store/test-set.js';
 
 export const SOON = { timeout: 90_000, interval: 50 };

@@ -2,11 +2,11 @@
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
-import { silentLog, StorageError, systemRandom } from '../../src/base/index.js';
-import { LocalLocker } from '../../src/cluster/index.js';
-import { restoreState } from '../../src/format/index.js';
-import { createStore, type Store, type TierTarget } from '../../src/store/index.js';
-import type { StoreTiering } from '../../src/store/tier/tiering.js';
+import { silentLog, StorageError, systemRandom } from '../../src/shared/base/index.js';
+import { LocalLocker } from '../../src/engine/cluster/index.js';
+import { restoreState } from '../../src/shared/format/index.js';
+import { createStore, type Store, type TierTarget } from '../../src/engine/store/index.js';
+import type { StoreTiering } from '../../src/engine/store/tier/tiering.js';
 import { ManualClock } from '../doubles/manual-clock.js';
 import { FreshDeployment } from '../store/deployment.js';
 import { body, content, finalizeWithMd5 } from '../store/test-set.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { bar, graph } from '../../src/tui/bars.js';
+import { bar, graph } from '../../src/cli/dashboard/bars.js';
 
 const sparkline = (values: (number | undefined)[], width: number): string => graph(values, width, 1).join();
 

@@ -2,8 +2,8 @@ import { stripVTControlCharacters } from 'node:util';
 import { renderToString } from 'ink';
 import { createElement } from 'react';
 import { describe, expect, it } from 'vitest';
-import { Dashboard, keyNames } from '../../src/tui/components.js';
-import { frameOf } from '../../src/tui/frame.js';
+import { Dashboard, keyNames } from '../../src/cli/dashboard/components.js';
+import { frameOf } from '../../src/cli/dashboard/frame.js';
 import { dashboard } from './states.js';
 
 describe('the components', () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { frameOf } from '../../src/tui/frame.js';
-import { lineWidth, paintLine, plainText, type Line } from '../../src/tui/line.js';
-import { reduce } from '../../src/tui/reducer.js';
-import type { State } from '../../src/tui/state.js';
+import { frameOf } from '../../src/cli/dashboard/frame.js';
+import { lineWidth, paintLine, plainText, type Line } from '../../src/cli/dashboard/line.js';
+import { reduce } from '../../src/cli/dashboard/reducer.js';
+import type { State } from '../../src/cli/dashboard/state.js';
 import { dashboard, NOW_MS, request, type Given } from './states.js';
 
 /** The screen as lines, columns side by side. */

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { frameOf } from '../../src/tui/frame.js';
-import { plainText } from '../../src/tui/line.js';
-import { chosenId } from '../../src/tui/lists.js';
-import { reduce } from '../../src/tui/reducer.js';
-import type { Effect, HealJob, State } from '../../src/tui/state.js';
+import { frameOf } from '../../src/cli/dashboard/frame.js';
+import { plainText } from '../../src/cli/dashboard/line.js';
+import { chosenId } from '../../src/cli/dashboard/lists.js';
+import { reduce } from '../../src/cli/dashboard/reducer.js';
+import type { Effect, HealJob, State } from '../../src/cli/dashboard/state.js';
 import { dashboard, NOW_MS, request, type Given } from './states.js';
 
 /** A dashboard after some keys, and what they caused. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { changedCells, Screen } from '../../src/tui/screen.js';
+import { changedCells, Screen } from '../../src/cli/dashboard/screen.js';
 
 class Written {
   readonly columns = 80;

@@ -1,9 +1,9 @@
 /** States of the dashboard for a cluster of three nodes with two drives each. */
-import type { WireDrive } from '../../src/client/admin/types.js';
-import { clusterState } from '../../src/operations/cluster/cluster-state.js';
-import type { DashboardValue, SeenRequest } from '../../src/operations/cluster/dashboard-feed.js';
-import type { TrafficRates } from '../../src/operations/cluster/prometheus.js';
-import { initialState, type State } from '../../src/tui/state.js';
+import type { WireDrive } from '../../src/shared/client/admin/types.js';
+import { clusterState } from '../../src/shared/health/status/cluster-state.js';
+import type { DashboardValue, SeenRequest } from '../../src/cli/operations/cluster/dashboard-feed.js';
+import type { TrafficRates } from '../../src/shared/health/status/prometheus.js';
+import { initialState, type State } from '../../src/cli/dashboard/state.js';
 import { cluster, NOW_MS } from '../client/admin/responses.js';
 
 export { NOW_MS };

@@ -1,7 +1,7 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import type { HealResultItem, TraceLine } from '../../src/client/admin/types.js';
-import { infoText } from '../../src/view/admin/admin-info.js';
+import type { HealResultItem, TraceLine } from '../../src/shared/client/admin/types.js';
+import { infoText } from '../../src/cli/framework/admin/admin-info.js';
 import {
   backgroundHealText,
   healColour,
@@ -11,13 +11,13 @@ import {
   healSummary,
   healSummaryObject,
   HealTally,
-} from '../../src/view/admin/heal.js';
-import { clusterState } from '../../src/operations/cluster/cluster-state.js';
-import { chooseMetrics, scrapeYaml } from '../../src/view/admin/prometheus.js';
-import { logText } from '../../src/view/admin/server-log.js';
-import { formatCallTime, formatRemaining, formatRoughDuration } from '../../src/view/output/short-time.js';
-import { loadPalette } from '../../src/view/output/terminal.js';
-import { traceObject, traceText, traceVerboseText } from '../../src/view/admin/trace.js';
+} from '../../src/cli/framework/admin/heal.js';
+import { clusterState } from '../../src/shared/health/status/cluster-state.js';
+import { chooseMetrics, scrapeYaml } from '../../src/cli/framework/admin/prometheus.js';
+import { logText } from '../../src/cli/framework/admin/server-log.js';
+import { formatCallTime, formatRemaining, formatRoughDuration } from '../../src/cli/framework/output/short-time.js';
+import { loadPalette } from '../../src/cli/framework/output/terminal.js';
+import { traceObject, traceText, traceVerboseText } from '../../src/cli/framework/admin/trace.js';
 import { cluster, NOW_MS } from '../client/admin/responses.js';
 
 const paint = await loadPalette(false);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { needsNormalizing, normalizeArguments } from '../../src/view/cli/arguments.js';
+import { needsNormalizing, normalizeArguments } from '../../src/cli/framework/command/arguments.js';
 
 const flags = {
   json: { type: 'boolean' },

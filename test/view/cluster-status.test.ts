@@ -1,8 +1,8 @@
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
-import { clusterState } from '../../src/operations/cluster/cluster-state.js';
-import { clusterText } from '../../src/view/admin/cluster-status.js';
-import { loadPalette } from '../../src/view/output/terminal.js';
+import { clusterState } from '../../src/shared/health/status/cluster-state.js';
+import { clusterText } from '../../src/cli/framework/admin/cluster-status.js';
+import { loadPalette } from '../../src/cli/framework/output/terminal.js';
 import { cluster, NOW_MS } from '../client/admin/responses.js';
 
 const plain = await loadPalette(false);

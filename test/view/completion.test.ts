@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { CommandTable } from '../../src/view/cli/arguments.js';
-import { expected } from '../../src/view/cli/completion.js';
+import type { CommandTable } from '../../src/cli/framework/command/arguments.js';
+import { expected } from '../../src/cli/framework/command/completion.js';
 
 const table = JSON.parse(readFileSync(join(import.meta.dirname, '../../oclif.manifest.json'), 'utf8')) as CommandTable;
 const at = (line: string): ReturnType<typeof expected> => expected(line.split(' '), table);

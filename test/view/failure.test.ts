@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { UsageError } from '../../src/base/index.js';
-import { Failure, failureSentence } from '../../src/view/cli/failure.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { Failure, failureSentence } from '../../src/cli/framework/command/failure.js';
 
 it.each([
   [{ code: 'ENOSPC' }, 'The disk is full: free some space or inodes.'],

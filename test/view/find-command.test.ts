@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { expect, it } from 'vitest';
 
-import { findCommand } from '../../src/view/cli/find-command.js';
+import { findCommand } from '../../src/cli/framework/command/find-command.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const modules = Object.fromEntries(

@@ -1,16 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { keyChoice } from '../../src/view/identities/access-key-flags.js';
+import { keyChoice } from '../../src/cli/framework/identities/access-key-flags.js';
 import {
   accessKeyBlock,
   accessKeyObject,
   keysOfUserBlock,
   serviceAccountTable,
-} from '../../src/view/identities/access-keys.js';
-import { hasFailedBuckets, hasFailures, importedBucketsText, importText } from '../../src/view/identities/imported.js';
-import { providerText } from '../../src/view/identities/provider-command.js';
-import { formatFromNow } from '../../src/view/output/short-time.js';
-import { entitiesText, policyHolder } from '../../src/view/identities/policies.js';
-import { userLine, userObject } from '../../src/view/identities/users.js';
+} from '../../src/cli/framework/identities/access-keys.js';
+import {
+  hasFailedBuckets,
+  hasFailures,
+  importedBucketsText,
+  importText,
+} from '../../src/cli/framework/identities/imported.js';
+import { providerText } from '../../src/cli/framework/identities/provider-command.js';
+import { formatFromNow } from '../../src/cli/framework/output/short-time.js';
+import { entitiesText, policyHolder } from '../../src/cli/framework/identities/policies.js';
+import { userLine, userObject } from '../../src/cli/framework/identities/users.js';
 
 const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 const key = { parentUser: 'alice', accountStatus: 'on', impliedPolicy: true, policy: '' } as const;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { argument, countsOf } from '../../src/view/cli/positionals.js';
+import { argument, countsOf } from '../../src/cli/framework/command/positionals.js';
 import { readCommands } from '../docs/commands.js';
 
 it.each([

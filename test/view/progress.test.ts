@@ -3,11 +3,11 @@ import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { expect, test } from 'vitest';
-import { TransferTotals } from '../../src/operations/index.js';
-import { commandText } from '../../src/view/cli/command-line.js';
-import { NO_COLOURS } from '../../src/view/output/terminal.js';
-import { progressFrame } from '../../src/view/progress/frame.js';
-import { StatusMeter, type Run } from '../../src/view/progress/status.js';
+import { TransferTotals } from '../../src/cli/operations/index.js';
+import { commandText } from '../../src/cli/framework/command/command-line.js';
+import { NO_COLOURS } from '../../src/cli/framework/output/terminal.js';
+import { progressFrame } from '../../src/cli/framework/progress/frame.js';
+import { StatusMeter, type Run } from '../../src/cli/framework/progress/status.js';
 
 const MIB = 2 ** 20;
 

@@ -1,13 +1,18 @@
 import { expect, test } from 'vitest';
-import { UsageError } from '../../src/base/index.js';
-import { S3Error } from '../../src/client/index.js';
-import type { Listed } from '../../src/operations/index.js';
-import { Failure, failureObject, failureSentence } from '../../src/view/cli/failure.js';
-import { listingLine, listingObject } from '../../src/view/objects/listing.js';
-import { formatListingSize, formatPreciseSize, formatSize, formatTightSize } from '../../src/view/output/size.js';
-import { renderTable } from '../../src/view/output/table.js';
-import { loadPalette } from '../../src/view/output/terminal.js';
-import { formatJsonTime, formatLongDuration, formatTime } from '../../src/view/output/time.js';
+import { UsageError } from '../../src/shared/base/index.js';
+import { S3Error } from '../../src/shared/client/index.js';
+import type { Listed } from '../../src/cli/operations/index.js';
+import { Failure, failureObject, failureSentence } from '../../src/cli/framework/command/failure.js';
+import { listingLine, listingObject } from '../../src/cli/framework/objects/listing.js';
+import {
+  formatListingSize,
+  formatPreciseSize,
+  formatSize,
+  formatTightSize,
+} from '../../src/cli/framework/output/size.js';
+import { renderTable } from '../../src/cli/framework/output/table.js';
+import { loadPalette } from '../../src/cli/framework/output/terminal.js';
+import { formatJsonTime, formatLongDuration, formatTime } from '../../src/cli/framework/output/time.js';
 
 test.each([
   [0, '0 B'],

@@ -1,15 +1,15 @@
 /** Status output shows what is known in full, and nothing else. */
 import { expect, test } from 'vitest';
-import { Admin } from '../../src/client/admin/admin.js';
-import { DOCTOR_USER_AGENT, S3 } from '../../src/client/index.js';
-import { clusterState } from '../../src/operations/cluster/cluster-state.js';
-import { DashboardFeed } from '../../src/operations/cluster/dashboard-feed.js';
-import { startServer } from '../../src/server/index.js';
-import { frameOf } from '../../src/tui/frame.js';
-import { plainText } from '../../src/tui/line.js';
-import { clusterObject } from '../../src/view/admin/cluster-status.js';
-import { healProgressLine, HealTally } from '../../src/view/admin/heal.js';
-import type { HealResultItem } from '../../src/client/admin/types.js';
+import { Admin } from '../../src/shared/client/admin/admin.js';
+import { DOCTOR_USER_AGENT, S3 } from '../../src/shared/client/index.js';
+import { clusterState } from '../../src/shared/health/status/cluster-state.js';
+import { DashboardFeed } from '../../src/cli/operations/cluster/dashboard-feed.js';
+import { startServer } from '../../src/server/main/index.js';
+import { frameOf } from '../../src/cli/dashboard/frame.js';
+import { plainText } from '../../src/cli/dashboard/line.js';
+import { clusterObject } from '../../src/cli/framework/admin/cluster-status.js';
+import { healProgressLine, HealTally } from '../../src/cli/framework/admin/heal.js';
+import type { HealResultItem } from '../../src/shared/client/admin/types.js';
 import { answer, withServer, type Reply } from '../client/fake-server.js';
 import { dashboard, request } from '../tui/states.js';
 

@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { sendArchive } from '../../src/web/api/archive.js';
+import { sendArchive } from '../../src/server/console/api/archive.js';
 
 const POLL = { timeout: 15_000 };
 

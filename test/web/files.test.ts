@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { IS_SOAK } from '../soak.js';
 import { WAIT_MS } from '../e2e/server-process.js';
 import { barriers, firstLoadMs, logIn, openBrowser, openConsole, PHONE } from './browser.js';

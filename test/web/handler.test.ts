@@ -1,6 +1,6 @@
 /** What the console lets through, and what it refuses. */
-import { readZip } from '../../src/zip/index.js';
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { readZip } from '../../src/shared/encoding/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

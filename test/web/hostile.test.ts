@@ -3,7 +3,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { IS_SOAK } from '../soak.js';
 import { barriers, logIn, openBrowser, openConsole } from './browser.js';
 import { ROOT, Visitor } from './visitor.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { MTS } from '../e2e/server-process.js';
 import { openBrowser, openConsole } from './browser.js';
 import { ROOT, Visitor } from './visitor.js';

@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { startServer } from '../../src/server/index.js';
-import { publicUrls } from '../../src/server/settings/index.js';
+import { startServer } from '../../src/server/main/index.js';
+import { publicUrls } from '../../src/server/main/settings/index.js';
 import { ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { OpenIdProvider } from '../iam/sources/openid-provider.js';
 import { reservePort } from '../ports.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
 import { keys } from './input-methods.js';

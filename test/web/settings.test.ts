@@ -6,7 +6,7 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { startServer, type RunningServer } from '../../src/server/index.js';
+import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from './browser.js';
 import { keys } from './input-methods.js';
 import { ROOT, Visitor } from './visitor.js';

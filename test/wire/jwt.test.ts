@@ -1,6 +1,6 @@
 import { jwtVerify, SignJWT, UnsecuredJWT } from 'jose';
 import { expect, it } from 'vitest';
-import { decodeJwt, signJwt, verifyJwt } from '../../src/wire/index.js';
+import { decodeJwt, signJwt, verifyJwt } from '../../src/shared/encoding/index.js';
 
 const SECRET = 'secret-key';
 const CLAIMS = { sub: 'user', iss: 'prometheus' };

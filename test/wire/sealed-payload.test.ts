@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { sealPayload, UnsealError, unsealPayload, type SealKind } from '../../src/wire/index.js';
+import { sealPayload, UnsealError, unsealPayload, type SealKind } from '../../src/shared/encoding/index.js';
 
 const SECRET = 'admin12345';
 const salt = Uint8Array.from({ length: 32 }, (_, i) => i);

@@ -1,6 +1,6 @@
 import { deflateRawSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { readZip, writeZip } from '../../src/zip/index.js';
+import { readZip, writeZip } from '../../src/shared/encoding/index.js';
 
 const entries = [
   { name: 'drive1/.minio.sys/format.json', bytes: Buffer.from('{"version":"1"}') },

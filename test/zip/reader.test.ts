@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { crc32, deflateRawSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { extractFile, listZipFiles, rangeOf, ZipError, type ReadAt } from '../../src/zip/index.js';
+import { extractFile, listZipFiles, rangeOf, ZipError, type ReadAt } from '../../src/shared/encoding/index.js';
 
 const ELSEWHERE = 0xffffffff;
 

@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminAccesskeyDisable extends AdminCommand<typeof AdminAccesskeyDisable> {
   static override summary = 'Disable an access key (service account).';

@@ -5,7 +5,7 @@ import {
   argument,
   EXIT_HELP,
   failWith,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminAccesskeyEdit extends AdminCommand<typeof AdminAccesskeyEdit> {
   static override summary = 'Edit an access key (service account).';

@@ -5,7 +5,7 @@ import {
   argument,
   EXIT_HELP,
   failWith,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminAccesskeyInfo extends AdminCommand<typeof AdminAccesskeyInfo> {
   static override summary = 'Show the parent user, policy and expiry of access keys.';

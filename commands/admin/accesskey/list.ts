@@ -8,7 +8,7 @@ import {
   keyListFlags,
   keysOfUserBlock,
   keysOfUserObject,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminAccesskeyList extends AdminCommand<typeof AdminAccesskeyList> {
   static override summary = 'List access keys (service accounts) by user.';

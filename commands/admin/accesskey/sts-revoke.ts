@@ -7,7 +7,7 @@ import {
   revokedText,
   revokedType,
   revokeFlags,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminAccesskeyStsRevoke extends AdminCommand<typeof AdminAccesskeyStsRevoke> {
   static override summary = "Revoke a user's temporary (STS) credentials.";

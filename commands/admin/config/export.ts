@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigExport extends SettingsCommand<typeof AdminConfigExport> {
   static override summary = 'Export the server configuration, including secrets, to standard output.';

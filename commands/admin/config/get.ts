@@ -1,5 +1,5 @@
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
-import { loadConfiguration } from '../../../src/client/index.js';
+import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { loadConfiguration } from '../../../src/shared/client/index.js';
 
 export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGet> {
   static override summary = 'Show the server configuration.';

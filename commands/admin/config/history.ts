@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigHistory extends SettingsCommand<typeof AdminConfigHistory> {
   static override summary = 'Show the history of server configuration changes.';

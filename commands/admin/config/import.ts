@@ -1,5 +1,5 @@
-import { loadDocumentFile } from '../../../src/operations/index.js';
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
+import { loadDocumentFile } from '../../../src/cli/operations/index.js';
+import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigImport extends SettingsCommand<typeof AdminConfigImport> {
   static override summary = 'Import the server configuration from standard input.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigReset extends SettingsCommand<typeof AdminConfigReset> {
   static override summary = 'Reset server configuration settings to their defaults.';

@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigRestore extends SettingsCommand<typeof AdminConfigRestore> {
   static override summary = 'Restore a configuration change from the history.';

@@ -1,5 +1,12 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, failWith, linesOf, SettingsCommand, settingsFileFlags } from '../../../src/view/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  linesOf,
+  SettingsCommand,
+  settingsFileFlags,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSet> {
   static override summary = 'Set server configuration values.';

@@ -1,5 +1,5 @@
-import { loadAdmin } from '../../../src/client/index.js';
-import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/view/index.js';
+import { loadAdmin } from '../../../src/shared/client/index.js';
+import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/cli/framework/index.js';
 
 export default class AdminDecommissionCancel extends PoolsCommand<typeof AdminDecommissionCancel> {
   static override hiddenAliases = ['admin:decom:cancel'];

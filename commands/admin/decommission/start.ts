@@ -1,4 +1,4 @@
-import { EXIT_HELP, PoolsCommand, dryRunFlag, poolArguments } from '../../../src/view/index.js';
+import { EXIT_HELP, PoolsCommand, dryRunFlag, poolArguments } from '../../../src/cli/framework/index.js';
 
 export default class AdminDecommissionStart extends PoolsCommand<typeof AdminDecommissionStart> {
   static override hiddenAliases = ['admin:decom:start'];

@@ -1,4 +1,4 @@
-import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/view/index.js';
+import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/cli/framework/index.js';
 
 export default class AdminDecommissionStatus extends PoolsCommand<typeof AdminDecommissionStatus> {
   static override hiddenAliases = ['admin:decom:status'];

@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminGroupAdd extends AdminCommand<typeof AdminGroupAdd> {
   static override summary = 'Add users to a group, creating the group if needed.';

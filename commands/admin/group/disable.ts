@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminGroupDisable extends AdminCommand<typeof AdminGroupDisable> {
   static override summary = 'Disable a group, so that its policies no longer apply to its members.';

@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminGroupEnable extends AdminCommand<typeof AdminGroupEnable> {
   static override summary = 'Enable a group, so that its policies apply to its members.';

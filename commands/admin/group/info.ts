@@ -1,4 +1,11 @@
-import { AdminCommand, argument, EXIT_HELP, failWith, groupBlock, groupObject } from '../../../src/view/index.js';
+import {
+  AdminCommand,
+  argument,
+  EXIT_HELP,
+  failWith,
+  groupBlock,
+  groupObject,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminGroupInfo extends AdminCommand<typeof AdminGroupInfo> {
   static override summary = "Show a group's members and policies.";

@@ -1,6 +1,6 @@
-import { UsageError } from '../../../src/base/index.js';
-import { isS3Error, type Groups } from '../../../src/client/index.js';
-import { AdminCommand, argument, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { isS3Error, type Groups } from '../../../src/shared/client/index.js';
+import { AdminCommand, argument, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
 
 export default class AdminGroupRemove extends AdminCommand<typeof AdminGroupRemove> {
   static override summary = 'Remove users from a group, or remove an empty group.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/view/index.js';
+import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/cli/framework/index.js';
 
 export default class AdminJobsCancel extends JobsCommand<typeof AdminJobsCancel> {
   static override summary = 'Cancel a background job.';

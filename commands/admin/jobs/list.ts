@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
   static override summary = 'List background jobs with their progress.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/view/index.js';
+import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/cli/framework/index.js';
 
 export default class AdminJobsResume extends JobsCommand<typeof AdminJobsResume> {
   static override summary = 'Resume a canceled or failed background job.';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
-import type { JobDetails } from '../../../src/client/index.js';
-import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/view/index.js';
+import type { JobDetails } from '../../../src/shared/client/index.js';
+import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/cli/framework/index.js';
 
 const POLL_MS = 1000;
 

@@ -7,7 +7,7 @@ import {
   policyChangeObject,
   policyChangeText,
   policyHolder,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAttach> {
   static override summary = 'Attach policies to a user or group.';

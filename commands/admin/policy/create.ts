@@ -1,5 +1,5 @@
-import { loadPolicyFile } from '../../../src/operations/index.js';
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { loadPolicyFile } from '../../../src/cli/operations/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyCreate extends AdminCommand<typeof AdminPolicyCreate> {
   static override summary = 'Create or replace an IAM policy.';

@@ -7,7 +7,7 @@ import {
   policyChangeObject,
   policyChangeText,
   policyHolder,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDetach> {
   static override summary = 'Detach policies from a user or group.';

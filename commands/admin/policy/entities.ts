@@ -1,4 +1,11 @@
-import { AdminCommand, argument, entitiesText, entityFlags, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import {
+  AdminCommand,
+  argument,
+  entitiesText,
+  entityFlags,
+  EXIT_HELP,
+  failWith,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicyEntities> {
   static override summary = 'List policy attachments for users and groups.';

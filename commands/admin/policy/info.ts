@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyInfo extends AdminCommand<typeof AdminPolicyInfo> {
   static override summary = 'Show an IAM policy.';

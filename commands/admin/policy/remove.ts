@@ -1,6 +1,6 @@
-import { UsageError } from '../../../src/base/index.js';
-import { isS3Error, type Policies } from '../../../src/client/index.js';
-import { AdminCommand, argument, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { isS3Error, type Policies } from '../../../src/shared/client/index.js';
+import { AdminCommand, argument, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
 
 export default class AdminPolicyRemove extends AdminCommand<typeof AdminPolicyRemove> {
   static override summary = 'Remove an IAM policy that is not attached to any user or group.';

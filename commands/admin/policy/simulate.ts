@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { sanitize, UsageError } from '../../../src/base/index.js';
-import { AdminCommand, argument, failWith } from '../../../src/view/index.js';
+import { sanitize, UsageError } from '../../../src/shared/base/index.js';
+import { AdminCommand, argument, failWith } from '../../../src/cli/framework/index.js';
 
 /** Distinct from the status of a failure. */
 const EXIT_DENIED = 2;

@@ -7,7 +7,7 @@ import {
   metricArguments,
   metricFlags,
   chooseMetrics,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPrometheusGenerate> {
   static override summary = 'Generate a Prometheus scrape configuration.';

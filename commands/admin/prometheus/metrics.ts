@@ -1,4 +1,4 @@
-import { loadCluster } from '../../../src/operations/index.js';
+import { loadCluster } from '../../../src/cli/operations/index.js';
 import {
   AdminCommand,
   EXIT_HELP,
@@ -7,7 +7,7 @@ import {
   metricArguments,
   metricFlags,
   chooseMetrics,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPrometheusMetrics> {
   static override summary = "Print the server's Prometheus metrics.";

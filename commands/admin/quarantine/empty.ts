@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { parseDurationMs, plural, UsageError } from '../../../src/base/index.js';
-import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { parseDurationMs, plural, UsageError } from '../../../src/shared/base/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
 
 export default class AdminQuarantineEmpty extends AdminCommand<typeof AdminQuarantineEmpty> {
   static override summary = 'Permanently delete the object versions in the quarantine.';

@@ -1,4 +1,4 @@
-import { argument, AdminCommand, EXIT_HELP, Failure, quarantineTable } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure, quarantineTable } from '../../../src/cli/framework/index.js';
 
 export default class AdminQuarantineList extends AdminCommand<typeof AdminQuarantineList> {
   static override summary = 'List the object versions in the quarantine.';

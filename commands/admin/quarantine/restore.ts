@@ -1,4 +1,4 @@
-import { argument, AdminCommand, EXIT_HELP } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP } from '../../../src/cli/framework/index.js';
 
 export default class AdminQuarantineRestore extends AdminCommand<typeof AdminQuarantineRestore> {
   static override summary = 'Restore object versions from the quarantine.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, PoolsCommand, dryRunFlag, argument } from '../../../src/view/index.js';
+import { EXIT_HELP, PoolsCommand, dryRunFlag, argument } from '../../../src/cli/framework/index.js';
 
 export default class AdminRebalanceStart extends PoolsCommand<typeof AdminRebalanceStart> {
   static override summary = 'Rebalance the pools: move objects until all have the same share of free space.';

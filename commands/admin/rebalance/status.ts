@@ -1,4 +1,4 @@
-import { EXIT_HELP, PoolsCommand, argument } from '../../../src/view/index.js';
+import { EXIT_HELP, PoolsCommand, argument } from '../../../src/cli/framework/index.js';
 
 export default class AdminRebalanceStatus extends PoolsCommand<typeof AdminRebalanceStatus> {
   static override summary = 'Show the progress of the latest rebalance.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, PoolsCommand, argument } from '../../../src/view/index.js';
+import { EXIT_HELP, PoolsCommand, argument } from '../../../src/cli/framework/index.js';
 
 export default class AdminRebalanceStop extends PoolsCommand<typeof AdminRebalanceStop> {
   static override summary = 'Stop a running rebalance.';

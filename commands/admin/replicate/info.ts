@@ -1,4 +1,10 @@
-import { argument, EXIT_HELP, failWith, loadReplicationView, ReplicationCommand } from '../../../src/view/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  loadReplicationView,
+  ReplicationCommand,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminReplicateInfo extends ReplicationCommand<typeof AdminReplicateInfo> {
   static override summary = 'List the sites of a site replication.';

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminReplicateRemove extends ReplicationCommand<typeof AdminReplicateRemove> {
   static override summary = 'Remove sites from a site replication.';

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
 import {
   argument,
   EXIT,
@@ -7,7 +7,7 @@ import {
   failWith,
   loadReplicationView,
   ReplicationCommand,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminReplicateStatus extends ReplicationCommand<typeof AdminReplicateStatus> {
   static override summary = 'Compare the sites of a site replication.';

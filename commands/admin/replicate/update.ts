@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { argument, EXIT_HELP, failWith, parseBandwidth, ReplicationCommand } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { argument, EXIT_HELP, failWith, parseBandwidth, ReplicationCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminReplicateUpdate extends ReplicationCommand<typeof AdminReplicateUpdate> {
   static override summary = 'Change the endpoint or the settings of a site in a site replication.';

@@ -8,7 +8,7 @@ import {
   givenSecret,
   SECRET_KEY_PROMPT,
   secretFlags,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminRootAdopt extends AdminCommand<typeof AdminRootAdopt> {
   static override summary = 'Recover data encrypted with previous root credentials after a credential rotation.';

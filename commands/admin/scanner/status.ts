@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerStatus> {
   static override summary = "Show the scanner's activity.";

@@ -1,4 +1,4 @@
-import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
 
 export default class AdminServiceFreeze extends AdminCommand<typeof AdminServiceFreeze> {
   static override summary = 'Freeze S3 requests on a cluster.';

@@ -1,4 +1,4 @@
-import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
 
 export default class AdminServiceStop extends AdminCommand<typeof AdminServiceStop> {
   static override summary = 'Stop all servers in a cluster.';

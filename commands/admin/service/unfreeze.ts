@@ -1,4 +1,4 @@
-import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/view/index.js';
+import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
 
 export default class AdminServiceUnfreeze extends AdminCommand<typeof AdminServiceUnfreeze> {
   static override summary = 'Unfreeze S3 requests on a cluster.';

@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core';
-import { loadTop } from '../../../src/operations/index.js';
-import { argument, EXIT_HELP, failWith, formatCallTime, formatSize, RowsCommand } from '../../../src/view/index.js';
+import { loadTop } from '../../../src/cli/operations/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  formatCallTime,
+  formatSize,
+  RowsCommand,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminTopApi extends RowsCommand<typeof AdminTopApi> {
   static override summary = 'Show the top S3 API calls: counts, errors, latency and traffic.';

@@ -1,5 +1,5 @@
-import { loadTop } from '../../../src/operations/index.js';
-import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/view/index.js';
+import { loadTop } from '../../../src/cli/operations/index.js';
+import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
   static override summary = 'Show the top drives by time spent in calls during the last minute.';

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, failWith, formatCallTime, RowsCommand } from '../../../src/cli/framework/index.js';
 
 export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
   static override summary = 'Show the top locks: those that have been held longest.';

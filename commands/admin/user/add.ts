@@ -8,7 +8,7 @@ import {
   givenSecret,
   SECRET_KEY_PROMPT,
   secretFlags,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminUserAdd extends AdminCommand<typeof AdminUserAdd> {
   static override summary = "Add a user, or change a user's secret key.";

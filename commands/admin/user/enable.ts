@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminUserEnable extends AdminCommand<typeof AdminUserEnable> {
   static override summary = 'Enable a user.';

@@ -1,4 +1,11 @@
-import { AdminCommand, argument, EXIT_HELP, failWith, userBlock, userObject } from '../../../src/view/index.js';
+import {
+  AdminCommand,
+  argument,
+  EXIT_HELP,
+  failWith,
+  userBlock,
+  userObject,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {
   static override summary = "Show a user's status, policies and groups.";

@@ -1,4 +1,12 @@
-import { AdminCommand, argument, byName, EXIT_HELP, failWith, userLine, userObject } from '../../../src/view/index.js';
+import {
+  AdminCommand,
+  argument,
+  byName,
+  EXIT_HELP,
+  failWith,
+  userLine,
+  userObject,
+} from '../../../src/cli/framework/index.js';
 
 export default class AdminUserList extends AdminCommand<typeof AdminUserList> {
   static override summary = 'List users.';

@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, Failure, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, Failure, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminUserPolicy extends AdminCommand<typeof AdminUserPolicy> {
   static override summary = "Show a user's policies merged into one policy document.";

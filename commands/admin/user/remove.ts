@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
 export default class AdminUserRemove extends AdminCommand<typeof AdminUserRemove> {
   static override summary = "Remove a user and all of the user's access keys.";

@@ -1,4 +1,4 @@
-import { DeadLetterCommand, deadLetterArguments, EXIT_HELP } from '../../../src/view/index.js';
+import { DeadLetterCommand, deadLetterArguments, EXIT_HELP } from '../../../src/cli/framework/index.js';
 
 export default class EventDeadLetterList extends DeadLetterCommand<typeof EventDeadLetterList> {
   static override summary = 'List the dead letters of notification, audit and log targets.';

@@ -1,6 +1,11 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { DeadLetterCommand, deadLetterArguments, deadLetterFlags, EXIT_HELP } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import {
+  DeadLetterCommand,
+  deadLetterArguments,
+  deadLetterFlags,
+  EXIT_HELP,
+} from '../../../src/cli/framework/index.js';
 
 export default class EventDeadLetterRemove extends DeadLetterCommand<typeof EventDeadLetterRemove> {
   static override summary = 'Permanently delete dead letters.';

@@ -1,4 +1,9 @@
-import { DeadLetterCommand, deadLetterArguments, deadLetterFlags, EXIT_HELP } from '../../../src/view/index.js';
+import {
+  DeadLetterCommand,
+  deadLetterArguments,
+  deadLetterFlags,
+  EXIT_HELP,
+} from '../../../src/cli/framework/index.js';
 
 export default class EventDeadLetterReplay extends DeadLetterCommand<typeof EventDeadLetterReplay> {
   static override summary = 'Send dead letters to their target again.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
+import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
 
 export default class IdpLdapAdd extends ProviderCommand<typeof IdpLdapAdd> {
   static override summary = 'Add an LDAP identity provider configuration.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
+import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpLdapDisable extends ProviderCommand<typeof IdpLdapDisable> {
   static override summary = 'Disable LDAP authentication and keep its configuration.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
+import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpLdapList extends ProviderCommand<typeof IdpLdapList> {
   static override summary = 'List LDAP configurations.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
+import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpLdapRemove extends ProviderCommand<typeof IdpLdapRemove> {
   static override summary = 'Remove the LDAP configuration.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
+import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
 
 export default class IdpOpenidAdd extends ProviderCommand<typeof IdpOpenidAdd> {
   static override summary = 'Add an OpenID identity provider configuration.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/view/index.js';
+import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpOpenidDisable extends ProviderCommand<typeof IdpOpenidDisable> {
   static override summary = 'Disable an OpenID provider and keep its configuration.';

@@ -1,4 +1,4 @@
-import { argument, EXIT_HELP, ProviderCommand } from '../../../src/view/index.js';
+import { argument, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
 
 export default class IdpOpenidList extends ProviderCommand<typeof IdpOpenidList> {
   static override summary = 'List OpenID provider configurations.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/view/index.js';
+import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
 
 export default class IdpOpenidUpdate extends ProviderCommand<typeof IdpOpenidUpdate> {
   static override summary = 'Update the configuration of an OpenID provider.';

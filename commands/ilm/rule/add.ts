@@ -1,5 +1,5 @@
-import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/operations/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { loadLifecycle } from '../../../src/cli/operations/index.js';
 import {
   asBucket,
   bucketArgument,
@@ -9,7 +9,7 @@ import {
   refuseEmptyFlags,
   ruleFlags,
   ruleOptions,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class IlmRuleAdd extends MtsCommand<typeof IlmRuleAdd> {
   static override summary = 'Add a lifecycle rule to a bucket.';

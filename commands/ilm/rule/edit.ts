@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/operations/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { loadLifecycle } from '../../../src/cli/operations/index.js';
 import {
   asBucket,
   bucketArgument,
@@ -9,7 +9,7 @@ import {
   MtsCommand,
   ruleFlags,
   ruleOptions,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class IlmRuleEdit extends MtsCommand<typeof IlmRuleEdit> {
   static override summary = 'Edit a bucket lifecycle rule.';

@@ -1,6 +1,6 @@
-import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/operations/index.js';
-import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { loadLifecycle } from '../../../src/cli/operations/index.js';
+import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/cli/framework/index.js';
 
 export default class IlmRuleExport extends MtsCommand<typeof IlmRuleExport> {
   static override summary = "Export a bucket's lifecycle rules as JSON.";

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle, type Lifecycle, type RemoteLocation } from '../../../src/operations/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { loadLifecycle, type Lifecycle, type RemoteLocation } from '../../../src/cli/operations/index.js';
 import {
   asBucket,
   bucketArgument,
@@ -10,7 +10,7 @@ import {
   failWith,
   MtsCommand,
   ruleTables,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
   static override summary = "List a bucket's lifecycle rules, or the versions that expire next.";

@@ -1,7 +1,14 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { loadLifecycle } from '../../../src/operations/index.js';
-import { asBucket, asWholeBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { loadLifecycle } from '../../../src/cli/operations/index.js';
+import {
+  asBucket,
+  asWholeBucket,
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  MtsCommand,
+} from '../../../src/cli/framework/index.js';
 
 export default class IlmRuleRemove extends MtsCommand<typeof IlmRuleRemove> {
   static override summary = 'Remove lifecycle rules from a bucket.';

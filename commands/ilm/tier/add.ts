@@ -1,6 +1,13 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { argument, EXIT_HELP, failWith, tierArguments, TierCommand, tierKeyFlags } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  failWith,
+  tierArguments,
+  TierCommand,
+  tierKeyFlags,
+} from '../../../src/cli/framework/index.js';
 
 export default class IlmTierAdd extends TierCommand<typeof IlmTierAdd> {
   static override summary = 'Add a remote tier for lifecycle transitions.';

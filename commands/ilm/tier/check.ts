@@ -1,4 +1,4 @@
-import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/view/index.js';
+import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
 
 export default class IlmTierCheck extends TierCommand<typeof IlmTierCheck> {
   static override summary = 'Check that the server can use a remote tier.';

@@ -1,4 +1,4 @@
-import { sanitize } from '../../../src/base/index.js';
+import { sanitize } from '../../../src/shared/base/index.js';
 import {
   argument,
   EXIT_HELP,
@@ -8,7 +8,7 @@ import {
   renderTable,
   tierArguments,
   TierCommand,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class IlmTierInfo extends TierCommand<typeof IlmTierInfo> {
   static override summary = 'Show how much data each tier holds.';

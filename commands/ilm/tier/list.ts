@@ -1,5 +1,5 @@
-import { sanitize } from '../../../src/base/index.js';
-import { EXIT_HELP, failWith, renderTable, tierArguments, TierCommand } from '../../../src/view/index.js';
+import { sanitize } from '../../../src/shared/base/index.js';
+import { EXIT_HELP, failWith, renderTable, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
 
 const SECTIONS = { s3: 'S3', minio: 'MinIO', azure: 'Azure', gcs: 'GCS' } as const;
 

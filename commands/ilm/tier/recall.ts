@@ -1,4 +1,4 @@
-import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/view/index.js';
+import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
 
 export default class IlmTierRecall extends TierCommand<typeof IlmTierRecall> {
   static override summary = 'Move all data of a remote tier back to the drives.';

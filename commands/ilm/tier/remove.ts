@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { UsageError } from '../../../src/base/index.js';
-import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/view/index.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
 
 export default class IlmTierRemove extends TierCommand<typeof IlmTierRemove> {
   static override summary = 'Remove an empty remote tier.';

@@ -1,4 +1,4 @@
-import { EXIT_HELP, failWith, tierArguments, TierCommand, tierKeyFlags } from '../../../src/view/index.js';
+import { EXIT_HELP, failWith, tierArguments, TierCommand, tierKeyFlags } from '../../../src/cli/framework/index.js';
 
 export default class IlmTierUpdate extends TierCommand<typeof IlmTierUpdate> {
   static override summary = 'Change the credentials of a remote tier.';

@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { parseDurationMs, UsageError } from '../../../src/base/index.js';
-import { loadReplicationRules } from '../../../src/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/view/index.js';
+import { parseDurationMs, UsageError } from '../../../src/shared/base/index.js';
+import { loadReplicationRules } from '../../../src/cli/operations/index.js';
+import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
 
 export default class ReplicateResyncStart extends ReplicationCommand<typeof ReplicateResyncStart> {
   static override summary = 'Replicate all versions of a bucket to a target again.';

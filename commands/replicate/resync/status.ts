@@ -1,12 +1,12 @@
 import { Flags } from '@oclif/core';
-import { loadReplicationRules } from '../../../src/operations/index.js';
+import { loadReplicationRules } from '../../../src/cli/operations/index.js';
 import {
   bucketArgument,
   EXIT_HELP,
   failWith,
   loadReplicationView,
   ReplicationCommand,
-} from '../../../src/view/index.js';
+} from '../../../src/cli/framework/index.js';
 
 export default class ReplicateResyncStatus extends ReplicationCommand<typeof ReplicateResyncStatus> {
   static override summary = 'Show the progress of a bucket replication resync.';

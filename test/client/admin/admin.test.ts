@@ -1,11 +1,11 @@
 import { gzipSync } from 'node:zlib';
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { Admin } from '../../../src/client/admin/admin.js';
-import { DashboardFeed } from '../../../src/operations/cluster/dashboard-feed.js';
-import { runHeal } from '../../../src/operations/cluster/heal-run.js';
-import { jsonObjects } from '../../../src/client/admin/json-stream.js';
-import type { HealResultItem } from '../../../src/client/admin/types.js';
+import { Admin } from '../../../src/shared/client/admin/admin.js';
+import { DashboardFeed } from '../../../src/cli/operations/cluster/dashboard-feed.js';
+import { runHeal } from '../../../src/cli/operations/cluster/heal-run.js';
+import { jsonObjects } from '../../../src/shared/client/admin/json-stream.js';
+import type { HealResultItem } from '../../../src/shared/client/admin/types.js';
 import { answer, withServer, type Reply } from '../fake-server.js';
 import { cluster } from './responses.js';
 

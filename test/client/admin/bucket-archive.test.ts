@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { settingsOfBucket } from '../../../src/client/admin/bucket-archive.js';
-import { readZip, writeZip } from '../../../src/zip/index.js';
+import { settingsOfBucket } from '../../../src/shared/client/admin/bucket-archive.js';
+import { readZip, writeZip } from '../../../src/shared/encoding/index.js';
 
 const archive = writeZip(
   ['a/policy.json', 'ab/quota.json', 'a/quota.json'].map((name) => ({ name, bytes: Buffer.of(1) })),

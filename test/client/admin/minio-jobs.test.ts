@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { cancelMinioJob, minioJobs, type AdminCaller } from '../../../src/client/admin/minio-jobs.js';
+import { cancelMinioJob, minioJobs, type AdminCaller } from '../../../src/shared/client/admin/minio-jobs.js';
 
 const START = '2026-05-04T12:00:00Z';
 const LATER = '2026-05-04T12:01:40Z';

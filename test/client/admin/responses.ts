@@ -1,5 +1,5 @@
 /** Answers as a real server of RELEASE.2025-10-15 gives them, for a cluster of three nodes with two drives each. */
-import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive } from '../../../src/client/admin/types.js';
+import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive } from '../../../src/shared/client/admin/types.js';
 
 export const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 

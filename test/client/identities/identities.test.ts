@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import { Identities, ldapLogin } from '../../../src/client/identities/index.js';
-import { sealPayload, unsealPayload } from '../../../src/wire/index.js';
-import { writeZip } from '../../../src/zip/index.js';
+import { Identities, ldapLogin } from '../../../src/shared/client/identities/index.js';
+import { sealPayload, unsealPayload, writeZip } from '../../../src/shared/encoding/index.js';
 import { answer, withServer, type ReceivedRequest, type Reply } from '../fake-server.js';
 
 /** What the client of `withServer` signs with. */

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { UsageError } from '../../../src/base/index.js';
-import { planPool, type PoolPlan } from '../../../src/cluster/identity/format-plan.js';
-import type { FormatResponse, PoolFormat } from '../../../src/cluster/identity/pool-format.js';
+import { UsageError } from '../../../src/shared/base/index.js';
+import { planPool, type PoolPlan } from '../../../src/engine/cluster/identity/format-plan.js';
+import type { FormatResponse, PoolFormat } from '../../../src/engine/cluster/identity/pool-format.js';
 
 const id = (name: string) => `00000000-0000-4000-8000-${Buffer.from(name).toString('hex').padStart(12, '0')}`;
 const format = (setCount: number, setSize: number, deployment = 'dep'): PoolFormat => ({

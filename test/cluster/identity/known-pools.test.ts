@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { checkPools, type GivenPool, type PoolList } from '../../../src/cluster/identity/known-pools.js';
-import { decodePoolBin, encodePoolBin } from '../../../src/format/index.js';
+import { checkPools, type GivenPool, type PoolList } from '../../../src/engine/cluster/identity/known-pools.js';
+import { decodePoolBin, encodePoolBin } from '../../../src/shared/format/index.js';
 
 const pool = (commandLine: string, drive = commandLine): GivenPool => ({
   commandLine,

@@ -3,11 +3,11 @@ import { join, resolve } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { expandRanges, UsageError } from '../../../src/base/index.js';
-import { parseDriveArguments } from '../../../src/cluster/layout/endpoints.js';
-import { checkSubmounts } from '../../../src/cluster/layout/mounts.js';
-import type { Hosts } from '../../../src/cluster/layout/node-addresses.js';
-import { parseListenAddress } from '../../../src/net/index.js';
+import { expandRanges, UsageError } from '../../../src/shared/base/index.js';
+import { parseDriveArguments } from '../../../src/engine/cluster/layout/endpoints.js';
+import { checkSubmounts } from '../../../src/engine/cluster/layout/mounts.js';
+import type { Hosts } from '../../../src/engine/cluster/layout/node-addresses.js';
+import { parseListenAddress } from '../../../src/shared/net/index.js';
 
 /** A small network: this machine is `here`, with two addresses besides its loopback ones. */
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { layoutDifference, layoutInfo, type ClusterLayout } from '../../../src/cluster/index.js';
+import { layoutDifference, layoutInfo, type ClusterLayout } from '../../../src/engine/cluster/index.js';
 
 /** What a node makes of its arguments. */
 function layoutOf(node: string, drives: readonly string[], setSize = drives.length): ClusterLayout {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { chooseSetSize } from '../../../src/cluster/layout/set-size.js';
+import { chooseSetSize } from '../../../src/engine/cluster/layout/set-size.js';
 
 const size = (driveCount: number, leftmostLength?: number, wanted?: number) =>
   chooseSetSize({ commandLine: 'x', driveCount, leftmostLength, wanted });

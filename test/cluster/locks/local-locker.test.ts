@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { LocalLocker } from '../../../src/cluster/locks/local-locker.js';
-import type { LockHandle, LockMode } from '../../../src/cluster/locks/locker.js';
+import { LocalLocker } from '../../../src/engine/cluster/locks/local-locker.js';
+import type { LockHandle, LockMode } from '../../../src/engine/cluster/locks/locker.js';
 
 const request = { timeoutMs: 60_000 };
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { systemRandom, type StorageError } from '../../../src/base/index.js';
-import type { LockHandle, LockMode } from '../../../src/cluster/index.js';
-import { lockQuorum } from '../../../src/cluster/locks/lock-group.js';
+import { systemRandom, type StorageError } from '../../../src/shared/base/index.js';
+import type { LockHandle, LockMode } from '../../../src/engine/cluster/index.js';
+import { lockQuorum } from '../../../src/engine/cluster/locks/lock-group.js';
 import { LockNet } from '../../doubles/lock-net.js';
 
 const THREE = ['a', 'b', 'c'];

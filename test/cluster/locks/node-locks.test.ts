@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { LocalLocker, NodeLocker, serveNodeLocks } from '../../../src/cluster/index.js';
-import type { Peer } from '../../../src/net/index.js';
+import { LocalLocker, NodeLocker, serveNodeLocks } from '../../../src/engine/cluster/index.js';
+import type { Peer } from '../../../src/shared/net/index.js';
 import { listeningNode, connectionTo, stateOf } from '../../net/peer/peers.js';
 
 const closing: (() => unknown)[] = [];

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { SystemClock } from '../../../src/base/index.js';
-import { LockTable, RemoteLocks, serveLocks } from '../../../src/cluster/index.js';
-import type { Peer } from '../../../src/net/index.js';
+import { SystemClock } from '../../../src/shared/base/index.js';
+import { LockTable, RemoteLocks, serveLocks } from '../../../src/engine/cluster/index.js';
+import type { Peer } from '../../../src/shared/net/index.js';
 import { listeningNode, connectionTo, stateOf } from '../../net/peer/peers.js';
 
 const closing: (() => unknown)[] = [];

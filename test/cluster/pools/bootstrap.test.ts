@@ -18,7 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { StorageError, SystemClock, systemRandom, type Log } from '../../../src/base/index.js';
+import { StorageError, SystemClock, systemRandom, type Log } from '../../../src/shared/base/index.js';
 import {
   allSets,
   openDeployment,
@@ -26,9 +26,9 @@ import {
   type DriveEndpoint,
   type OpenDeploymentOptions,
   type OpenedDeployment,
-} from '../../../src/cluster/index.js';
-import { LocalDrive, type Drive } from '../../../src/drive/index.js';
-import { systemHosts } from '../../../src/net/index.js';
+} from '../../../src/engine/cluster/index.js';
+import { LocalDrive, type Drive } from '../../../src/engine/drive/index.js';
+import { systemHosts } from '../../../src/shared/net/index.js';
 import { driveAt } from '../../doubles/kept-threads.js';
 
 let root: string;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { silentLog } from '../../../src/base/index.js';
-import { DriveMonitor } from '../../../src/cluster/pools/drive-monitor.js';
-import type { PoolDrives } from '../../../src/cluster/pools/pool-drives.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { DriveMonitor } from '../../../src/engine/cluster/pools/drive-monitor.js';
+import type { PoolDrives } from '../../../src/engine/cluster/pools/pool-drives.js';
 
 it('a drive check requested during another one sees the changes made since that one began', async () => {
   let [state, goOn] = ['before', (): void => {}];

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { SystemClock, systemRandom, type Clock, type Log } from '../../../src/base/index.js';
-import { openDeployment, parseDriveArguments, type OpenedDeployment } from '../../../src/cluster/index.js';
-import { systemHosts } from '../../../src/net/index.js';
+import { SystemClock, systemRandom, type Clock, type Log } from '../../../src/shared/base/index.js';
+import { openDeployment, parseDriveArguments, type OpenedDeployment } from '../../../src/engine/cluster/index.js';
+import { systemHosts } from '../../../src/shared/net/index.js';
 import { driveAt } from '../../doubles/kept-threads.js';
 
 const HOSTS = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];

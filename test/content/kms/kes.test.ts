@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
-import { kmsSettings, openKms, type Kms } from '../../../src/content/index.js';
+import { kmsSettings, openKms, type Kms } from '../../../src/engine/content/index.js';
 import { API_KEY, IDENTITY, KesServer } from '../../doubles/kes-server.js';
 import { temporaryFolder } from '../../e2e/server-process.js';
 import { one } from '../../net/test-certificates.js';

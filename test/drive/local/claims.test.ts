@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { DriveClaims, type Drive } from '../../../src/drive/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { DriveClaims, type Drive } from '../../../src/engine/drive/index.js';
 import { driveAt } from '../../doubles/kept-threads.js';
 
 let root: string;

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { DiskThreads, LocalDrive } from '../../../src/drive/index.js';
+import { DiskThreads, LocalDrive } from '../../../src/engine/drive/index.js';
 
 it('drives of one disk respond independently, including one created later and an unannounced one', async () => {
   const root = mkdtempSync(join(tmpdir(), 'mts-disk-'));

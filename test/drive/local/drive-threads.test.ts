@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { DriveThreads, LocalDrive } from '../../../src/drive/index.js';
+import { DriveThreads, LocalDrive } from '../../../src/engine/drive/index.js';
 import { describeDrive } from '../../contracts/drive.js';
 
 describeDrive('LocalDrive in a shared thread', async () => {

@@ -21,9 +21,9 @@ import { Worker } from 'node:worker_threads';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { LocalDrive, type HungCallError } from '../../../src/drive/index.js';
-import { ThreadLink, type DriveThread } from '../../../src/drive/local/thread-link.js';
-import { parseXlMeta, SYSTEM_VOLUME } from '../../../src/format/index.js';
+import { LocalDrive, type HungCallError } from '../../../src/engine/drive/index.js';
+import { ThreadLink, type DriveThread } from '../../../src/engine/drive/local/thread-link.js';
+import { parseXlMeta, SYSTEM_VOLUME } from '../../../src/shared/format/index.js';
 import { describeDrive } from '../../contracts/drive.js';
 import {
   bytesOf,
@@ -386,7 +386,7 @@ describe('LocalDrive', () => {
     ])('does not prevent process exit while a call hangs: exit code %i is %s', (code, signal) => {
       execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
       const program = `
-        import { LocalDrive } from ${JSON.stringify(new URL('../../../dist/src/drive/index.js', import.meta.url).href)};
+        import { LocalDrive } from ${JSON.stringify(new URL('../../../dist/src/engine/drive/index.js', import.meta.url).href)};
         process.on('SIGTERM', () => {});
         const drive = new LocalDrive(${JSON.stringify(root)}, { deadlineMs: 300 });
         await drive.readFile('bucket', 'fifo').catch(({ code }) => console.log(code));

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ThreadLink, type DriveThread } from '../../../src/drive/local/thread-link.js';
+import { ThreadLink, type DriveThread } from '../../../src/engine/drive/local/thread-link.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -7,10 +7,10 @@ import { randomBytes, randomUUID } from 'node:crypto';
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { isStorageError } from '../../../src/base/index.js';
-import { LocalDrive, RemoteDrive, serveDrives } from '../../../src/drive/index.js';
-import { highwayHash256 } from '../../../src/hash/index.js';
-import type { Peer } from '../../../src/net/index.js';
+import { isStorageError } from '../../../src/shared/base/index.js';
+import { LocalDrive, RemoteDrive, serveDrives } from '../../../src/engine/drive/index.js';
+import { highwayHash256 } from '../../../src/shared/hash/index.js';
+import type { Peer } from '../../../src/shared/net/index.js';
 import { describeDrive } from '../../contracts/drive.js';
 import { bytesOf, keysOf, putOf, putWithParts, readPart, refusal } from '../../contracts/drive-samples.js';
 import { driveAt } from '../../doubles/kept-threads.js';

@@ -11,11 +11,11 @@ import { join } from 'node:path';
 
 import { afterEach, describe, expect, it, vi } from 'vitest';
 
-import type { StagedTransaction, VersionChange } from '../../../src/drive/index.js';
-import type { Calls, CallName, Request } from '../../../src/drive/messages.js';
-import { BatchBuffer } from '../../../src/drive/messages.js';
-import { ThreadCalls } from '../../../src/drive/thread/thread-calls.js';
-import { entryDataDir, parseXlMeta } from '../../../src/format/index.js';
+import type { StagedTransaction, VersionChange } from '../../../src/engine/drive/index.js';
+import type { Calls, CallName, Request } from '../../../src/engine/drive/messages.js';
+import { BatchBuffer } from '../../../src/engine/drive/messages.js';
+import { ThreadCalls } from '../../../src/engine/drive/thread/thread-calls.js';
+import { entryDataDir, parseXlMeta } from '../../../src/shared/format/index.js';
 import { bytesOf, putOf, textOf } from '../../contracts/drive-samples.js';
 
 const CHANGING = [

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
-import { Removals } from '../../../src/drive/thread/files/removals.js';
-import { DriveRoot } from '../../../src/drive/thread/files/root.js';
-import { MissedChangeLog } from '../../../src/drive/thread/missed-changes.js';
+import { Removals } from '../../../src/engine/drive/thread/files/removals.js';
+import { DriveRoot } from '../../../src/engine/drive/thread/files/root.js';
+import { MissedChangeLog } from '../../../src/engine/drive/thread/missed-changes.js';
 
 let folder: string;
 beforeEach(() => {

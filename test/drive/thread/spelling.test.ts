@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { BatchBuffer, type Calls, type CallName, type Request } from '../../../src/drive/messages.js';
-import { ThreadCalls } from '../../../src/drive/thread/thread-calls.js';
-import { parseXlMeta } from '../../../src/format/index.js';
+import { BatchBuffer, type Calls, type CallName, type Request } from '../../../src/engine/drive/messages.js';
+import { ThreadCalls } from '../../../src/engine/drive/thread/thread-calls.js';
+import { parseXlMeta } from '../../../src/shared/format/index.js';
 import { putOf, textOf } from '../../contracts/drive-samples.js';
 
 /** The positions of the path arguments. */

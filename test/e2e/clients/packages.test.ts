@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { openServer, type OpenServer } from '../../../src/server/server.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { openServer, type OpenServer } from '../../../src/server/main/server.js';
 import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../server-process.js';
 import { minioJsSession } from './minio-js.js';
 

@@ -1,7 +1,7 @@
 /** @module-tag system */
 import { expect, it, onTestFinished } from 'vitest';
 
-import { listen, parseListenAddress } from '../../../src/net/index.js';
+import { listen, parseListenAddress } from '../../../src/shared/net/index.js';
 import { Balancer } from './balancer.js';
 
 it('nginx keeps using nodes that return 503 for one object, and repeats a read that one node refuses', async () => {

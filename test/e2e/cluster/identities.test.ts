@@ -3,8 +3,8 @@ import { Agent } from 'node:http';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { Identities } from '../../../src/client/identities/index.js';
-import { S3 } from '../../../src/client/s3.js';
+import { Identities } from '../../../src/shared/client/identities/index.js';
+import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
 import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
 

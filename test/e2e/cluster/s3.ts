@@ -15,7 +15,7 @@ import {
 import { randomBytes } from 'node:crypto';
 import { request } from 'node:http';
 
-import { UNSIGNED_PAYLOAD, signHeaders } from '../../../src/client/sign.js';
+import { UNSIGNED_PAYLOAD, signHeaders } from '../../../src/shared/client/sign.js';
 import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
 import type { TestNode } from './harness.js';
 

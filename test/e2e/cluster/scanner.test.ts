@@ -3,8 +3,8 @@
 /** Three nodes with two erasure sets, each of which has a drive on every node. */
 import { expect, it } from 'vitest';
 
-import { Admin, JobsClient, type JobDetails } from '../../../src/client/admin/index.js';
-import { S3 } from '../../../src/client/s3.js';
+import { Admin, JobsClient, type JobDetails } from '../../../src/shared/client/admin/index.js';
+import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
 import { ONE_PROCESS_IN_CI } from '../../soak.js';
 import { TestCluster, until } from './harness.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateBucketCommand, PutBucketVersioningCommand } from '@aws-sdk/client-s3';
 
-import { decodeHealingTracker } from '../../../src/format/index.js';
+import { decodeHealingTracker } from '../../../src/shared/format/index.js';
 import { inspect, type InspectedDisk } from '../../simulation/inspection.js';
 import { Chance } from '../../simulation/world.js';
 import { ACCESS_KEY, MTS, SECRET_KEY } from '../server-process.js';

@@ -2,8 +2,8 @@
 import { Agent, get } from 'node:http';
 import { expect, it } from 'vitest';
 
-import { Configuration } from '../../../src/client/configuration/index.js';
-import { S3 } from '../../../src/client/s3.js';
+import { Configuration } from '../../../src/shared/client/configuration/index.js';
+import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
 import { TestCluster, until, type TestNode } from './harness.js';
 

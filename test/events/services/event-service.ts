@@ -1,13 +1,13 @@
 /** The interface of the test services, and the events and targets that tests and benchmarks use with them. */
-import { SystemClock, silentLog } from '../../../src/base/index.js';
-import { Settings } from '../../../src/config/index.js';
+import { SystemClock, silentLog } from '../../../src/shared/base/index.js';
+import { Settings } from '../../../src/shared/config/index.js';
 import {
   eventRecord,
   EventTargets,
   tryTarget,
   type DeliveryState,
   type EventRecord,
-} from '../../../src/events/index.js';
+} from '../../../src/server/events/index.js';
 
 /** A service on a loopback port, with data of its own that outlive its process. */
 export interface EventService extends AsyncDisposable {

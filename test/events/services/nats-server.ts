@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import type { EventService } from './event-service.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';

@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import type { EventService } from './event-service.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import type { EventService } from './event-service.js';
 import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';

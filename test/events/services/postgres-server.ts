@@ -4,7 +4,7 @@ import { chownSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import type { EventService } from './event-service.js';
 import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';

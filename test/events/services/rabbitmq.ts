@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect, type Channel } from 'amqplib';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import type { EventService } from './event-service.js';
 import { reservePort } from '../../ports.js';
 import { ServiceProcess, type ServiceCommand } from '../../e2e/service-process.js';

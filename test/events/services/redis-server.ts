@@ -1,7 +1,7 @@
 /** A real Redis, which keeps what it receives in files. */
 import { Redis } from 'ioredis';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import type { EventService } from './event-service.js';
 import type { NamespaceRows } from '../../contracts/namespace-format.js';
 import { reservePort } from '../../ports.js';

@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import { text } from 'node:stream/consumers';
 
-import type { EventRecord } from '../../../src/events/index.js';
+import type { EventRecord } from '../../../src/server/events/index.js';
 import { reservePort } from '../../ports.js';
 import type { EventService } from './event-service.js';
 

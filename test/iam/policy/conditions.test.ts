@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { decide, expectedInstead, parsePolicy, type Rules } from '../../../src/iam/index.js';
+import { decide, expectedInstead, parsePolicy, type Rules } from '../../../src/server/iam/index.js';
 
 const statement = (Effect: string, operator: string, key: string, value: unknown): object => ({
   Effect,

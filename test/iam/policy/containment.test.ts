@@ -1,8 +1,8 @@
 /** Delegated administration: which policies provably grant no more than others. */
 import { expect, it } from 'vitest';
 
-import { parseStoredPolicy, type Policy } from '../../../src/iam/policy/policy.js';
-import { isWithin, type Comparison } from '../../../src/iam/policy/containment.js';
+import { parseStoredPolicy, type Policy } from '../../../src/server/iam/policy/policy.js';
+import { isWithin, type Comparison } from '../../../src/server/iam/policy/containment.js';
 
 const arns = (names: string): string[] =>
   names.split(' ').map((name) => (name === 'ANY' ? '*' : name.startsWith('arn:') ? name : `arn:aws:s3:::${name}`));

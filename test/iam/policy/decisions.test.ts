@@ -1,9 +1,16 @@
 /** Decisions on the server and on KMS keys, policy variables, and the explanation of a decision. */
 import { expect, it } from 'vitest';
 
-import { citedStatement, decide, explain, isExplicitDenial, ROOT_RESULT, type Rules } from '../../../src/iam/index.js';
-import { evaluate } from '../../../src/iam/policy/decide.js';
-import { parseStoredPolicy } from '../../../src/iam/policy/policy.js';
+import {
+  citedStatement,
+  decide,
+  explain,
+  isExplicitDenial,
+  ROOT_RESULT,
+  type Rules,
+} from '../../../src/server/iam/index.js';
+import { evaluate } from '../../../src/server/iam/policy/decide.js';
+import { parseStoredPolicy } from '../../../src/server/iam/policy/policy.js';
 
 const [S3, KMS] = ['arn:aws:s3:::', 'arn:minio:kms:::'];
 const conditionValues = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);

@@ -1,5 +1,5 @@
 /** Generated policies, and requests with the actions, resources and context keys that AWS documents for them. */
-import type { OperationName } from '../../../src/s3/operations.js';
+import type { OperationName } from '../../../src/server/s3/operations.js';
 import { generator } from '../../mutations.js';
 import type { Context, ReferenceStatement } from './aws-reference.js';
 import { S3, type Need } from './oracle.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { decide, EvaluationBudget, narrowingsOf, parsePolicy, validatePolicy } from '../../../src/iam/index.js';
+import { decide, EvaluationBudget, narrowingsOf, parsePolicy, validatePolicy } from '../../../src/server/iam/index.js';
 
 const ALLOW = { Effect: 'Allow', Action: 's3:*', Resource: '*' };
 const many = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));

@@ -1,8 +1,8 @@
 /** The report of policies that grant less than on MinIO, its corrected statements, and the warnings in the log. */
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { narrowingsOf, policyWarnings, type PolicyListener, type Rules } from '../../../src/iam/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { narrowingsOf, policyWarnings, type PolicyListener, type Rules } from '../../../src/server/iam/index.js';
 
 const arns = (names: string): string[] => names.split(' ').map((name) => `arn:aws:s3:::${name}`);
 const allow = (actions: string, names?: string, more: object = {}): object => ({

@@ -12,8 +12,8 @@ import {
   validatePolicy,
   type Policy,
   type Rules,
-} from '../../../src/iam/index.js';
-import { CONDITION_KEYS } from '../../../src/iam/policy/condition-keys.js';
+} from '../../../src/server/iam/index.js';
+import { CONDITION_KEYS } from '../../../src/server/iam/policy/condition-keys.js';
 import type { ReferenceStatement } from './aws-reference.js';
 import { minioAllows } from './minio-reference.js';
 

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
 import {
   checkPrincipals,
   policyWarnings,
   denialByBucket,
   parseBucketDenials,
   principalNames,
-} from '../../../src/iam/index.js';
+} from '../../../src/server/iam/index.js';
 
 const denying = (principal: string) =>
   parseBucketDenials({ Statement: [{ Effect: 'Deny', Principal: { AWS: principal }, Action: 's3:*', Resource: '*' }] });

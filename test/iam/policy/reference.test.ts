@@ -3,7 +3,7 @@
  */
 import { expect, it } from 'vitest';
 
-import type { Clock } from '../../../src/base/index.js';
+import type { Clock } from '../../../src/shared/base/index.js';
 import {
   Authority,
   Directory,
@@ -12,11 +12,11 @@ import {
   validatePolicy,
   type Identities,
   type Rules,
-} from '../../../src/iam/index.js';
-import { Access } from '../../../src/s3/access/access.js';
-import { AuthorizationContext } from '../../../src/s3/access/context.js';
-import { parseTarget } from '../../../src/s3/request/query.js';
-import type { RawRequest } from '../../../src/s3/request/request.js';
+} from '../../../src/server/iam/index.js';
+import { Access } from '../../../src/server/s3/access/access.js';
+import { AuthorizationContext } from '../../../src/server/s3/access/context.js';
+import { parseTarget } from '../../../src/server/s3/request/query.js';
+import type { RawRequest } from '../../../src/server/s3/request/request.js';
 import { scaled } from '../../soak.js';
 import { NO_SOURCES } from '../no-sources.js';
 import type { ReferenceStatement } from './aws-reference.js';

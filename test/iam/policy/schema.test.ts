@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { decide, Directory, validatePolicy } from '../../../src/iam/index.js';
+import { decide, Directory, validatePolicy } from '../../../src/server/iam/index.js';
 
 const READ = { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::docs/*' };
 const policy = (changes: object): object => ({ Version: '2012-10-17', Statement: [{ ...READ, ...changes }] });

@@ -12,7 +12,7 @@ import {
   requireVersion,
   validatePolicy,
   type AccessRequest,
-} from '../../../src/iam/index.js';
+} from '../../../src/server/iam/index.js';
 import {
   isAboutBucket,
   isNoPolicy,
@@ -22,7 +22,7 @@ import {
   parsePolicy,
   parseServicePolicy,
   parseStoredPolicy,
-} from '../../../src/iam/policy/policy.js';
+} from '../../../src/server/iam/policy/policy.js';
 
 const S3 = 'arn:aws:s3:::';
 const READ = { Effect: 'Allow', Action: 's3:GetObject', Resource: `${S3}docs/*` };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { substituted } from '../../../src/iam/policy/variables.js';
+import { substituted } from '../../../src/server/iam/policy/variables.js';
 
 const conditionValues = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { normalName, readableName } from '../../../src/iam/index.js';
-import { isWithin } from '../../../src/iam/sources/distinguished-name.js';
+import { normalName, readableName } from '../../../src/server/iam/index.js';
+import { isWithin } from '../../../src/server/iam/sources/distinguished-name.js';
 
 describe('distinguished names', () => {
   it.each([

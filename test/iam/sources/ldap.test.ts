@@ -2,7 +2,7 @@
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { LdapSource } from '../../../src/iam/sources/ldap.js';
+import { LdapSource } from '../../../src/server/iam/sources/ldap.js';
 import { reservePort } from '../../ports.js';
 import { one } from '../../net/test-certificates.js';
 import { LdapServer } from './ldap-server.js';

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
-import { OpenIdSource } from '../../../src/iam/sources/openid.js';
+import { OpenIdSource } from '../../../src/server/iam/sources/openid.js';
 import { reservePort } from '../../ports.js';
 import { CALLBACK, OpenIdProvider } from './openid-provider.js';
 

@@ -3,7 +3,7 @@
 import { Client, Attribute, Change } from 'ldapts';
 import { expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
 import {
   addAccessKey,
   Changes,
@@ -11,8 +11,8 @@ import {
   Identities,
   removeExpired,
   type IamDocuments,
-} from '../../../src/iam/index.js';
-import { LdapSource } from '../../../src/iam/sources/ldap.js';
+} from '../../../src/server/iam/index.js';
+import { LdapSource } from '../../../src/server/iam/sources/ldap.js';
 import { LdapServer } from './ldap-server.js';
 
 function memoryOf(drives: Map<string, Uint8Array>): IamDocuments {

@@ -3,9 +3,9 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 
 import { afterEach, describe, expect, it } from 'vitest';
 
-import { StorageError, SystemClock } from '../../../src/base/index.js';
-import { DataResponse, PeerError, type ClusterInfo, type Peer, type PeerFault } from '../../../src/net/index.js';
-import { decodeValue, encodeFailure } from '../../../src/net/peer/wire/values.js';
+import { StorageError, SystemClock } from '../../../src/shared/base/index.js';
+import { DataResponse, PeerError, type ClusterInfo, type Peer, type PeerFault } from '../../../src/shared/net/index.js';
+import { decodeValue, encodeFailure } from '../../../src/shared/net/peer/framing/values.js';
 import { one } from '../test-certificates.js';
 import { listeningNode, connectionTo, stateOf, type NodeSettings, type TestNode } from './peers.js';
 

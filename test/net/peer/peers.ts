@@ -1,5 +1,5 @@
 /** Two nodes on loopback, for tests of what lies between them. */
-import { systemRandom, SystemClock, type Clock, type Log } from '../../../src/base/index.js';
+import { systemRandom, SystemClock, type Clock, type Log } from '../../../src/shared/base/index.js';
 import {
   connectPeer,
   internodeKey,
@@ -10,7 +10,7 @@ import {
   type Listener,
   type Peer,
   type PeerTimeouts,
-} from '../../../src/net/index.js';
+} from '../../../src/shared/net/index.js';
 
 export interface NodeSettings {
   readonly secret?: string;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { CapacityMeter, type Capacity } from '../../../src/operations/cluster/capacity.js';
-import { clusterState } from '../../../src/operations/cluster/cluster-state.js';
+import { CapacityMeter, type Capacity } from '../../../src/cli/operations/cluster/capacity.js';
+import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import { cluster } from '../../client/admin/responses.js';
 
 /** Three nodes with two drives of 1,000 bytes each, and parity 3. */

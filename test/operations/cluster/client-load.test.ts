@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import type { TraceLine } from '../../../src/client/index.js';
-import { sampleClients } from '../../../src/operations/cluster/client-load.js';
+import type { TraceLine } from '../../../src/shared/client/index.js';
+import { sampleClients } from '../../../src/cli/operations/cluster/client-load.js';
 
 it('estimates the rates of an endless trace from a sample, for each kind of signature', async () => {
   const requests = [

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { clusterState } from '../../../src/operations/cluster/cluster-state.js';
+import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
 import { cluster, NOW_MS } from '../../client/admin/responses.js';
 
 const stateOf = (...args: Parameters<typeof cluster>) => clusterState({ ...cluster(...args), nowMs: NOW_MS });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseMetrics, trafficRates, trafficSample } from '../../../src/operations/cluster/prometheus.js';
+import { parseMetrics, trafficRates, trafficSample } from '../../../src/shared/health/status/prometheus.js';
 
 const text = (
   gets: number,

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { MINIO_COUNTS_EVERY_MS, TrafficMeter } from '../../../src/operations/cluster/traffic-meter.js';
+import { MINIO_COUNTS_EVERY_MS, TrafficMeter } from '../../../src/cli/operations/cluster/traffic-meter.js';
 
 const metrics = (requests: number): string =>
   `minio_s3_requests_total{api="getobject",server="127.0.0.1:9000"} ${requests}\n`;

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { watchFiles } from '../../../src/operations/events/folder-events.js';
+import { watchFiles } from '../../../src/cli/operations/events/folder-events.js';
 import { temporaryFolder } from '../../e2e/server-process.js';
 
 it('reports the files of a new directory, and a deleted file', async () => {

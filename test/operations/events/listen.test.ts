@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { parseEvents } from '../../../src/operations/events/listen.js';
+import { parseEvents } from '../../../src/cli/operations/events/listen.js';
 
 describe('event records from servers', () => {
   it.each([

@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 
-import { OBJECT_LOCK_DOCUMENT, objectLockDocument } from '../../../src/bucket/index.js';
-import { mirrorBuckets } from '../../../src/operations/mirror/index.js';
+import { OBJECT_LOCK_DOCUMENT, objectLockDocument } from '../../../src/shared/bucket/index.js';
+import { mirrorBuckets } from '../../../src/cli/operations/mirror/index.js';
 import { MemoryS3, s3Error } from '../../doubles/memory-s3.js';
 
 const RETENTION = objectLockDocument({ mode: 'GOVERNANCE', unit: 'Days', count: 1 });

@@ -2,12 +2,12 @@
 import fs, { utimesSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { NameFilter } from '../../../src/operations/filter/name-filter.js';
-import { compareFolders } from '../../../src/operations/mirror/index.js';
-import { KnownPairs } from '../../../src/operations/mirror/known-pairs.js';
-import { listFolder, type MirrorEntry } from '../../../src/operations/mirror/listing.js';
-import { ContentComparison } from '../../../src/operations/mirror/same-content.js';
-import { LinkTrail } from '../../../src/operations/transfer/walk.js';
+import { NameFilter } from '../../../src/cli/operations/filter/name-filter.js';
+import { compareFolders } from '../../../src/cli/operations/mirror/index.js';
+import { KnownPairs } from '../../../src/cli/operations/mirror/known-pairs.js';
+import { listFolder, type MirrorEntry } from '../../../src/cli/operations/mirror/listing.js';
+import { ContentComparison } from '../../../src/cli/operations/mirror/same-content.js';
+import { LinkTrail } from '../../../src/cli/operations/transfer/walk.js';
 import { onBuiltin } from '../../doubles/builtin-spy.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from '../transfer/scene.js';

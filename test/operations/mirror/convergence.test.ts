@@ -9,7 +9,7 @@ import { dirname, join, relative } from 'node:path';
 import * as aws from '@aws-sdk/client-s3';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, type TestContext } from 'vitest';
-import { startServer, type RunningServer } from '../../../src/server/index.js';
+import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { MTS } from '../../e2e/server-process.js';
 import { scaled } from '../../soak.js';
 

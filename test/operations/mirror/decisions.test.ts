@@ -2,13 +2,13 @@
 import fs, { existsSync, linkSync, utimesSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { checkBackupDir } from '../../../src/operations/mirror/backup.js';
-import { mirrorBuckets } from '../../../src/operations/mirror/index.js';
-import { listFolder, listNames, type MirrorEntry } from '../../../src/operations/mirror/listing.js';
-import { estimateCopies } from '../../../src/operations/mirror/plan.js';
-import { TransferTotals } from '../../../src/operations/transfer/totals.js';
-import { LinkTrail } from '../../../src/operations/transfer/walk.js';
-import { ExactNames } from '../../../src/platform/index.js';
+import { checkBackupDir } from '../../../src/cli/operations/mirror/backup.js';
+import { mirrorBuckets } from '../../../src/cli/operations/mirror/index.js';
+import { listFolder, listNames, type MirrorEntry } from '../../../src/cli/operations/mirror/listing.js';
+import { estimateCopies } from '../../../src/cli/operations/mirror/plan.js';
+import { TransferTotals } from '../../../src/cli/operations/transfer/totals.js';
+import { LinkTrail } from '../../../src/cli/operations/transfer/walk.js';
+import { ExactNames } from '../../../src/shared/platform/index.js';
 import { onBuiltin } from '../../doubles/builtin-spy.js';
 import { responseBody, s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from '../transfer/scene.js';

@@ -24,12 +24,12 @@ import {
   runMirror,
   watchMirror,
   type MirrorRunOptions,
-} from '../../../src/operations/mirror/index.js';
-import { S3 } from '../../../src/client/s3.js';
-import { DryRun } from '../../../src/operations/transfer/dry-run.js';
-import { transferContext } from '../../../src/operations/transfer/index.js';
-import type { Location } from '../../../src/operations/transfer/location.js';
-import { startServer, type RunningServer } from '../../../src/server/index.js';
+} from '../../../src/cli/operations/mirror/index.js';
+import { S3 } from '../../../src/shared/client/s3.js';
+import { DryRun } from '../../../src/cli/operations/transfer/dry-run.js';
+import { transferContext } from '../../../src/cli/operations/transfer/index.js';
+import type { Location } from '../../../src/cli/operations/transfer/location.js';
+import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { MTS, WITHOUT_ROOT_FILE_ACCESS, WAIT_MS } from '../../e2e/server-process.js';
 
 const MIB = 1024 * 1024;

@@ -1,10 +1,10 @@
 /** Mirrors within a scene, and the events that they report. */
 
-import { ConnectionError } from '../../../src/client/index.js';
-import { runMirror, type MirrorRunOptions } from '../../../src/operations/mirror/index.js';
-import { DryRun } from '../../../src/operations/transfer/dry-run.js';
-import type { Location } from '../../../src/operations/transfer/location.js';
-import { TransferTotals } from '../../../src/operations/transfer/totals.js';
+import { ConnectionError } from '../../../src/shared/client/index.js';
+import { runMirror, type MirrorRunOptions } from '../../../src/cli/operations/mirror/index.js';
+import { DryRun } from '../../../src/cli/operations/transfer/dry-run.js';
+import type { Location } from '../../../src/cli/operations/transfer/location.js';
+import { TransferTotals } from '../../../src/cli/operations/transfer/totals.js';
 import type { Scene } from '../transfer/scene.js';
 
 export type Options = Partial<MirrorRunOptions> & { readonly isDryRun?: boolean; readonly backup?: string };

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { MirrorEntry } from '../../../src/operations/mirror/listing.js';
-import { compilePattern, matchesAny } from '../../../src/operations/filter/name-filter.js';
-import { sideBySide } from '../../../src/operations/mirror/side-by-side.js';
+import type { MirrorEntry } from '../../../src/cli/operations/mirror/listing.js';
+import { compilePattern, matchesAny } from '../../../src/cli/operations/filter/name-filter.js';
+import { sideBySide } from '../../../src/cli/operations/mirror/side-by-side.js';
 
 const object = (name: string): MirrorEntry => ({
   name,

@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
-import { temporaryPath } from '../../../src/operations/transfer/sink/temporary-files.js';
+import { FolderWatch } from '../../../src/cli/operations/mirror/watch-local.js';
+import { temporaryPath } from '../../../src/cli/operations/transfer/sink/temporary-files.js';
 import { Scene } from '../transfer/scene.js';
 
 describe('watching a directory', () => {

@@ -1,10 +1,10 @@
 import fs from 'node:fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ConnectionError } from '../../../src/client/index.js';
-import { EventStream } from '../../../src/operations/events/listen.js';
-import { Changes } from '../../../src/operations/mirror/changes.js';
-import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
-import { WatchedDirectory, WatchedServer } from '../../../src/operations/mirror/watch-source.js';
+import { ConnectionError } from '../../../src/shared/client/index.js';
+import { EventStream } from '../../../src/cli/operations/events/listen.js';
+import { Changes } from '../../../src/cli/operations/mirror/changes.js';
+import { FolderWatch } from '../../../src/cli/operations/mirror/watch-local.js';
+import { WatchedDirectory, WatchedServer } from '../../../src/cli/operations/mirror/watch-source.js';
 import { onBuiltin } from '../../doubles/builtin-spy.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { Scene } from '../transfer/scene.js';

@@ -3,11 +3,11 @@ import { getEventListeners } from 'node:events';
 import fs, { renameSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { EventStream } from '../../../src/operations/events/listen.js';
-import { watchMirror } from '../../../src/operations/mirror/index.js';
-import { FolderWatch } from '../../../src/operations/mirror/watch-local.js';
-import type { Location } from '../../../src/operations/transfer/location.js';
-import { TransferTotals } from '../../../src/operations/transfer/totals.js';
+import { EventStream } from '../../../src/cli/operations/events/listen.js';
+import { watchMirror } from '../../../src/cli/operations/mirror/index.js';
+import { FolderWatch } from '../../../src/cli/operations/mirror/watch-local.js';
+import type { Location } from '../../../src/cli/operations/transfer/location.js';
+import { TransferTotals } from '../../../src/cli/operations/transfer/totals.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { Scene } from '../transfer/scene.js';
 import { listenerOf, optionsOf, REMOVE, type Options } from './scene-runs.js';

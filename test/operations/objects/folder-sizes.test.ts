@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import type { S3 } from '../../../src/client/index.js';
-import { FolderCount, type Folder, type Tally } from '../../../src/operations/objects/folder-sizes.js';
+import type { S3 } from '../../../src/shared/client/index.js';
+import { FolderCount, type Folder, type Tally } from '../../../src/cli/operations/objects/folder-sizes.js';
 import { generator } from '../../mutations.js';
 
 /** The bucket `b`, in which each object is as long as its key. */

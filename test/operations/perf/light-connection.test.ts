@@ -1,8 +1,8 @@
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
-import { Histogram } from '../../../src/operations/perf/histogram.js';
-import { LightConnection } from '../../../src/operations/perf/light-connection.js';
+import { Histogram } from '../../../src/cli/operations/perf/histogram.js';
+import { LightConnection } from '../../../src/cli/operations/perf/light-connection.js';
 
 async function withServer(
   listener: RequestListener,

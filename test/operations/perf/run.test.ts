@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { runPerf, type PerfEndpoint } from '../../../src/operations/index.js';
+import { runPerf, type PerfEndpoint } from '../../../src/cli/operations/index.js';
 
 /** A server with an empty bucket. It adds its name to `turns` when the uploads switch to it. */
 async function endpoint(name: string, turns: string[]): Promise<PerfEndpoint> {

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { expect, it } from 'vitest';
-import { BodyDigest } from '../../../src/operations/transfer/body-digest.js';
-import { planParts } from '../../../src/operations/transfer/parts.js';
+import { BodyDigest } from '../../../src/cli/operations/transfer/body-digest.js';
+import { planParts } from '../../../src/cli/operations/transfer/parts.js';
 
 const MIB = 1024 * 1024;
 

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { OBJECT_SIZE_MAX } from '../../../src/base/index.js';
-import { PART_SIZE_DEFAULT } from '../../../src/operations/transfer/parts.js';
-import { bufferedParts, bufferedPartSize } from '../../../src/operations/transfer/sink/buffered-parts.js';
+import { OBJECT_SIZE_MAX } from '../../../src/shared/base/index.js';
+import { PART_SIZE_DEFAULT } from '../../../src/cli/operations/transfer/parts.js';
+import { bufferedParts, bufferedPartSize } from '../../../src/cli/operations/transfer/sink/buffered-parts.js';
 
 async function cut(chunks: readonly string[], size: number): Promise<string[]> {
   const texts: string[] = [];

@@ -21,38 +21,42 @@ import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { Blocks } from '../../../src/operations/transfer/blocks.js';
-import { BodyDigest } from '../../../src/operations/transfer/body-digest.js';
-import { digestOfBytes } from '../../../src/operations/transfer/digests.js';
-import { parseChecksum } from '../../../src/operations/transfer/checksum.js';
-import { childLocation } from '../../../src/operations/transfer/location.js';
-import { applyFileAttributes, fileAttributes, parseFileAttributes } from '../../../src/operations/transfer/metadata.js';
-import { RangeReader } from '../../../src/operations/transfer/range-reader.js';
-import { parseRateLimit } from '../../../src/operations/transfer/rate-limit.js';
-import { readAhead } from '../../../src/operations/transfer/read-ahead.js';
-import { BlockWriter } from '../../../src/operations/transfer/sink/block-writer.js';
-import { bufferedParts } from '../../../src/operations/transfer/sink/buffered-parts.js';
-import { refuseCaseCollision } from '../../../src/operations/transfer/sink/case-collisions.js';
-import { FileSink } from '../../../src/operations/transfer/sink/file-sink.js';
-import { openTarget, ownStream } from '../../../src/operations/transfer/sink/local-target.js';
-import { ObjectSink } from '../../../src/operations/transfer/sink/object-sink.js';
-import { newTag, ownerState, releaseTag } from '../../../src/operations/transfer/sink/owner.js';
-import { SessionStore } from '../../../src/operations/transfer/sink/sessions.js';
+import { Blocks } from '../../../src/cli/operations/transfer/blocks.js';
+import { BodyDigest } from '../../../src/cli/operations/transfer/body-digest.js';
+import { digestOfBytes } from '../../../src/cli/operations/transfer/digests.js';
+import { parseChecksum } from '../../../src/cli/operations/transfer/checksum.js';
+import { childLocation } from '../../../src/cli/operations/transfer/location.js';
+import {
+  applyFileAttributes,
+  fileAttributes,
+  parseFileAttributes,
+} from '../../../src/cli/operations/transfer/metadata.js';
+import { RangeReader } from '../../../src/cli/operations/transfer/range-reader.js';
+import { parseRateLimit } from '../../../src/cli/operations/transfer/rate-limit.js';
+import { readAhead } from '../../../src/cli/operations/transfer/read-ahead.js';
+import { BlockWriter } from '../../../src/cli/operations/transfer/sink/block-writer.js';
+import { bufferedParts } from '../../../src/cli/operations/transfer/sink/buffered-parts.js';
+import { refuseCaseCollision } from '../../../src/cli/operations/transfer/sink/case-collisions.js';
+import { FileSink } from '../../../src/cli/operations/transfer/sink/file-sink.js';
+import { openTarget, ownStream } from '../../../src/cli/operations/transfer/sink/local-target.js';
+import { ObjectSink } from '../../../src/cli/operations/transfer/sink/object-sink.js';
+import { newTag, ownerState, releaseTag } from '../../../src/cli/operations/transfer/sink/owner.js';
+import { SessionStore } from '../../../src/cli/operations/transfer/sink/sessions.js';
 import {
   isTemporary,
   removeLeftovers,
   removeTemporaries,
   temporaryOwner,
   temporaryPath,
-} from '../../../src/operations/transfer/sink/temporary-files.js';
-import { fileChunks } from '../../../src/operations/transfer/source/file-chunks.js';
-import { FileSource, isSettled } from '../../../src/operations/transfer/source/file-source.js';
-import { streamSource } from '../../../src/operations/transfer/source/other-sources.js';
-import type { Source } from '../../../src/operations/transfer/source/source.js';
-import { describeDigest, storedDigests } from '../../../src/operations/transfer/source/stored-digests.js';
-import { TransferTotals } from '../../../src/operations/transfer/totals.js';
-import { transfer } from '../../../src/operations/transfer/transfer.js';
-import { commonSegments, Verification } from '../../../src/operations/transfer/verification.js';
+} from '../../../src/cli/operations/transfer/sink/temporary-files.js';
+import { fileChunks } from '../../../src/cli/operations/transfer/source/file-chunks.js';
+import { FileSource, isSettled } from '../../../src/cli/operations/transfer/source/file-source.js';
+import { streamSource } from '../../../src/cli/operations/transfer/source/other-sources.js';
+import type { Source } from '../../../src/cli/operations/transfer/source/source.js';
+import { describeDigest, storedDigests } from '../../../src/cli/operations/transfer/source/stored-digests.js';
+import { TransferTotals } from '../../../src/cli/operations/transfer/totals.js';
+import { transfer } from '../../../src/cli/operations/transfer/transfer.js';
+import { commonSegments, Verification } from '../../../src/cli/operations/transfer/verification.js';
 import { copy } from './copy.js';
 import { Scene } from './scene.js';
 

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { refuseCaseCollision } from '../../../src/operations/transfer/sink/case-collisions.js';
+import { refuseCaseCollision } from '../../../src/cli/operations/transfer/sink/case-collisions.js';
 
 /** A directory with these files. A temporary file that exists in upper case too makes it look case-insensitive. */
 function directoryWith(...names: readonly string[]): (name: string) => string {

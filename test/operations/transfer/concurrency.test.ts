@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Concurrency } from '../../../src/operations/transfer/concurrency.js';
+import { Concurrency } from '../../../src/cli/operations/transfer/concurrency.js';
 
 interface Server {
   readonly roundTripMs: number;

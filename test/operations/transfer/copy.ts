@@ -1,10 +1,10 @@
 /** Runs single copies in the test's process. */
-import type { S3 } from '../../../src/client/index.js';
-import { transferContext, type TransferContext } from '../../../src/operations/transfer/context.js';
-import { copyItem, type CopyOptions } from '../../../src/operations/transfer/copy-item.js';
-import type { CopyItem } from '../../../src/operations/transfer/copy-plan.js';
-import type { Location } from '../../../src/operations/transfer/location.js';
-import type { Evidence } from '../../../src/operations/transfer/transfer.js';
+import type { S3 } from '../../../src/shared/client/index.js';
+import { transferContext, type TransferContext } from '../../../src/cli/operations/transfer/context.js';
+import { copyItem, type CopyOptions } from '../../../src/cli/operations/transfer/copy-item.js';
+import type { CopyItem } from '../../../src/cli/operations/transfer/copy-plan.js';
+import type { Location } from '../../../src/cli/operations/transfer/location.js';
+import type { Evidence } from '../../../src/cli/operations/transfer/transfer.js';
 
 export const local = (text: string): Location => ({ kind: 'local', text });
 

@@ -3,9 +3,9 @@ import { hash } from 'node:crypto';
 import { readdirSync, rmSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 
-import { parseRateLimit } from '../../../src/operations/transfer/index.js';
-import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
-import { currentState } from '../../../src/operations/transfer/source/object-state.js';
+import { parseRateLimit } from '../../../src/cli/operations/transfer/index.js';
+import { ObjectSource } from '../../../src/cli/operations/transfer/source/object-source.js';
+import { currentState } from '../../../src/cli/operations/transfer/source/object-state.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from './scene.js';
 import { alterGets, bodyOf, LARGE, PART, RANGES, RESET, run, sessionsOf, stateOf } from './scene-copies.js';

@@ -9,9 +9,9 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { chunksOf, Transport } from '../../../src/client/index.js';
-import { RangeReader } from '../../../src/operations/transfer/range-reader.js';
-import type { Source } from '../../../src/operations/transfer/source/source.js';
+import { chunksOf, Transport } from '../../../src/shared/client/index.js';
+import { RangeReader } from '../../../src/cli/operations/transfer/range-reader.js';
+import type { Source } from '../../../src/cli/operations/transfer/source/source.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(21 * MIB);

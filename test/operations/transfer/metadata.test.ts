@@ -2,9 +2,13 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { contentTypeOf } from '../../../src/base/index.js';
-import { parseChecksum } from '../../../src/operations/transfer/checksum.js';
-import { applyFileAttributes, fileAttributes, parseFileAttributes } from '../../../src/operations/transfer/metadata.js';
+import { contentTypeOf } from '../../../src/shared/base/index.js';
+import { parseChecksum } from '../../../src/cli/operations/transfer/checksum.js';
+import {
+  applyFileAttributes,
+  fileAttributes,
+  parseFileAttributes,
+} from '../../../src/cli/operations/transfer/metadata.js';
 
 describe('content types', () => {
   it('are guessed from names', () => {

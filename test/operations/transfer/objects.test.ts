@@ -3,12 +3,12 @@ import { hash } from 'node:crypto';
 import { appendFileSync, chmodSync, readdirSync, readFileSync, rmSync, statSync, utimesSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 
-import { compositeEtag } from '../../../src/client/index.js';
-import { copyToStream, parseRateLimit, type ReadChoice } from '../../../src/operations/transfer/index.js';
-import { ServerCopy } from '../../../src/operations/transfer/sink/server-copy.js';
-import { findParts } from '../../../src/operations/transfer/source/object-parts.js';
-import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
-import { currentState } from '../../../src/operations/transfer/source/object-state.js';
+import { compositeEtag } from '../../../src/shared/client/index.js';
+import { copyToStream, parseRateLimit, type ReadChoice } from '../../../src/cli/operations/transfer/index.js';
+import { ServerCopy } from '../../../src/cli/operations/transfer/sink/server-copy.js';
+import { findParts } from '../../../src/cli/operations/transfer/source/object-parts.js';
+import { ObjectSource } from '../../../src/cli/operations/transfer/source/object-source.js';
+import { currentState } from '../../../src/cli/operations/transfer/source/object-state.js';
 import { s3Error, type MemoryS3 } from '../../doubles/memory-s3.js';
 import { copy } from './copy.js';
 import { matching, Scene } from './scene.js';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseSize } from '../../../src/base/index.js';
-import { choosePartSize, partSize, planParts } from '../../../src/operations/transfer/parts.js';
+import { parseSize } from '../../../src/shared/base/index.js';
+import { choosePartSize, partSize, planParts } from '../../../src/cli/operations/transfer/parts.js';
 
 const MIB = 1024 * 1024;
 

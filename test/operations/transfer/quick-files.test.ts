@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { monotonicMs } from '../../../src/base/index.js';
+import { monotonicMs } from '../../../src/shared/base/index.js';
 import {
   close,
   datasync,
@@ -13,7 +13,7 @@ import {
   rename,
   stat,
   write,
-} from '../../../src/operations/transfer/quick-files.js';
+} from '../../../src/cli/operations/transfer/quick-files.js';
 import { temporaryFolder } from '../../e2e/server-process.js';
 
 it.each([

@@ -9,9 +9,9 @@ import {
   type CopyItem,
   type DryRun,
   type RunOptions,
-} from '../../../src/operations/transfer/index.js';
-import { SMALL_BYTES_MAX } from '../../../src/operations/transfer/parts.js';
-import { TransferTotals } from '../../../src/operations/transfer/totals.js';
+} from '../../../src/cli/operations/transfer/index.js';
+import { SMALL_BYTES_MAX } from '../../../src/cli/operations/transfer/parts.js';
+import { TransferTotals } from '../../../src/cli/operations/transfer/totals.js';
 import { Scene } from './scene.js';
 
 const COPY = { metadata: {}, isPreserving: false, isMove: false };

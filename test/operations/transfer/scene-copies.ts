@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { vi } from 'vitest';
 
-import { ConnectionError, type ObjectBody } from '../../../src/client/index.js';
-import type { TransferContext } from '../../../src/operations/transfer/context.js';
+import { ConnectionError, type ObjectBody } from '../../../src/shared/client/index.js';
+import type { TransferContext } from '../../../src/cli/operations/transfer/context.js';
 import { responseBody, type MemoryS3 } from '../../doubles/memory-s3.js';
 import { copy } from './copy.js';
 import type { Scene } from './scene.js';

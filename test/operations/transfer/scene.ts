@@ -20,8 +20,8 @@ import { dirname, join, relative } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
 
-import type { TransferContext } from '../../../src/operations/transfer/context.js';
-import type { Location } from '../../../src/operations/transfer/location.js';
+import type { TransferContext } from '../../../src/cli/operations/transfer/context.js';
+import type { Location } from '../../../src/cli/operations/transfer/location.js';
 import { MemoryS3 } from '../../doubles/memory-s3.js';
 import { contextIn, local } from './copy.js';
 

@@ -2,9 +2,9 @@
 import { existsSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { ConnectionError } from '../../../src/client/index.js';
-import { NameFilter } from '../../../src/operations/filter/name-filter.js';
-import { refusalOf, type CopyPlanOptions } from '../../../src/operations/transfer/copy-plan.js';
+import { ConnectionError } from '../../../src/shared/client/index.js';
+import { NameFilter } from '../../../src/cli/operations/filter/name-filter.js';
+import { refusalOf, type CopyPlanOptions } from '../../../src/cli/operations/transfer/copy-plan.js';
 import {
   CopyRun,
   DryRun,
@@ -14,12 +14,18 @@ import {
   transferContext,
   type RemovalOptions,
   type RunOptions,
-} from '../../../src/operations/transfer/index.js';
-import { exists, hasPrefix, relativeName } from '../../../src/operations/transfer/location.js';
-import { temporaryPath } from '../../../src/operations/transfer/sink/temporary-files.js';
-import { TransferTotals } from '../../../src/operations/transfer/totals.js';
-import { deleteVerified } from '../../../src/operations/transfer/verified-delete.js';
-import { LinkTrail, walkFiles, walkObjectsInOrder, walkPath, walkTree } from '../../../src/operations/transfer/walk.js';
+} from '../../../src/cli/operations/transfer/index.js';
+import { exists, hasPrefix, relativeName } from '../../../src/cli/operations/transfer/location.js';
+import { temporaryPath } from '../../../src/cli/operations/transfer/sink/temporary-files.js';
+import { TransferTotals } from '../../../src/cli/operations/transfer/totals.js';
+import { deleteVerified } from '../../../src/cli/operations/transfer/verified-delete.js';
+import {
+  LinkTrail,
+  walkFiles,
+  walkObjectsInOrder,
+  walkPath,
+  walkTree,
+} from '../../../src/cli/operations/transfer/walk.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { matching, Scene } from './scene.js';
 

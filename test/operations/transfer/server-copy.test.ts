@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { ServerCopy } from '../../../src/operations/transfer/sink/server-copy.js';
-import { ObjectSource } from '../../../src/operations/transfer/source/object-source.js';
+import { ServerCopy } from '../../../src/cli/operations/transfer/sink/server-copy.js';
+import { ObjectSource } from '../../../src/cli/operations/transfer/source/object-source.js';
 import { answer, withServer } from '../../client/fake-server.js';
 import { temporaryFolder } from '../../e2e/server-process.js';
 import { contextIn } from './copy.js';

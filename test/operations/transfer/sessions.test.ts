@@ -2,7 +2,7 @@ import { appendFileSync, mkdtempSync, readdirSync, renameSync, rmSync, utimesSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { SessionStore, type SessionPart } from '../../../src/operations/transfer/sink/sessions.js';
+import { SessionStore, type SessionPart } from '../../../src/cli/operations/transfer/sink/sessions.js';
 
 const TARGET = 'http://h/b/k';
 const part: SessionPart = { number: 1, segment: { first: 0, last: 9, name: 'crc32', hex: '00000000' }, etag: 'e' };

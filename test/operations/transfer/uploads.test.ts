@@ -3,10 +3,10 @@ import { hash } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, it, vi } from 'vitest';
 
-import { parseRateLimit } from '../../../src/operations/transfer/index.js';
-import { ObjectSink } from '../../../src/operations/transfer/sink/object-sink.js';
-import { streamSource } from '../../../src/operations/transfer/source/other-sources.js';
-import { transfer } from '../../../src/operations/transfer/transfer.js';
+import { parseRateLimit } from '../../../src/cli/operations/transfer/index.js';
+import { ObjectSink } from '../../../src/cli/operations/transfer/sink/object-sink.js';
+import { streamSource } from '../../../src/cli/operations/transfer/source/other-sources.js';
+import { transfer } from '../../../src/cli/operations/transfer/transfer.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { copy } from './copy.js';
 import { matching, Scene } from './scene.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
-import { crc, type CrcName } from '../../../src/hash/index.js';
+import { crc, type CrcName } from '../../../src/shared/hash/index.js';
 import { withServer, type Reply } from '../../client/fake-server.js';
 import { contextIn, copy, local, remote } from './copy.js';
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { AccessLogBuffer } from '../../../src/s3/access-log/buffer.js';
+import { AccessLogBuffer } from '../../../src/server/s3/access-log/buffer.js';
 
 let written: string[][] = [];
 let lost = 0;

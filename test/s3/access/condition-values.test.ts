@@ -1,13 +1,18 @@
 /** The value of each condition key for a request. */
 import { expect, it } from 'vitest';
 
-import { OBJECT_LOCK_DOCUMENT, objectLockDocument, withLock, type BucketSettings } from '../../../src/bucket/index.js';
-import type { Decision, Requester } from '../../../src/iam/index.js';
-import { AuthorizationContext } from '../../../src/s3/access/context.js';
-import { neededFor } from '../../../src/s3/access/needed-actions.js';
-import { REQUEST_KEYS, type RequestDetails } from '../../../src/s3/access/request-keys.js';
-import { creatingHeaders } from '../../../src/s3/access/upload-keys.js';
-import type { OperationName } from '../../../src/s3/operations.js';
+import {
+  OBJECT_LOCK_DOCUMENT,
+  objectLockDocument,
+  withLock,
+  type BucketSettings,
+} from '../../../src/shared/bucket/index.js';
+import type { Decision, Requester } from '../../../src/server/iam/index.js';
+import { AuthorizationContext } from '../../../src/server/s3/access/context.js';
+import { neededFor } from '../../../src/server/s3/access/needed-actions.js';
+import { REQUEST_KEYS, type RequestDetails } from '../../../src/server/s3/access/request-keys.js';
+import { creatingHeaders } from '../../../src/server/s3/access/upload-keys.js';
+import type { OperationName } from '../../../src/server/s3/operations.js';
 import { internal } from '../../doubles/scripted-drive.js';
 import { requester, requestOf } from './requests.js';
 

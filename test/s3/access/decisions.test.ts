@@ -1,16 +1,16 @@
 /** Decisions that depend on stored state, and their repetition while a request or a delegated job continues. */
 import { describe, expect, it, vi } from 'vitest';
 
-import { StorageError, type StorageErrorCode } from '../../../src/base/index.js';
-import { SITE_ACCESS_KEY, type AccessRequest, type Authority, type Requester } from '../../../src/iam/index.js';
-import { parseStoredPolicy, type Policy } from '../../../src/iam/policy/policy.js';
-import { Access } from '../../../src/s3/access/access.js';
-import { bucketPolicyFor, evaluateWithBucketPolicy } from '../../../src/s3/access/bucket-policies.js';
-import { currentDelegate, delegationOf } from '../../../src/s3/access/delegation.js';
-import { OWNER } from '../../../src/s3/access/permission.js';
-import { RevocationWatch, type WatchedRequest } from '../../../src/s3/access/revocation.js';
-import type { OperationName } from '../../../src/s3/operations.js';
-import { TAGGING_KEY } from '../../../src/s3/parameters/metadata.js';
+import { StorageError, type StorageErrorCode } from '../../../src/shared/base/index.js';
+import { SITE_ACCESS_KEY, type AccessRequest, type Authority, type Requester } from '../../../src/server/iam/index.js';
+import { parseStoredPolicy, type Policy } from '../../../src/server/iam/policy/policy.js';
+import { Access } from '../../../src/server/s3/access/access.js';
+import { bucketPolicyFor, evaluateWithBucketPolicy } from '../../../src/server/s3/access/bucket-policies.js';
+import { currentDelegate, delegationOf } from '../../../src/server/s3/access/delegation.js';
+import { OWNER } from '../../../src/server/s3/access/permission.js';
+import { RevocationWatch, type WatchedRequest } from '../../../src/server/s3/access/revocation.js';
+import type { OperationName } from '../../../src/server/s3/operations.js';
+import { TAGGING_KEY } from '../../../src/server/s3/parameters/metadata.js';
 import { requester, requestOf } from './requests.js';
 
 const fails = (code: StorageErrorCode) => (): Promise<never> => Promise.reject(new StorageError(code, code));

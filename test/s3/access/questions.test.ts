@@ -1,17 +1,17 @@
 /** Which actions replicas, simulations, the console and admin calls ask about, and what they conclude. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { CallAuthorization } from '../../../src/admin/authorization.js';
-import { StorageError, type StorageErrorCode } from '../../../src/base/index.js';
-import { withLock, type ReplicaUpdate } from '../../../src/bucket/index.js';
-import type { Decision } from '../../../src/iam/index.js';
-import { sampleKeys, usableFolders } from '../../../src/s3/access/folders.js';
-import { refuseDenied, refuseVersionDeletion } from '../../../src/s3/access/permission.js';
-import { authorizedUpdate, authorizeOrigin } from '../../../src/s3/access/replica.js';
-import { hideLock } from '../../../src/s3/access/seen-lock.js';
-import { evaluateQuestion, type S3Question } from '../../../src/s3/access/simulation.js';
-import { TAGGING_KEY } from '../../../src/s3/parameters/metadata.js';
-import type { ObjectInfo, Origin } from '../../../src/store/index.js';
+import { CallAuthorization } from '../../../src/server/admin/authorization.js';
+import { StorageError, type StorageErrorCode } from '../../../src/shared/base/index.js';
+import { withLock, type ReplicaUpdate } from '../../../src/shared/bucket/index.js';
+import type { Decision } from '../../../src/server/iam/index.js';
+import { sampleKeys, usableFolders } from '../../../src/server/s3/access/folders.js';
+import { refuseDenied, refuseVersionDeletion } from '../../../src/server/s3/access/permission.js';
+import { authorizedUpdate, authorizeOrigin } from '../../../src/server/s3/access/replica.js';
+import { hideLock } from '../../../src/server/s3/access/seen-lock.js';
+import { evaluateQuestion, type S3Question } from '../../../src/server/s3/access/simulation.js';
+import { TAGGING_KEY } from '../../../src/server/s3/parameters/metadata.js';
+import type { ObjectInfo, Origin } from '../../../src/engine/store/index.js';
 import { permissionOf } from './requests.js';
 
 const denying = (action: string) => ({ bucket: 'b', key: 'k', permission: permissionOf({ [action]: 'denied' }) });

@@ -1,10 +1,10 @@
 /** Requests and permissions for tests of authorization without a server. */
-import type { Decision, Requester } from '../../../src/iam/index.js';
-import { evaluate as evaluatePolicies } from '../../../src/iam/policy/decide.js';
-import { parseStoredPolicy } from '../../../src/iam/policy/policy.js';
-import { OWNER, type Permission } from '../../../src/s3/access/permission.js';
-import { parseTarget } from '../../../src/s3/request/query.js';
-import type { RawRequest } from '../../../src/s3/request/request.js';
+import type { Decision, Requester } from '../../../src/server/iam/index.js';
+import { evaluate as evaluatePolicies } from '../../../src/server/iam/policy/decide.js';
+import { parseStoredPolicy } from '../../../src/server/iam/policy/policy.js';
+import { OWNER, type Permission } from '../../../src/server/s3/access/permission.js';
+import { parseTarget } from '../../../src/server/s3/request/query.js';
+import type { RawRequest } from '../../../src/server/s3/request/request.js';
 
 const DENIED = evaluatePolicies(
   [parseStoredPolicy({ Statement: [{ Effect: 'Deny', Action: 's3:*', Resource: '*' }] })],

@@ -1,8 +1,8 @@
 import { createHash, createHmac } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clientSize, isCompressed } from '../../../src/content/index.js';
-import { readForm } from '../../../src/s3/form/reader.js';
+import { clientSize, isCompressed } from '../../../src/engine/content/index.js';
+import { readForm } from '../../../src/server/s3/form/reader.js';
 import { ACCESS_KEY, NOW_MS, openApi, SECRET_KEY, type ApiFixture } from '../api-fixture.js';
 
 let api: ApiFixture;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { writeZip } from '../../../src/zip/index.js';
-import type { ObjectStore } from '../../../src/store/index.js';
+import { writeZip } from '../../../src/shared/encoding/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { request, type RawResponse } from '../requester.js';
 import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 

@@ -18,8 +18,8 @@ import {
 import { pack } from 'tar-stream';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { parseKmsKeys, transformations, type CompressionRules } from '../../../src/content/index.js';
-import type { ObjectStore } from '../../../src/store/index.js';
+import { parseKmsKeys, transformations, type CompressionRules } from '../../../src/engine/content/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { onEachStore, openApiOn, type ApiFixture } from '../api-fixture.js';
 
 const MIB = 1024 * 1024;

@@ -1,6 +1,6 @@
 import { GetBucketCorsCommand, PutBucketCorsCommand, type CORSRule } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { ObjectStore } from '../../../src/store/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 import { request, type RawResponse } from '../requester.js';
 

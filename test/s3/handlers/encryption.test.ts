@@ -19,7 +19,7 @@ import {
   type ServerSideEncryptionByDefault,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { isTransformed, parseKmsKeys } from '../../../src/content/index.js';
+import { isTransformed, parseKmsKeys } from '../../../src/engine/content/index.js';
 import { openApi, type ApiFixture } from '../api-fixture.js';
 
 const kms = parseKmsKeys({ secret: `a-key:${Buffer.alloc(32, 7).toString('base64')}` });

@@ -9,7 +9,7 @@ import {
   type LifecycleRule,
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
-import type { ObjectStore } from '../../../src/store/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { request } from '../requester.js';
 import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
 

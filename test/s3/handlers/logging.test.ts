@@ -13,7 +13,7 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { OWNER_ID } from '../../../src/s3/handlers/listing-entries.js';
+import { OWNER_ID } from '../../../src/server/s3/handlers/listing-entries.js';
 import { openApi, type ApiFixture } from '../api-fixture.js';
 import { presign } from '../requester.js';
 

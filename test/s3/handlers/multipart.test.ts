@@ -15,9 +15,9 @@ import {
   type S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { crc } from '../../../src/hash/index.js';
+import { crc } from '../../../src/shared/hash/index.js';
 import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
-import type { ObjectStore } from '../../../src/store/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { request } from '../requester.js';
 
 onEachStore((backend) => {

@@ -17,7 +17,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { Directory } from '../../../src/iam/index.js';
+import { Directory } from '../../../src/server/iam/index.js';
 import type { MemoryStore } from '../../doubles/memory-store.js';
 import { openApi, type ApiFixture } from '../api-fixture.js';
 import { request } from '../requester.js';

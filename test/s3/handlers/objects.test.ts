@@ -16,7 +16,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openApiOn, onEachStore, type ApiFixture } from '../api-fixture.js';
-import type { ObjectStore } from '../../../src/store/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { md5, request } from '../requester.js';
 
 onEachStore((backend) => {

@@ -2,7 +2,7 @@
 import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 
-import { crc } from '../../../src/hash/index.js';
+import { crc } from '../../../src/shared/hash/index.js';
 import { AccessServer, ROOT, type Keys } from '../../server/access-fixture.js';
 import { md5, presign, rawRequest, request, type RawResponse } from '../requester.js';
 

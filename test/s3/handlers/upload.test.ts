@@ -1,8 +1,8 @@
 import { connect } from 'node:net';
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { crc } from '../../../src/hash/index.js';
-import { StorageError } from '../../../src/base/index.js';
+import { crc } from '../../../src/shared/hash/index.js';
+import { StorageError } from '../../../src/shared/base/index.js';
 import { openApi, override, type ApiFixture } from '../api-fixture.js';
 import { encodeChunks, exchange, md5, rawRequest, request, sha256, sign, type ChunkPlan } from '../requester.js';
 

@@ -1,14 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CHECKSUM_RECORD_KEY } from '../../../src/format/index.js';
+import { CHECKSUM_RECORD_KEY } from '../../../src/shared/format/index.js';
 import {
   checksumMetadata,
   checksumText,
   storedChecksum,
   type ObjectChecksum,
-} from '../../../src/s3/response/object-checksum.js';
-import type { ObjectInfo } from '../../../src/store/index.js';
-import { ALGORITHMS, CHECKSUM_NAMES, computeChecksum, joinChecksums } from '../../../src/s3/parameters/checksums.js';
+} from '../../../src/server/s3/response/object-checksum.js';
+import type { ObjectInfo } from '../../../src/engine/store/index.js';
+import {
+  ALGORITHMS,
+  CHECKSUM_NAMES,
+  computeChecksum,
+  joinChecksums,
+} from '../../../src/server/s3/parameters/checksums.js';
 
 const decodeRecord = (record: Uint8Array) =>
   storedChecksum({ metaSys: new Map([[CHECKSUM_RECORD_KEY, record]]) } as unknown as ObjectInfo);

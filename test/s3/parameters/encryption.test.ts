@@ -3,8 +3,12 @@ import type { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import { requestedEncryption, customerKey, refuseEncryptionOnRead } from '../../../src/s3/parameters/encryption.js';
-import { parseTarget } from '../../../src/s3/request/query.js';
+import {
+  requestedEncryption,
+  customerKey,
+  refuseEncryptionOnRead,
+} from '../../../src/server/s3/parameters/encryption.js';
+import { parseTarget } from '../../../src/server/s3/request/query.js';
 
 const KEY = Buffer.alloc(32, 9);
 const GOOD = {

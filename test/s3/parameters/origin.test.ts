@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { settingsOf, siteStateDocuments } from '../../../src/bucket/index.js';
-import type { S3 } from '../../../src/client/index.js';
-import { Session } from '../../../src/operations/index.js';
-import { originOf, type OriginClaim } from '../../../src/s3/parameters/origin.js';
-import { startServer } from '../../../src/server/index.js';
+import { settingsOf, siteStateDocuments } from '../../../src/shared/bucket/index.js';
+import type { S3 } from '../../../src/shared/client/index.js';
+import { Session } from '../../../src/cli/operations/index.js';
+import { originOf, type OriginClaim } from '../../../src/server/s3/parameters/origin.js';
+import { startServer } from '../../../src/server/main/index.js';
 import { request } from '../requester.js';
 
 let server: Awaited<ReturnType<typeof startServer>>;

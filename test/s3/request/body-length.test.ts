@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ObjectStore } from '../../../src/store/index.js';
+import type { ObjectStore } from '../../../src/engine/store/index.js';
 import { breakNextRequest, PARSER_FAULTS } from '../../doubles/faulty-parser.js';
 import { ACCESS_KEY, openApiOn, SECRET_KEY, type ApiFixture } from '../api-fixture.js';
 import { request, type RawResponse, type RequestSpec } from '../requester.js';

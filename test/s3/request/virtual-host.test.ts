@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { bucketOfHost } from '../../../src/s3/request/virtual-host.js';
+import { bucketOfHost } from '../../../src/server/s3/request/virtual-host.js';
 import { openApi, type ApiFixture } from '../api-fixture.js';
 import { request } from '../requester.js';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { encodeWords } from '../../../src/s3/response/encoded-words.js';
+import { encodeWords } from '../../../src/server/s3/response/encoded-words.js';
 
 function decode(header: string): string {
   const pieces = header.split(' ').map((word) => {

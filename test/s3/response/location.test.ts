@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { objectLocation } from '../../../src/s3/response/location.js';
-import { parseTarget } from '../../../src/s3/request/query.js';
-import type { MessageHead } from '../../../src/s3/request/request.js';
+import { objectLocation } from '../../../src/server/s3/response/location.js';
+import { parseTarget } from '../../../src/server/s3/request/query.js';
+import type { MessageHead } from '../../../src/server/s3/request/request.js';
 
 it.each([
   [{}, 'http'],

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { Directory } from '../../../src/iam/index.js';
+import { Directory } from '../../../src/server/iam/index.js';
 import { openApi, type ApiFixture } from '../api-fixture.js';
 
 const SECRET = 'a-new-secret';

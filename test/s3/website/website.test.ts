@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { websiteSettings } from '../../../src/server/settings/website.js';
+import { websiteSettings } from '../../../src/server/main/settings/website.js';
 import { generator } from '../../mutations.js';
 import { AccessServer, policyOf, ROOT } from '../../server/access-fixture.js';
 import { scaled } from '../../soak.js';

@@ -1,21 +1,21 @@
 /** What a site does with each bucket, setting and deletion that it receives. */
 import { describe, expect, it } from 'vitest';
 
-import { OBJECT_LOCK_DOCUMENT, type BucketSiteState } from '../../../src/bucket/index.js';
-import type { XlVersionEntry } from '../../../src/format/index.js';
-import { prevails, weakens } from '../../../src/sites/buckets/precedence.js';
-import { receiveBucket, receiveSetting } from '../../../src/sites/buckets/receive.js';
-import { receiveRemoval, receiveUndatedRemoval } from '../../../src/sites/buckets/removal.js';
-import { linkBucket, replaceBandwidth } from '../../../src/sites/buckets/rules.js';
+import { OBJECT_LOCK_DOCUMENT, type BucketSiteState } from '../../../src/shared/bucket/index.js';
+import type { XlVersionEntry } from '../../../src/shared/format/index.js';
+import { prevails, weakens } from '../../../src/server/sites/buckets/precedence.js';
+import { receiveBucket, receiveSetting } from '../../../src/server/sites/buckets/receive.js';
+import { receiveRemoval, receiveUndatedRemoval } from '../../../src/server/sites/buckets/removal.js';
+import { linkBucket, replaceBandwidth } from '../../../src/server/sites/buckets/rules.js';
 import {
   canonicalSetting,
   encodeMember,
   SETTINGS,
   sharedDocument,
   wireType,
-} from '../../../src/sites/buckets/settings.js';
-import { bucketItemSchema, readMessage } from '../../../src/sites/messages.js';
-import { SKEW_MS, wireTime } from '../../../src/sites/state.js';
+} from '../../../src/server/sites/buckets/settings.js';
+import { bucketItemSchema, readMessage } from '../../../src/server/sites/messages.js';
+import { SKEW_MS, wireTime } from '../../../src/server/sites/state.js';
 import { internal, markerEntry, objectEntry, uuid } from '../../doubles/scripted-drive.js';
 import { failureOf, NOW_MS, Scripted, siteOf, type Kind, type Message } from './scripted.js';
 import {

@@ -1,10 +1,10 @@
 /** Bucket settings, and the state of the bucket `b` on a scripted site and its peer. */
-import { objectLockDocument } from '../../../src/bucket/index.js';
-import type { BucketDocumentName } from '../../../src/format/index.js';
-import { linkBucket } from '../../../src/sites/buckets/rules.js';
-import { encodeMember, SETTINGS, type Setting } from '../../../src/sites/buckets/settings.js';
-import type { BucketRemoval } from '../../../src/sites/outbox.js';
-import { timeMs, wireTime } from '../../../src/sites/state.js';
+import { objectLockDocument } from '../../../src/shared/bucket/index.js';
+import type { BucketDocumentName } from '../../../src/shared/format/index.js';
+import { linkBucket } from '../../../src/server/sites/buckets/rules.js';
+import { encodeMember, SETTINGS, type Setting } from '../../../src/server/sites/buckets/settings.js';
+import type { BucketRemoval } from '../../../src/server/sites/outbox.js';
+import { timeMs, wireTime } from '../../../src/server/sites/state.js';
 import { internal } from '../../doubles/scripted-drive.js';
 import type { Scripted, Message } from './scripted.js';
 

@@ -1,10 +1,10 @@
 /** What a site does with each identity that it receives. */
 import { describe, expect, it } from 'vitest';
 
-import { sessionPolicyOf, tokenClaims } from '../../../src/iam/index.js';
-import { pathOf } from '../../../src/iam/index.js';
-import { FORWARDED, type Entry } from '../../../src/sites/outbox.js';
-import { SKEW_MS, wireTime } from '../../../src/sites/state.js';
+import { sessionPolicyOf, tokenClaims } from '../../../src/server/iam/index.js';
+import { pathOf } from '../../../src/server/iam/index.js';
+import { FORWARDED, type Entry } from '../../../src/server/sites/outbox.js';
+import { SKEW_MS, wireTime } from '../../../src/server/sites/state.js';
 import { NOW_MS, type Message } from './scripted.js';
 import {
   changesBy,

@@ -1,13 +1,13 @@
 /** What a site sends of an identity, and what it does about the differences that it finds on a peer. */
 import { describe, expect, it } from 'vitest';
 
-import type { IdentityKind } from '../../../src/iam/index.js';
-import { confirmRevocation } from '../../../src/sites/identities/confirm.js';
-import { healIdentities, ownIdentities } from '../../../src/sites/identities/heal.js';
-import { prevails } from '../../../src/sites/identities/precedence.js';
-import { sendIdentity } from '../../../src/sites/identities/send.js';
-import { FORWARDED, type Entry } from '../../../src/sites/outbox.js';
-import { timeMs, wireTime } from '../../../src/sites/state.js';
+import type { IdentityKind } from '../../../src/server/iam/index.js';
+import { confirmRevocation } from '../../../src/server/sites/identities/confirm.js';
+import { healIdentities, ownIdentities } from '../../../src/server/sites/identities/heal.js';
+import { prevails } from '../../../src/server/sites/identities/precedence.js';
+import { sendIdentity } from '../../../src/server/sites/identities/send.js';
+import { FORWARDED, type Entry } from '../../../src/server/sites/outbox.js';
+import { timeMs, wireTime } from '../../../src/server/sites/state.js';
 import { s3Error } from '../../doubles/memory-s3.js';
 import { failureOf, NOW_MS, type Scripted, SECRET, type Kind, type Message } from './scripted.js';
 import { changesBy, documentOf, group, key, POLICY, populated, receive, team, temporary, user } from './identities.js';

@@ -1,11 +1,11 @@
 /** The identity messages of the peer protocol, and their effect on a scripted site. */
 import { expect } from 'vitest';
 
-import { parseDocument, pathOf, signToken, type IdentityKind } from '../../../src/iam/index.js';
-import { ownIdentities } from '../../../src/sites/identities/heal.js';
-import { receiveIdentity } from '../../../src/sites/identities/receive.js';
-import { identityItemSchema, readMessage } from '../../../src/sites/messages.js';
-import { wireTime } from '../../../src/sites/state.js';
+import { parseDocument, pathOf, signToken, type IdentityKind } from '../../../src/server/iam/index.js';
+import { ownIdentities } from '../../../src/server/sites/identities/heal.js';
+import { receiveIdentity } from '../../../src/server/sites/identities/receive.js';
+import { identityItemSchema, readMessage } from '../../../src/server/sites/messages.js';
+import { wireTime } from '../../../src/server/sites/state.js';
 import { failureOf, NOW_MS, Scripted, SECRET, type Kind, type Message } from './scripted.js';
 
 export const POLICY = {

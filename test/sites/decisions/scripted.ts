@@ -2,24 +2,24 @@
 import { Readable } from 'node:stream';
 import { vi } from 'vitest';
 
-import { silentLog, StorageError } from '../../../src/base/index.js';
+import { silentLog, StorageError } from '../../../src/shared/base/index.js';
 import {
   bucketSiteState,
   replicationDocument,
   siteStateDocuments,
   type BucketSettings,
   type BucketSiteState,
-} from '../../../src/bucket/index.js';
-import { Changes, Identities } from '../../../src/iam/index.js';
-import type { BucketReplication } from '../../../src/replication/index.js';
-import type { SiteContext } from '../../../src/sites/context.js';
-import { KnownIdentities } from '../../../src/sites/identities/known.js';
-import { readMessage, siteInfoSchema } from '../../../src/sites/messages.js';
-import type { Entry, Subject } from '../../../src/sites/outbox.js';
-import { PeerClock } from '../../../src/sites/peer-clock.js';
-import type { Peer } from '../../../src/sites/peer.js';
-import { Problems } from '../../../src/sites/problems.js';
-import type { Site, SiteState } from '../../../src/sites/state.js';
+} from '../../../src/shared/bucket/index.js';
+import { Changes, Identities } from '../../../src/server/iam/index.js';
+import type { BucketReplication } from '../../../src/server/replication/index.js';
+import type { SiteContext } from '../../../src/server/sites/context.js';
+import { KnownIdentities } from '../../../src/server/sites/identities/known.js';
+import { readMessage, siteInfoSchema } from '../../../src/server/sites/messages.js';
+import type { Entry, Subject } from '../../../src/server/sites/outbox.js';
+import { PeerClock } from '../../../src/server/sites/peer-clock.js';
+import type { Peer } from '../../../src/server/sites/peer.js';
+import { Problems } from '../../../src/server/sites/problems.js';
+import type { Site, SiteState } from '../../../src/server/sites/state.js';
 
 export const NOW_MS = 1_000_000;
 export const SECRET = 'the-secret-of-the-sites';

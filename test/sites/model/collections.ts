@@ -1,5 +1,5 @@
 /** Shared settings and identities that consist of entries. A site that merges what it should replace keeps a removed one. */
-import { isS3Error } from '../../../src/client/index.js';
+import { isS3Error } from '../../../src/shared/client/index.js';
 import { setPolicy } from '../site.js';
 import type { Member } from './member.js';
 

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { expect, vi } from 'vitest';
 
-import { Admin } from '../../../src/client/admin/admin.js';
-import { isS3Error } from '../../../src/client/index.js';
-import { compareBuckets, s3Repairs, s3Side } from '../../../src/client/verify/index.js';
-import { compareSites } from '../../../src/client/verify/site.js';
+import { Admin } from '../../../src/shared/client/admin/admin.js';
+import { isS3Error } from '../../../src/shared/client/index.js';
+import { compareBuckets, s3Repairs, s3Side } from '../../../src/shared/client/verify/index.js';
+import { compareSites } from '../../../src/shared/client/verify/site.js';
 import { generator } from '../../mutations.js';
 import { keyOf } from '../site.js';
 import { COLLECTIONS, entriesIn, ENTRIES, EXPIRY, policyOf, type Collection } from './collections.js';

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { SystemClock, silentLog, systemRandom, type StorageError } from '../../../src/base/index.js';
-import { LocalLocker } from '../../../src/cluster/index.js';
-import { createStore } from '../../../src/store/index.js';
+import { SystemClock, silentLog, systemRandom, type StorageError } from '../../../src/shared/base/index.js';
+import { LocalLocker } from '../../../src/engine/cluster/index.js';
+import { createStore } from '../../../src/engine/store/index.js';
 import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { body, content, finalizeWithMd5 } from '../test-set.js';

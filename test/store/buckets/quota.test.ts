@@ -1,8 +1,8 @@
 /** A quota counts what the bucket holds, not what was ever written to it. */
 import { expect, it, onTestFinished } from 'vitest';
 
-import { SystemClock, isStorageError } from '../../../src/base/index.js';
-import { createStore } from '../../../src/store/index.js';
+import { SystemClock, isStorageError } from '../../../src/shared/base/index.js';
+import { createStore } from '../../../src/engine/store/index.js';
 import { fastPause, until } from '../heal/healing-setup.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { parseDriveArguments, type ClusterLayout } from '../../../src/cluster/index.js';
-import { systemHosts } from '../../../src/net/index.js';
-import { findFsDrive } from '../../../src/store/index.js';
+import { parseDriveArguments, type ClusterLayout } from '../../../src/engine/cluster/index.js';
+import { systemHosts } from '../../../src/shared/net/index.js';
+import { findFsDrive } from '../../../src/engine/store/index.js';
 import { unpackFixture } from '../../fixtures/fixture.js';
 
 describe('findFsDrive', () => {

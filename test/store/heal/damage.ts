@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 
-import type { HealItem, Store } from '../../../src/store/index.js';
+import type { HealItem, Store } from '../../../src/engine/store/index.js';
 import type { TestSet } from '../test-set.js';
 
 export type Damage =

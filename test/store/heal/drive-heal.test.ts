@@ -3,11 +3,11 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { decodeHealingTracker, encodeHealingTracker, newHealingTracker } from '../../../src/format/index.js';
-import { createStore, type Store } from '../../../src/store/index.js';
-import type { StoreOptions } from '../../../src/store/store.js';
-import { systemObjects } from '../../../src/store/system-objects.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { decodeHealingTracker, encodeHealingTracker, newHealingTracker } from '../../../src/shared/format/index.js';
+import { createStore, type Store } from '../../../src/engine/store/index.js';
+import type { StoreOptions } from '../../../src/engine/store/store.js';
+import { systemObjects } from '../../../src/engine/store/system-objects.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 import { filesBelow } from './damage.js';
 import { fastPause, journalEntries, until } from './healing-setup.js';

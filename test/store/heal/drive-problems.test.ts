@@ -3,9 +3,9 @@ import { mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import type { ErasureSet } from '../../../src/cluster/index.js';
-import type { Drive, DriveInfo } from '../../../src/drive/index.js';
-import { describeOutOfSpace, capacityOf, describeTooSmall } from '../../../src/store/heal/drive-capacity.js';
+import type { ErasureSet } from '../../../src/engine/cluster/index.js';
+import type { Drive, DriveInfo } from '../../../src/engine/drive/index.js';
+import { describeOutOfSpace, capacityOf, describeTooSmall } from '../../../src/engine/store/heal/drive-capacity.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 import { filesBelow } from './damage.js';
 import { healingOf, journalEntries, until, wanting } from './healing-setup.js';

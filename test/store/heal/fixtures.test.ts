@@ -2,7 +2,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { decodeVersion, parseXlMeta, xlMetaFileVersion } from '../../../src/format/index.js';
+import { decodeVersion, parseXlMeta, xlMetaFileVersion } from '../../../src/shared/format/index.js';
 import { ofFixture } from '../../fixtures/fixture.js';
 import { FixtureDeployment, storeOver } from '../deployment.js';
 import { filesBelow, healAll } from './damage.js';

@@ -2,9 +2,9 @@ import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { healWholeDrive } from '../../../src/store/heal/tracker-file.js';
-import { createStore, type Store } from '../../../src/store/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { healWholeDrive } from '../../../src/engine/store/heal/tracker-file.js';
+import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 import { fastPause, until } from './healing-setup.js';
 

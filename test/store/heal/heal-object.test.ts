@@ -3,12 +3,12 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { encodeObjectPath, parseXlMeta, serializeXlMeta } from '../../../src/format/index.js';
-import { deleteObject } from '../../../src/store/write/delete.js';
-import { healObject } from '../../../src/store/heal/heal-object.js';
-import type { ObjectHealOptions } from '../../../src/store/heal/heal-options.js';
-import type { HealItem } from '../../../src/store/heal/types.js';
-import { updateMetadata } from '../../../src/store/write/update-metadata.js';
+import { encodeObjectPath, parseXlMeta, serializeXlMeta } from '../../../src/shared/format/index.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import type { ObjectHealOptions } from '../../../src/engine/store/heal/heal-options.js';
+import type { HealItem } from '../../../src/engine/store/heal/types.js';
+import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import { BUCKET, TestSet, content, leftovers } from '../test-set.js';
 import { DAMAGES, META_DAMAGES, ObjectFiles, choices, type Damage } from './damage.js';
 

@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 
-import { healObject } from '../../../src/store/heal/heal-object.js';
-import type { ObjectHealOptions } from '../../../src/store/heal/heal-options.js';
-import { removeStale } from '../../../src/store/heal/remove-stale.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import type { ObjectHealOptions } from '../../../src/engine/store/heal/heal-options.js';
+import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import { BUCKET, content, leftovers, TestSet } from '../test-set.js';
 import { ObjectFiles, type Damage } from './damage.js';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import type { ErasureSet } from '../../../src/cluster/index.js';
-import { HealQueue, type HealPriority } from '../../../src/store/heal/heal-queue.js';
+import type { ErasureSet } from '../../../src/engine/cluster/index.js';
+import { HealQueue, type HealPriority } from '../../../src/engine/store/heal/heal-queue.js';
 
 const SET = {} as ErasureSet;
 

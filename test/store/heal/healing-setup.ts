@@ -1,11 +1,11 @@
 /** Healing over a test set's drives, with timers that run faster. */
-import { StorageError } from '../../../src/base/index.js';
-import { Activity } from '../../../src/store/activity.js';
-import { DamageNotices } from '../../../src/store/heal/damage-notices.js';
-import { StoreHealing } from '../../../src/store/heal/healing.js';
-import type { Schedule } from '../../../src/base/index.js';
-import { isBucketName } from '../../../src/store/buckets/bucket-name.js';
-import type { HealItem } from '../../../src/store/heal/types.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import { Activity } from '../../../src/engine/store/activity.js';
+import { DamageNotices } from '../../../src/engine/store/heal/damage-notices.js';
+import { StoreHealing } from '../../../src/engine/store/heal/healing.js';
+import type { Schedule } from '../../../src/shared/base/index.js';
+import { isBucketName } from '../../../src/engine/store/buckets/bucket-name.js';
+import type { HealItem } from '../../../src/engine/store/heal/types.js';
 import type { TestSet } from '../test-set.js';
 
 const FASTER = 50;

@@ -2,10 +2,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { completeUpload } from '../../../src/store/multipart/complete.js';
-import { putPart } from '../../../src/store/multipart/put-part.js';
-import { createUpload } from '../../../src/store/multipart/create.js';
-import type { PartInfo } from '../../../src/store/types.js';
+import { completeUpload } from '../../../src/engine/store/multipart/complete.js';
+import { putPart } from '../../../src/engine/store/multipart/put-part.js';
+import { createUpload } from '../../../src/engine/store/multipart/create.js';
+import type { PartInfo } from '../../../src/engine/store/types.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 import { healingOf, journalEntries, until, wanting } from './healing-setup.js';
 

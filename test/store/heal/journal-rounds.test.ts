@@ -1,13 +1,13 @@
 /** Which entries a round of the heal journal heals, and which it removes afterwards. */
 import { describe, expect, it, vi } from 'vitest';
 
-import { silentLog, StorageError } from '../../../src/base/index.js';
-import { LocalLocker, type Deployment } from '../../../src/cluster/index.js';
-import { DriveProblems } from '../../../src/store/heal/drive-problems.js';
-import { HealQueue } from '../../../src/store/heal/heal-queue.js';
-import { Journal, type JournalOptions } from '../../../src/store/heal/journal.js';
-import type { HealItem } from '../../../src/store/heal/types.js';
-import { isBehind } from '../../../src/store/read/missed-by.js';
+import { silentLog, StorageError } from '../../../src/shared/base/index.js';
+import { LocalLocker, type Deployment } from '../../../src/engine/cluster/index.js';
+import { DriveProblems } from '../../../src/engine/store/heal/drive-problems.js';
+import { HealQueue } from '../../../src/engine/store/heal/heal-queue.js';
+import { Journal, type JournalOptions } from '../../../src/engine/store/heal/journal.js';
+import type { HealItem } from '../../../src/engine/store/heal/types.js';
+import { isBehind } from '../../../src/engine/store/read/missed-by.js';
 import { scriptedSet } from '../../doubles/scripted-drive.js';
 
 /** The outcome of a version, and its state on drive 1 before and after. */

@@ -2,13 +2,13 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { StorageError } from '../../../src/base/index.js';
-import type { Locker } from '../../../src/cluster/index.js';
-import { healObject } from '../../../src/store/heal/heal-object.js';
-import type { ObjectHealOptions } from '../../../src/store/heal/heal-options.js';
-import { DriveQuarantine } from '../../../src/store/heal/quarantine.js';
-import { removeStale } from '../../../src/store/heal/remove-stale.js';
-import type { HealItem } from '../../../src/store/heal/types.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import type { Locker } from '../../../src/engine/cluster/index.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import type { ObjectHealOptions } from '../../../src/engine/store/heal/heal-options.js';
+import { DriveQuarantine } from '../../../src/engine/store/heal/quarantine.js';
+import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
+import type { HealItem } from '../../../src/engine/store/heal/types.js';
 import { BUCKET, TestSet, content, leftovers } from '../test-set.js';
 import { ObjectFiles } from './damage.js';
 

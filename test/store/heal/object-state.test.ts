@@ -1,11 +1,16 @@
 /** The state of each version on each drive, and the action that follows from it. */
 import { expect, it } from 'vitest';
 
-import { entryShardIndex, type XlVersionEntry } from '../../../src/format/index.js';
-import { classifyVersion } from '../../../src/store/heal/classify.js';
-import { changeFor, inlineStreams } from '../../../src/store/heal/heal-version.js';
-import { partShapes, stateOfSizes, versionStates, type MetaResponse } from '../../../src/store/heal/object-state.js';
-import type { AgreedState, SurveyedVersion } from '../../../src/store/heal/survey.js';
+import { entryShardIndex, type XlVersionEntry } from '../../../src/shared/format/index.js';
+import { classifyVersion } from '../../../src/engine/store/heal/classify.js';
+import { changeFor, inlineStreams } from '../../../src/engine/store/heal/heal-version.js';
+import {
+  partShapes,
+  stateOfSizes,
+  versionStates,
+  type MetaResponse,
+} from '../../../src/engine/store/heal/object-state.js';
+import type { AgreedState, SurveyedVersion } from '../../../src/engine/store/heal/survey.js';
 import { erasureOf, freeEntry, internal, markerEntry, objectEntry, ON_TIER } from '../../doubles/scripted-drive.js';
 
 type Response = readonly XlVersionEntry[] | 'absent' | 'healing' | 'corrupt' | 'offline' | 'unknown';

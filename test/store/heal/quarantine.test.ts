@@ -2,11 +2,11 @@ import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import type { Clock } from '../../../src/base/index.js';
-import { deleteObject } from '../../../src/store/write/delete.js';
-import { healObject } from '../../../src/store/heal/heal-object.js';
-import { DriveQuarantine } from '../../../src/store/heal/quarantine.js';
-import type { HealItem } from '../../../src/store/heal/types.js';
+import type { Clock } from '../../../src/shared/base/index.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { DriveQuarantine } from '../../../src/engine/store/heal/quarantine.js';
+import type { HealItem } from '../../../src/engine/store/heal/types.js';
 import { BUCKET, TestSet, content, leftovers } from '../test-set.js';
 import { ObjectFiles } from './damage.js';
 

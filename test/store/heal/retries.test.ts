@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 
-import { LocalLocker } from '../../../src/cluster/index.js';
-import { StorageError, silentLog } from '../../../src/base/index.js';
-import { DriveProblems } from '../../../src/store/heal/drive-problems.js';
-import { HealQueue } from '../../../src/store/heal/heal-queue.js';
-import { Journal } from '../../../src/store/heal/journal.js';
-import { Retries } from '../../../src/store/heal/retries.js';
+import { LocalLocker } from '../../../src/engine/cluster/index.js';
+import { StorageError, silentLog } from '../../../src/shared/base/index.js';
+import { DriveProblems } from '../../../src/engine/store/heal/drive-problems.js';
+import { HealQueue } from '../../../src/engine/store/heal/heal-queue.js';
+import { Journal } from '../../../src/engine/store/heal/journal.js';
+import { Retries } from '../../../src/engine/store/heal/retries.js';
 import { BUCKET, TestSet } from '../test-set.js';
 
 /** Numbers of the rounds in which something that always fails is tried. */

@@ -2,12 +2,12 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { healObject } from '../../../src/store/heal/heal-object.js';
-import { listObjects, listObjectVersions } from '../../../src/store/list/list.js';
-import { openObject } from '../../../src/store/read/get.js';
-import { deleteObject } from '../../../src/store/write/delete.js';
-import { updateMetadata } from '../../../src/store/write/update-metadata.js';
-import { parseXlMeta, removeVersion, serializeXlMeta } from '../../../src/format/index.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import { listObjects, listObjectVersions } from '../../../src/engine/store/list/list.js';
+import { openObject } from '../../../src/engine/store/read/get.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
+import { parseXlMeta, removeVersion, serializeXlMeta } from '../../../src/shared/format/index.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 
 const LEVEL = { delimiter: '/', after: '', limit: 1000 };

@@ -2,8 +2,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { listObjects } from '../../../src/store/list/list.js';
-import { markLate } from '../../../src/store/read/late-drives.js';
+import { listObjects } from '../../../src/engine/store/list/list.js';
+import { markLate } from '../../../src/engine/store/read/late-drives.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 
 it('a listing does not rely only on drives that are being rebuilt', async () => {

@@ -2,10 +2,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { listObjects, listObjectVersions } from '../../../src/store/list/list.js';
-import { SystemClock, silentLog, systemRandom } from '../../../src/base/index.js';
-import { LocalLocker } from '../../../src/cluster/index.js';
-import { createStore } from '../../../src/store/index.js';
+import { listObjects, listObjectVersions } from '../../../src/engine/store/list/list.js';
+import { SystemClock, silentLog, systemRandom } from '../../../src/shared/base/index.js';
+import { LocalLocker } from '../../../src/engine/cluster/index.js';
+import { createStore } from '../../../src/engine/store/index.js';
 import { FixtureDeployment, FreshDeployment } from '../deployment.js';
 
 const clock = new SystemClock();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import type { Drive, WalkOptions } from '../../../src/drive/index.js';
-import { keysOfSet } from '../../../src/store/list/set-keys.js';
+import type { Drive, WalkOptions } from '../../../src/engine/drive/index.js';
+import { keysOfSet } from '../../../src/engine/store/list/set-keys.js';
 
 it('lists the keys of sixteen remote drives without a Node.js warning about leaked abort listeners', async () => {
   const warnings: string[] = [];

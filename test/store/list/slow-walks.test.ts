@@ -1,7 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import type { ErasureSet } from '../../../src/cluster/index.js';
-import type { WalkEntry } from '../../../src/drive/index.js';
-import { SetListing } from '../../../src/store/list/set-listing.js';
+import type { ErasureSet } from '../../../src/engine/cluster/index.js';
+import type { WalkEntry } from '../../../src/engine/drive/index.js';
+import { SetListing } from '../../../src/engine/store/list/set-listing.js';
 
 afterEach(() => void vi.useRealTimers());
 

@@ -1,5 +1,5 @@
 /** What rules let go of a bucket's model. */
-import type { LifecycleRule } from '../../../src/bucket/index.js';
+import type { LifecycleRule } from '../../../src/shared/bucket/index.js';
 import type { Model, ModelVersion } from './model.js';
 import type { KeptVersion } from './real.js';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { it } from 'vitest';
 
-import type { Versioning } from '../../../src/bucket/index.js';
+import type { Versioning } from '../../../src/shared/bucket/index.js';
 import { ManualClock } from '../../doubles/manual-clock.js';
 import { FreshDeployment, storeOver } from '../deployment.js';
 import { Model } from './model.js';

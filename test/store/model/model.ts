@@ -1,5 +1,5 @@
 /** What a bucket keeps, modelled as simply as possible: the reference for a store, or of a server. */
-import type { LegalHold, Retention, Tag, Versioning } from '../../../src/bucket/index.js';
+import type { LegalHold, Retention, Tag, Versioning } from '../../../src/shared/bucket/index.js';
 import type { ManualClock } from '../../doubles/manual-clock.js';
 
 export interface ModelVersion {

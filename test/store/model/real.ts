@@ -1,5 +1,5 @@
 /** What a sequence of steps is applied to: a bucket of a store (store-bucket.ts), or of a server beside MinIO. */
-import type { LegalHold, LifecycleRule, Retention, Tag, Versioning } from '../../../src/bucket/index.js';
+import type { LegalHold, LifecycleRule, Retention, Tag, Versioning } from '../../../src/shared/bucket/index.js';
 
 export interface KeptVersion {
   readonly key: string;

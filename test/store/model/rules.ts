@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-import type { LifecycleRule, Tag } from '../../../src/bucket/index.js';
+import type { LifecycleRule, Tag } from '../../../src/shared/bucket/index.js';
 
 export const TAGS = fc.subarray<Tag>([['color', 'red'], ['kind', 'log'], ['owner', 'a b+c']]); // prettier-ignore
 

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { expect } from 'vitest';
 
-import type { RetentionMode } from '../../../src/bucket/index.js';
+import type { RetentionMode } from '../../../src/shared/bucket/index.js';
 import { expire as expireModel } from './expiry.js';
 import type { Model } from './model.js';
 import type { ExpiringBucket, RealBucket } from './real.js';

@@ -1,4 +1,4 @@
-import { isStorageError, type Clock } from '../../../src/base/index.js';
+import { isStorageError, type Clock } from '../../../src/shared/base/index.js';
 import {
   lockOf,
   NEW_VERSIONING_DOCUMENTS,
@@ -8,11 +8,11 @@ import {
   type Retention,
   type Tag,
   type Versioning,
-} from '../../../src/bucket/index.js';
-import { allSets } from '../../../src/cluster/index.js';
-import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
-import { keysOfSet } from '../../../src/store/list/set-keys.js';
-import type { Store } from '../../../src/store/index.js';
+} from '../../../src/shared/bucket/index.js';
+import { allSets } from '../../../src/engine/cluster/index.js';
+import { expiryIn } from '../../../src/engine/store/scan/bucket-expiry.js';
+import { keysOfSet } from '../../../src/engine/store/list/set-keys.js';
+import type { Store } from '../../../src/engine/store/index.js';
 import type { FreshDeployment } from '../deployment.js';
 import { body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 import { below } from './rules.js';

@@ -2,15 +2,15 @@ import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { PART_SIZE_MIN } from '../../../src/base/index.js';
-import type { ObjectVersion } from '../../../src/format/index.js';
-import { healObject } from '../../../src/store/heal/heal-object.js';
-import type { HealScan } from '../../../src/store/heal/types.js';
-import { completeUpload } from '../../../src/store/multipart/complete.js';
-import { createUpload } from '../../../src/store/multipart/create.js';
-import { listParts } from '../../../src/store/multipart/list-parts.js';
-import { putPart } from '../../../src/store/multipart/put-part.js';
-import { encodeInline } from '../../../src/store/write/inline-shards.js';
+import { PART_SIZE_MIN } from '../../../src/shared/base/index.js';
+import type { ObjectVersion } from '../../../src/shared/format/index.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import type { HealScan } from '../../../src/engine/store/heal/types.js';
+import { completeUpload } from '../../../src/engine/store/multipart/complete.js';
+import { createUpload } from '../../../src/engine/store/multipart/create.js';
+import { listParts } from '../../../src/engine/store/multipart/list-parts.js';
+import { putPart } from '../../../src/engine/store/multipart/put-part.js';
+import { encodeInline } from '../../../src/engine/store/write/inline-shards.js';
 import { ObjectFiles, filesBelow } from '../heal/damage.js';
 import { until } from '../heal/healing-setup.js';
 import { BUCKET, TestSet, body, content, md5 } from '../test-set.js';

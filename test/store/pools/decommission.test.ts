@@ -2,14 +2,14 @@
 import { readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { setFor } from '../../../src/cluster/index.js';
-import { NO_DECOMMISSION, encodeDecommission, parseXlMeta, tieredObject } from '../../../src/format/index.js';
-import { objectRef } from '../../../src/store/context.js';
-import { exportVersion, type Body, type Store } from '../../../src/store/index.js';
-import { findUpload, writeUploadRecord } from '../../../src/store/multipart/upload.js';
-import { updatePoolList } from '../../../src/store/pools/pool-list.js';
-import { systemObjects } from '../../../src/store/system-objects.js';
-import { moveKey } from '../../../src/store/transfer/move-key.js';
+import { setFor } from '../../../src/engine/cluster/index.js';
+import { NO_DECOMMISSION, encodeDecommission, parseXlMeta, tieredObject } from '../../../src/shared/format/index.js';
+import { objectRef } from '../../../src/engine/store/context.js';
+import { exportVersion, type Body, type Store } from '../../../src/engine/store/index.js';
+import { findUpload, writeUploadRecord } from '../../../src/engine/store/multipart/upload.js';
+import { updatePoolList } from '../../../src/engine/store/pools/pool-list.js';
+import { systemObjects } from '../../../src/engine/store/system-objects.js';
+import { moveKey } from '../../../src/engine/store/transfer/move-key.js';
 import { body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 import { ALL, BUCKET, GIB, TwoPools, WAIT, put, read, snapshot } from './two-pools.js';
 

@@ -1,15 +1,15 @@
 /** Writes, transitions and batch jobs while pools are added or closed. */
 import { buffer } from 'node:stream/consumers';
 import { expect, it, vi } from 'vitest';
-import type { ExpireDefinition } from '../../../src/batch/definition/definition.js';
-import { Run } from '../../../src/batch/run.js';
-import { StorageError } from '../../../src/base/index.js';
-import type { LockHandle } from '../../../src/cluster/index.js';
-import { tierAloneOf } from '../../../src/format/index.js';
-import { objectRef, setWithSpace, type LeavingState } from '../../../src/store/context.js';
-import type { TierTarget } from '../../../src/store/index.js';
-import { TierJournal } from '../../../src/store/tier/journal.js';
-import { transition } from '../../../src/store/tier/transition.js';
+import type { ExpireDefinition } from '../../../src/server/batch/definition/definition.js';
+import { Run } from '../../../src/server/batch/run.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import type { LockHandle } from '../../../src/engine/cluster/index.js';
+import { tierAloneOf } from '../../../src/shared/format/index.js';
+import { objectRef, setWithSpace, type LeavingState } from '../../../src/engine/store/context.js';
+import type { TierTarget } from '../../../src/engine/store/index.js';
+import { TierJournal } from '../../../src/engine/store/tier/journal.js';
+import { transition } from '../../../src/engine/store/tier/transition.js';
 import { content, contextOver } from '../test-set.js';
 import { BUCKET, TwoPools, put } from './two-pools.js';
 

@@ -2,8 +2,8 @@
 /** The open uploads that MinIO releases before 2021 left on the drives of the fixtures. */
 import { expect, it } from 'vitest';
 
-import type { Deployment } from '../../../src/cluster/index.js';
-import type { Store } from '../../../src/store/index.js';
+import type { Deployment } from '../../../src/engine/cluster/index.js';
+import type { Store } from '../../../src/engine/store/index.js';
 import { FixtureDeployment, FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { body, content, finalizeWithMd5, md5 } from '../test-set.js';
 import { ALL, WAIT } from './two-pools.js';

@@ -6,8 +6,8 @@ import {
   decodeRebalanceBin,
   encodeRebalanceBin,
   type Rebalance,
-} from '../../../src/format/index.js';
-import { updateRebalance } from '../../../src/store/pools/pool-list.js';
+} from '../../../src/shared/format/index.js';
+import { updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
 import { content, contextOver } from '../test-set.js';
 import { BUCKET, TwoPools, WAIT, put, snapshot } from './two-pools.js';
 

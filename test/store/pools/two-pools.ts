@@ -2,10 +2,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import type { Deployment } from '../../../src/cluster/index.js';
-import type { Drive } from '../../../src/drive/index.js';
-import type { JobStatus } from '../../../src/jobs/index.js';
-import { exportVersion, type ObjectInfo, type PoolMoves, type Store } from '../../../src/store/index.js';
+import type { Deployment } from '../../../src/engine/cluster/index.js';
+import type { Drive } from '../../../src/engine/drive/index.js';
+import type { JobStatus } from '../../../src/engine/jobs/index.js';
+import { exportVersion, type ObjectInfo, type PoolMoves, type Store } from '../../../src/engine/store/index.js';
 import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { body, finalizeWithMd5, md5 } from '../test-set.js';

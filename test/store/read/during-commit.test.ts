@@ -2,9 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { acrossCommits } from '../../../src/store/read/during-commit.js';
-import { statObject } from '../../../src/store/read/get.js';
-import { deleteObject } from '../../../src/store/write/delete.js';
+import { acrossCommits } from '../../../src/engine/store/read/during-commit.js';
+import { statObject } from '../../../src/engine/store/read/get.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
 import { until } from '../heal/healing-setup.js';
 import { BUCKET, TestSet, content, md5 } from '../test-set.js';
 

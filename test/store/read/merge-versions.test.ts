@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StorageError } from '../../../src/base/index.js';
-import type { XlVersionEntry } from '../../../src/format/index.js';
-import { mergeVersions } from '../../../src/store/read/merge-versions.js';
-import type { DriveVersions } from '../../../src/store/quorum.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import type { XlVersionEntry } from '../../../src/shared/format/index.js';
+import { mergeVersions } from '../../../src/engine/store/read/merge-versions.js';
+import type { DriveVersions } from '../../../src/engine/store/quorum.js';
 
 function entry(versionId: string, modTime: number, dataShards = 2, parityShards = 2): XlVersionEntry {
   return {

@@ -2,12 +2,12 @@
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { hashOrder, type ErasureSet } from '../../../src/cluster/index.js';
-import type { ObjectVersion, XlVersionEntry } from '../../../src/format/index.js';
-import { isLate, markLate } from '../../../src/store/read/late-drives.js';
-import type { Latency } from '../../../src/store/read/latency.js';
-import { agreedVersions } from '../../../src/store/read/merge-versions.js';
-import { findVersion, type VersionQuery } from '../../../src/store/read/read-version.js';
+import { hashOrder, type ErasureSet } from '../../../src/engine/cluster/index.js';
+import type { ObjectVersion, XlVersionEntry } from '../../../src/shared/format/index.js';
+import { isLate, markLate } from '../../../src/engine/store/read/late-drives.js';
+import type { Latency } from '../../../src/engine/store/read/latency.js';
+import { agreedVersions } from '../../../src/engine/store/read/merge-versions.js';
+import { findVersion, type VersionQuery } from '../../../src/engine/store/read/read-version.js';
 import {
   erasureOf,
   freeEntry,

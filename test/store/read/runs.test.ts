@@ -5,12 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
-import { sharedMemory } from '../../../src/base/index.js';
-import { HungCallError } from '../../../src/drive/index.js';
-import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../src/erasure/index.js';
-import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/store/read/block-copier.js';
-import { openObject } from '../../../src/store/read/get.js';
-import { ReadMemory } from '../../../src/store/read/read-memory.js';
+import { sharedMemory } from '../../../src/shared/base/index.js';
+import { HungCallError } from '../../../src/engine/drive/index.js';
+import { tryAcquireSlab, tryLeaseSlab, trySpareSlab } from '../../../src/shared/erasure/index.js';
+import { BUFFER_COUNT, FULL_COPIES_MAX } from '../../../src/engine/store/read/block-copier.js';
+import { openObject } from '../../../src/engine/store/read/get.js';
+import { ReadMemory } from '../../../src/engine/store/read/read-memory.js';
 import { scaled } from '../../soak.js';
 import { countSlabs, takeSlabs } from '../slabs.js';
 import { BUCKET, TestSet, content } from '../test-set.js';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import type { Drive } from '../../../src/drive/index.js';
-import { Latency } from '../../../src/store/read/latency.js';
-import { raceShards } from '../../../src/store/read/shard-race.js';
+import type { Drive } from '../../../src/engine/drive/index.js';
+import { Latency } from '../../../src/engine/store/read/latency.js';
+import { raceShards } from '../../../src/engine/store/read/shard-race.js';
 
 const READER_COUNT = 30;
 const HUNG_MS = 60_000;

@@ -4,8 +4,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { decodeVersion, parseXlMeta, type Version } from '../../../src/format/index.js';
-import type { Store } from '../../../src/store/index.js';
+import { decodeVersion, parseXlMeta, type Version } from '../../../src/shared/format/index.js';
+import type { Store } from '../../../src/engine/store/index.js';
 import { FixtureDeployment, storeOver } from '../deployment.js';
 import { body, finalizeWithMd5 } from '../test-set.js';
 

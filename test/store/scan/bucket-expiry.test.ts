@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
-import { SystemClock, type Log } from '../../../src/base/index.js';
-import { createStore, type Store } from '../../../src/store/index.js';
+import { SystemClock, type Log } from '../../../src/shared/base/index.js';
+import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../test-set.js';
 import { fastPause, until } from '../heal/healing-setup.js';
 

@@ -1,15 +1,15 @@
 /** A deletion or an overwrite is decided by the state at that moment, not by the state when it was planned. */
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { StorageError } from '../../../src/base/index.js';
-import { OBJECT_LOCK_DOCUMENT } from '../../../src/bucket/index.js';
-import { allSets } from '../../../src/cluster/index.js';
-import type { BucketDocumentName } from '../../../src/format/index.js';
-import { createStore, type ObjectInfo, type PutOptions, type Store } from '../../../src/store/index.js';
-import { keysOfSet, type SetKey } from '../../../src/store/list/set-keys.js';
-import { expiryIn } from '../../../src/store/scan/bucket-expiry.js';
-import { noScanTotals, type ScanTotals } from '../../../src/store/scan/totals.js';
-import { putObject } from '../../../src/store/write/put.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import { OBJECT_LOCK_DOCUMENT } from '../../../src/shared/bucket/index.js';
+import { allSets } from '../../../src/engine/cluster/index.js';
+import type { BucketDocumentName } from '../../../src/shared/format/index.js';
+import { createStore, type ObjectInfo, type PutOptions, type Store } from '../../../src/engine/store/index.js';
+import { keysOfSet, type SetKey } from '../../../src/engine/store/list/set-keys.js';
+import { expiryIn } from '../../../src/engine/store/scan/bucket-expiry.js';
+import { noScanTotals, type ScanTotals } from '../../../src/engine/store/scan/totals.js';
+import { putObject } from '../../../src/engine/store/write/put.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { BUCKET, TestSet, body, content, contextOver, finalizeWithMd5 } from '../test-set.js';
 

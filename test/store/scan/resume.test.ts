@@ -1,8 +1,8 @@
 // @module-tag long
 import { expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { createStore, type ScanHook, type Store } from '../../../src/store/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { createStore, type ScanHook, type Store } from '../../../src/engine/store/index.js';
 import { fastPause, until } from '../heal/healing-setup.js';
 import { BUCKET, TestSet, content } from '../test-set.js';
 

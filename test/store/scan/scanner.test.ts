@@ -3,10 +3,10 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 
-import { SystemClock, silentLog } from '../../../src/base/index.js';
-import { decodeUsageJson } from '../../../src/format/index.js';
-import { deleteObject } from '../../../src/store/write/delete.js';
-import { createStore, type Store } from '../../../src/store/index.js';
+import { SystemClock, silentLog } from '../../../src/shared/base/index.js';
+import { decodeUsageJson } from '../../../src/shared/format/index.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5, readAll } from '../test-set.js';
 import { ObjectFiles } from '../heal/damage.js';
 import { fastPause, until } from '../heal/healing-setup.js';

@@ -1,14 +1,14 @@
 /** What a deletion leaves and reports, under each kind of versioning and with several pools. */
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { StorageError } from '../../../src/base/index.js';
-import { withLock as lockedMetadata } from '../../../src/bucket/index.js';
-import { decodeVersion, NULL_VERSION_ID, revisionOf, type DeleteMarker } from '../../../src/format/index.js';
-import { objectRef, withLock, type StoreContext } from '../../../src/store/context.js';
-import { deleteObject } from '../../../src/store/write/delete.js';
-import { keyVersions } from '../../../src/store/write/key-versions.js';
-import { writeOnlyCopy, type Copy } from '../../../src/store/write/only-copy.js';
-import { putObject } from '../../../src/store/write/put.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import { withLock as lockedMetadata } from '../../../src/shared/bucket/index.js';
+import { decodeVersion, NULL_VERSION_ID, revisionOf, type DeleteMarker } from '../../../src/shared/format/index.js';
+import { objectRef, withLock, type StoreContext } from '../../../src/engine/store/context.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
+import { keyVersions } from '../../../src/engine/store/write/key-versions.js';
+import { writeOnlyCopy, type Copy } from '../../../src/engine/store/write/only-copy.js';
+import { putObject } from '../../../src/engine/store/write/put.js';
 import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { internal, uuid } from '../../doubles/scripted-drive.js';
 import { FreshDeployment, poolOf } from '../deployment.js';

@@ -1,18 +1,18 @@
 /** The outcome of a transaction that lost its writer, the calls of its recovery, and the numbers of changes in place. */
 import { describe, expect, it } from 'vitest';
 
-import { silentLog } from '../../../src/base/index.js';
-import { LocalLocker, type ErasureSet } from '../../../src/cluster/index.js';
+import { silentLog } from '../../../src/shared/base/index.js';
+import { LocalLocker, type ErasureSet } from '../../../src/engine/cluster/index.js';
 import {
   decodeVersion,
   encodeVersion,
   revisionOf,
   withRevision,
   type XlVersionEntry,
-} from '../../../src/format/index.js';
-import { completeInterrupted, decideOutcome, isStillNext } from '../../../src/store/write/interrupted.js';
-import { recover } from '../../../src/store/write/recovery.js';
-import { revisionSteps } from '../../../src/store/write/revisions.js';
+} from '../../../src/shared/format/index.js';
+import { completeInterrupted, decideOutcome, isStillNext } from '../../../src/engine/store/write/interrupted.js';
+import { recover } from '../../../src/engine/store/write/recovery.js';
+import { revisionSteps } from '../../../src/engine/store/write/revisions.js';
 import {
   freeEntry,
   objectEntry,

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../src/format/index.js';
-import { objectRef, withLock } from '../../../src/store/context.js';
-import type { Store } from '../../../src/store/store.js';
-import { putObject } from '../../../src/store/write/put.js';
-import { writeOnlyCopy } from '../../../src/store/write/only-copy.js';
+import { NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../src/shared/format/index.js';
+import { objectRef, withLock } from '../../../src/engine/store/context.js';
+import type { Store } from '../../../src/engine/store/store.js';
+import { putObject } from '../../../src/engine/store/write/put.js';
+import { writeOnlyCopy } from '../../../src/engine/store/write/only-copy.js';
 import { FaultyDrive } from '../../doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../deployment.js';
 import { BUCKET, body, contextOver, finalizeWithMd5, md5 } from '../test-set.js';

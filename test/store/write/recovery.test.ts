@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { encodeVersion, withShardIndex, type ObjectVersion } from '../../../src/format/index.js';
-import { recover } from '../../../src/store/write/recovery.js';
-import { encodeInline } from '../../../src/store/write/inline-shards.js';
-import type { ObjectInfo } from '../../../src/store/types.js';
+import { encodeVersion, withShardIndex, type ObjectVersion } from '../../../src/shared/format/index.js';
+import { recover } from '../../../src/engine/store/write/recovery.js';
+import { encodeInline } from '../../../src/engine/store/write/inline-shards.js';
+import type { ObjectInfo } from '../../../src/engine/store/types.js';
 import { BUCKET, TestSet, content, leftovers } from '../test-set.js';
 import { WAIT_MS } from '../../e2e/server-process.js';
 

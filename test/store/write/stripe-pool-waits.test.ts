@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { BodyReader } from '../../../src/store/write/body-reader.js';
-import { StripePool } from '../../../src/store/write/stripe-pool.js';
+import { BodyReader } from '../../../src/engine/store/write/body-reader.js';
+import { StripePool } from '../../../src/engine/store/write/stripe-pool.js';
 import { scaled } from '../../soak.js';
 import { content } from '../test-set.js';
 

@@ -5,8 +5,8 @@ import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
-import type { StoreContext } from '../../../src/store/context.js';
-import { putObject } from '../../../src/store/write/put.js';
+import type { StoreContext } from '../../../src/engine/store/context.js';
+import { putObject } from '../../../src/engine/store/write/put.js';
 import { scribbleOnFreeMemory } from '../../doubles/scribbler.js';
 import { watchSlabs } from '../../doubles/slab-watch.js';
 import { scaled } from '../../soak.js';

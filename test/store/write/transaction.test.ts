@@ -2,14 +2,14 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 
-import { silentLog, StorageError } from '../../../src/base/index.js';
-import type { Drive } from '../../../src/drive/index.js';
-import { DriveQueues } from '../../../src/store/write/drive-queues.js';
+import { silentLog, StorageError } from '../../../src/shared/base/index.js';
+import type { Drive } from '../../../src/engine/drive/index.js';
+import { DriveQueues } from '../../../src/engine/store/write/drive-queues.js';
 import {
   runTransaction,
   type TransactionRequest,
   type TransactionResult,
-} from '../../../src/store/write/transaction.js';
+} from '../../../src/engine/store/write/transaction.js';
 import { objectEntry, scriptedSet, uuid, type ScriptedDrive } from '../../doubles/scripted-drive.js';
 
 const PUT = { kind: 'put', entry: objectEntry(5) } as const;

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
-import { saveArchive } from '../../../../src/operations/index.js';
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
+import { saveArchive } from '../../../../src/cli/operations/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
 
 export default class AdminClusterBucketExport extends AdminCommand<typeof AdminClusterBucketExport> {
   static override summary = 'Export the bucket metadata of one or all buckets to a file.';

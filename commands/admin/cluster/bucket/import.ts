@@ -7,7 +7,7 @@ import {
   failWith,
   hasFailedBuckets,
   importedBucketsText,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminClusterBucketImport extends AdminCommand<typeof AdminClusterBucketImport> {
   static override summary = 'Import bucket metadata from a file.';

@@ -7,7 +7,7 @@ import {
   failWith,
   hasFailures,
   importText,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminClusterIamImport extends AdminCommand<typeof AdminClusterIamImport> {
   static override summary = 'Import IAM data (users, groups, policies and access keys) from a file.';

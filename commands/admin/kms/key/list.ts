@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith, renderTable } from '../../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, renderTable } from '../../../../src/cli/framework/index.js';
 
 export default class AdminKmsKeyList extends AdminCommand<typeof AdminKmsKeyList> {
   static override summary = 'List KMS keys.';

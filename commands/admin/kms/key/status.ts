@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
 
 export default class AdminKmsKeyStatus extends AdminCommand<typeof AdminKmsKeyStatus> {
   static override summary = 'Check that the server can encrypt and decrypt with a KMS key.';

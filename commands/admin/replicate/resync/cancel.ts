@@ -5,7 +5,7 @@ import {
   loadReplicationView,
   ReplicationCommand,
   siteResyncArguments,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminReplicateResyncCancel extends ReplicationCommand<typeof AdminReplicateResyncCancel> {
   static override summary = 'Cancel a site replication resync.';

@@ -5,7 +5,7 @@ import {
   loadReplicationView,
   ReplicationCommand,
   siteResyncArguments,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminReplicateResyncStart extends ReplicationCommand<typeof AdminReplicateResyncStart> {
   static override summary = 'Replicate all objects of a site to another site again.';

@@ -4,7 +4,7 @@ import {
   loadReplicationView,
   ReplicationCommand,
   siteResyncArguments,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminReplicateResyncStatus extends ReplicationCommand<typeof AdminReplicateResyncStatus> {
   static override summary = 'Show the progress of a site replication resync.';

@@ -7,7 +7,7 @@ import {
   policyText,
   serviceAccountBlock,
   serviceAccountObject,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserStsInfo extends AdminCommand<typeof AdminUserStsInfo> {
   static override summary = 'Show information about temporary (STS) credentials.';

@@ -7,7 +7,7 @@ import {
   newAccessKeyFlags,
   newServiceAccountBlock,
   newServiceAccountObject,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserSvcacctAdd extends AdminCommand<typeof AdminUserSvcacctAdd> {
   static override summary = 'Create a service account (access key) for a user.';

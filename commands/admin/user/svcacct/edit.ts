@@ -5,7 +5,7 @@ import {
   argument,
   EXIT_HELP,
   failWith,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserSvcacctEdit extends AdminCommand<typeof AdminUserSvcacctEdit> {
   static override summary = 'Edit a service account (access key).';

@@ -1,4 +1,4 @@
-import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/view/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserSvcacctEnable extends AdminCommand<typeof AdminUserSvcacctEnable> {
   static override summary = 'Enable a service account (access key).';

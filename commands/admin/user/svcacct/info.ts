@@ -7,7 +7,7 @@ import {
   policyText,
   serviceAccountBlock,
   serviceAccountObject,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserSvcacctInfo extends AdminCommand<typeof AdminUserSvcacctInfo> {
   static override summary = 'Show information about a service account (access key).';

@@ -5,7 +5,7 @@ import {
   failWith,
   listedServiceAccount,
   serviceAccountTable,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class AdminUserSvcacctList extends AdminCommand<typeof AdminUserSvcacctList> {
   static override summary = "List a user's service accounts (access keys).";

@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { loadIdentities, parseEndpoint } from '../../../../src/client/index.js';
+import { loadIdentities, parseEndpoint } from '../../../../src/shared/client/index.js';
 import {
   argument,
   prompt,
@@ -10,7 +10,7 @@ import {
   newAccessKeyBlock,
   newAccessKeyFlags,
   newAccessKeyObject,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapAccesskeyCreateWithLogin extends MtsCommand<typeof IdpLdapAccesskeyCreateWithLogin> {
   static override summary = 'Create an access key by logging in with an LDAP user name and password.';

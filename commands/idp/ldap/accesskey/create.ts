@@ -7,7 +7,7 @@ import {
   newAccessKeyBlock,
   newAccessKeyFlags,
   newAccessKeyObject,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapAccesskeyCreate extends AdminCommand<typeof IdpLdapAccesskeyCreate> {
   static override summary = 'Create an access key (service account) for an LDAP user.';

@@ -8,7 +8,7 @@ import {
   keyListFlags,
   keysOfUserBlock,
   keysOfUserObject,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapAccesskeyList extends AdminCommand<typeof IdpLdapAccesskeyList> {
   static override summary = 'List the access keys of LDAP users.';

@@ -7,7 +7,7 @@ import {
   revokedText,
   revokedType,
   revokeFlags,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapAccesskeyStsRevoke extends AdminCommand<typeof IdpLdapAccesskeyStsRevoke> {
   static override summary = "Revoke an LDAP user's temporary (STS) credentials.";

@@ -7,7 +7,7 @@ import {
   policyChangeObject,
   policyChangeText,
   policyHolder,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapPolicyAttach extends AdminCommand<typeof IdpLdapPolicyAttach> {
   static override summary = 'Attach policies to an LDAP user or group.';

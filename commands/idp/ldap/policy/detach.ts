@@ -7,7 +7,7 @@ import {
   policyChangeObject,
   policyChangeText,
   policyHolder,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpLdapPolicyDetach extends AdminCommand<typeof IdpLdapPolicyDetach> {
   static override summary = 'Detach policies from an LDAP user or group.';

@@ -7,7 +7,7 @@ import {
   keyChoice,
   keyListFlags,
   openIdKeysBlock,
-} from '../../../../src/view/index.js';
+} from '../../../../src/cli/framework/index.js';
 
 export default class IdpOpenidAccesskeyList extends AdminCommand<typeof IdpOpenidAccesskeyList> {
   static override summary = 'List the access keys of OpenID users.';

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
 
-import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
-import { Syncs } from '../../../../src/drive/thread/files/syncs.js';
-import { AlignedMemory } from '../../../../src/drive/thread/parts/aligned-memory.js';
-import { PartFile } from '../../../../src/drive/thread/parts/part-file.js';
+import { DriveRoot } from '../../../../src/engine/drive/thread/files/root.js';
+import { Syncs } from '../../../../src/engine/drive/thread/files/syncs.js';
+import { AlignedMemory } from '../../../../src/engine/drive/thread/parts/aligned-memory.js';
+import { PartFile } from '../../../../src/engine/drive/thread/parts/part-file.js';
 import { temporaryFolder } from '../../../e2e/server-process.js';
 
 const CHUNK_BYTES = 64 * 1024;

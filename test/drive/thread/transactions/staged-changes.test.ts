@@ -16,8 +16,8 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { LocalDrive } from '../../../../src/drive/index.js';
-import { parseXlMeta, SYSTEM_VOLUME } from '../../../../src/format/index.js';
+import { LocalDrive } from '../../../../src/engine/drive/index.js';
+import { parseXlMeta, SYSTEM_VOLUME } from '../../../../src/shared/format/index.js';
 import { bytesOf, change, keysOf, putOf, refusal, textOf } from '../../../contracts/drive-samples.js';
 
 /** Calls until the answer is the expected one: the identity is looked at once a second. */

@@ -8,10 +8,10 @@ import { setImmediate } from 'node:timers/promises';
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { LocalDrive } from '../../../../src/drive/index.js';
-import type { CallName, Calls, Request } from '../../../../src/drive/messages.js';
-import { ThreadCalls } from '../../../../src/drive/thread/thread-calls.js';
-import { SYSTEM_VOLUME } from '../../../../src/format/index.js';
+import { LocalDrive } from '../../../../src/engine/drive/index.js';
+import type { CallName, Calls, Request } from '../../../../src/engine/drive/messages.js';
+import { ThreadCalls } from '../../../../src/engine/drive/thread/thread-calls.js';
+import { SYSTEM_VOLUME } from '../../../../src/shared/format/index.js';
 import { putOf, putWithParts } from '../../../contracts/drive-samples.js';
 
 const OVERWRITE = 'overwrite';

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import type { VersionChange } from '../../../../src/drive/index.js';
-import { planChange, type ChangePlan } from '../../../../src/drive/thread/transactions/version-change.js';
-import { encodeVersion, parseXlMeta, type ObjectVersion } from '../../../../src/format/index.js';
+import type { VersionChange } from '../../../../src/engine/drive/index.js';
+import { planChange, type ChangePlan } from '../../../../src/engine/drive/thread/transactions/version-change.js';
+import { encodeVersion, parseXlMeta, type ObjectVersion } from '../../../../src/shared/format/index.js';
 
 const NOW = 1_795_373_102_221_643_314n;
 

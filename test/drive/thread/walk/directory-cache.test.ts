@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
-import { DirectoryCache } from '../../../../src/drive/thread/walk/directory-cache.js';
-import type { DirectoryNames, NamePage } from '../../../../src/drive/thread/walk/key-parts.js';
+import { DriveRoot } from '../../../../src/engine/drive/thread/files/root.js';
+import { DirectoryCache } from '../../../../src/engine/drive/thread/walk/directory-cache.js';
+import type { DirectoryNames, NamePage } from '../../../../src/engine/drive/thread/walk/key-parts.js';
 
 describe('the names in a directory', () => {
   let folder: string;

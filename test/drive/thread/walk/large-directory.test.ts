@@ -7,15 +7,15 @@ import { join } from 'node:path';
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { compareKeys, keyAfter } from '../../../../src/base/index.js';
-import type { WalkOptions } from '../../../../src/drive/index.js';
-import { Removals } from '../../../../src/drive/thread/files/removals.js';
-import { DriveRoot } from '../../../../src/drive/thread/files/root.js';
-import { drainEvents } from '../../../../src/drive/thread/walk/directory-watch.js';
-import { DirectoryCache } from '../../../../src/drive/thread/walk/directory-cache.js';
-import { Walk } from '../../../../src/drive/thread/walk/walk.js';
-import { Walks } from '../../../../src/drive/thread/walk/walks.js';
-import { serializeXlMeta } from '../../../../src/format/index.js';
+import { compareKeys, keyAfter } from '../../../../src/shared/base/index.js';
+import type { WalkOptions } from '../../../../src/engine/drive/index.js';
+import { Removals } from '../../../../src/engine/drive/thread/files/removals.js';
+import { DriveRoot } from '../../../../src/engine/drive/thread/files/root.js';
+import { drainEvents } from '../../../../src/engine/drive/thread/walk/directory-watch.js';
+import { DirectoryCache } from '../../../../src/engine/drive/thread/walk/directory-cache.js';
+import { Walk } from '../../../../src/engine/drive/thread/walk/walk.js';
+import { Walks } from '../../../../src/engine/drive/thread/walk/walks.js';
+import { serializeXlMeta } from '../../../../src/shared/format/index.js';
 import { putOf } from '../../../contracts/drive-samples.js';
 
 const META = serializeXlMeta({ versions: [putOf().entry], inline: new Map() });

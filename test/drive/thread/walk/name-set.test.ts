@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
-import { compareKeys } from '../../../../src/base/index.js';
-import { NameSet } from '../../../../src/drive/thread/walk/name-set.js';
+import { compareKeys } from '../../../../src/shared/base/index.js';
+import { NameSet } from '../../../../src/engine/drive/thread/walk/name-set.js';
 
 const LETTERS = ['a', 'b', '-', 'é', '\uffee', '\u{1F600}'];
 

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 
-import type { WalkOptions } from '../../../../src/drive/index.js';
-import { ThreadCalls, type WalkResponse } from '../../../../src/drive/thread/thread-calls.js';
-import { briefOf, encodeVersion, readBrief, serializeXlMeta } from '../../../../src/format/index.js';
+import type { WalkOptions } from '../../../../src/engine/drive/index.js';
+import { ThreadCalls, type WalkResponse } from '../../../../src/engine/drive/thread/thread-calls.js';
+import { briefOf, encodeVersion, readBrief, serializeXlMeta } from '../../../../src/shared/format/index.js';
 import { putOf } from '../../../contracts/drive-samples.js';
 
 /** The xl.meta of an object of that size. */

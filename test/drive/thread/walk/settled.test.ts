@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { hasSettled } from '../../../../src/drive/thread/walk/settled.js';
+import { hasSettled } from '../../../../src/engine/drive/thread/walk/settled.js';
 
 it.each([
   ['right after its change', 1_800_000_000_123.4, 60, false],

@@ -2,7 +2,7 @@
 // @module-tag system
 /** Generated trees, filters, dry runs and backups; see docs/internals/testing.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readRules } from '../../../../src/operations/filter/index.js';
+import { readRules } from '../../../../src/cli/operations/filter/index.js';
 import { scaled } from '../../../soak.js';
 import { Pool } from '../pool.js';
 import { Random } from '../random.js';

@@ -3,9 +3,9 @@ import { Duplex } from 'node:stream';
 import type { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { PEER_TIMEOUTS } from '../../../../src/net/peer/timeouts.js';
-import { Channel } from '../../../../src/net/peer/wire/channel.js';
-import { KIND } from '../../../../src/net/peer/wire/frames.js';
+import { PEER_TIMEOUTS } from '../../../../src/shared/net/peer/timeouts.js';
+import { Channel } from '../../../../src/shared/net/peer/framing/channel.js';
+import { KIND } from '../../../../src/shared/net/peer/framing/frames.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

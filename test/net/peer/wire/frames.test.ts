@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 
-import { INCOMING_BYTES_MAX, ProtocolError } from '../../../../src/net/peer/wire/frames.js';
-import { Inbox } from '../../../../src/net/peer/wire/inbox.js';
-import { Outbox } from '../../../../src/net/peer/wire/outbox.js';
-import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
+import { INCOMING_BYTES_MAX, ProtocolError } from '../../../../src/shared/net/peer/framing/frames.js';
+import { Inbox } from '../../../../src/shared/net/peer/framing/inbox.js';
+import { Outbox } from '../../../../src/shared/net/peer/framing/outbox.js';
+import { RecordReader, RecordWriter } from '../../../../src/shared/net/peer/framing/records.js';
 import { scaled } from '../../../soak.js';
 
 /** Chance that a seed replays (mulberry32). */

@@ -6,9 +6,9 @@ import { createCipheriv } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { ProtocolError } from '../../../../src/net/peer/wire/frames.js';
-import { Inbox } from '../../../../src/net/peer/wire/inbox.js';
-import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
+import { ProtocolError } from '../../../../src/shared/net/peer/framing/frames.js';
+import { Inbox } from '../../../../src/shared/net/peer/framing/inbox.js';
+import { RecordReader, RecordWriter } from '../../../../src/shared/net/peer/framing/records.js';
 import { scaled } from '../../../soak.js';
 
 const KEY = Buffer.alloc(32, 7);

@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { DataResponse } from '../../../../src/net/index.js';
-import { RecordReader, RecordWriter } from '../../../../src/net/peer/wire/records.js';
+import { DataResponse } from '../../../../src/shared/net/index.js';
+import { RecordReader, RecordWriter } from '../../../../src/shared/net/peer/framing/records.js';
 import { listeningNode, connectionTo, stateOf } from '../peers.js';
 import { socketPair } from './socket-pair.js';
 

@@ -1,0 +1,208 @@
+/** Runs the dashboard: its state, actions, effects and terminal. */
+import { Writable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
+import type { Admin } from '../../shared/client/index.js';
+import { loadCluster } from '../operations/index.js';
+import { Folders } from './folders.js';
+import { frameOf } from './frame.js';
+import { Heals } from './heals.js';
+import { followTrace } from './live-trace.js';
+import { reduce, type Action } from './reducer.js';
+import { Screen } from './screen.js';
+import { initialState, POLL_MS, type Effect, type Size, type State } from './state.js';
+
+/** The timeout for stopping heals on the server. */
+const STOP_HEALS_LIMIT_MS = 5000;
+
+export interface DashboardOptions {
+  readonly admin: Admin;
+  readonly alias: string;
+  /** `BUCKET/PREFIX/` to open in the browser; empty for none. */
+  readonly path: string;
+  /** Why the admin API is unavailable; empty if it is available. */
+  readonly adminFailure: string;
+  readonly hasColour: boolean;
+  /** Closes it. */
+  readonly signal: AbortSignal;
+  /** Registers a cleanup for termination signals; returns the function that unregisters it. */
+  readonly onInterrupt: (cleanup: () => Promise<void>) => () => void;
+}
+
+/** How it ended: by `q`, by Ctrl-C, or by the loss of the terminal. */
+export type DashboardEnd = 'quit' | 'interrupted' | 'hung-up';
+
+/** Takes over the terminal until the user quits, and restores it on every exit path. */
+export async function runDashboard(options: DashboardOptions): Promise<DashboardEnd> {
+  const { DashboardFeed } = await loadCluster();
+  const feed = new DashboardFeed(options.admin);
+  const run = new DashboardRun(options, feed.value);
+  const forget = options.onInterrupt(() => run.heals.close());
+  const interrupt = (): void => run.end('interrupted');
+  const hangup = (): void => run.end('hung-up');
+  const resize = (): void => run.resized();
+  options.signal.addEventListener('abort', interrupt, { once: true });
+  // Ink exits at once if a signal has no other listener, and the command's cleanup listeners fire only once.
+  process.on('SIGHUP', hangup).on('SIGINT', ignore).on('SIGTERM', ignore);
+  process.stdout.on('resize', resize);
+  // A terminal that is gone may fail before the signal comes.
+  for (const stream of [process.stdin, process.stdout]) stream.on('error', hangup);
+  try {
+    const { path, adminFailure } = options;
+    if (path !== '' || adminFailure !== '') run.dispatch({ kind: 'browse', path });
+    await run.open();
+    if (adminFailure === '') {
+      feed.listen();
+      void keepPolling(feed, run);
+    }
+    return await run.ended;
+  } finally {
+    run.close();
+    feed.close();
+    await Promise.race([run.heals.close(), sleep(STOP_HEALS_LIMIT_MS, undefined, { ref: false })]);
+    forget();
+    process.off('SIGHUP', hangup).off('SIGINT', ignore).off('SIGTERM', ignore);
+    process.stdout.off('resize', resize);
+    for (const stream of [process.stdin, process.stdout]) stream.off('error', hangup);
+    options.signal.removeEventListener('abort', interrupt);
+  }
+}
+
+const ignore = (): void => undefined;
+
+async function keepPolling(feed: { poll: () => Promise<State['value']> }, run: DashboardRun): Promise<void> {
+  while (!run.closed.aborted) {
+    const interval = sleep(POLL_MS, undefined, { signal: run.closed }).catch(ignore);
+    const value = await feed.poll();
+    run.dispatch({ kind: 'value', value, nowMs: Date.now() });
+    await interval;
+  }
+}
+
+class DashboardRun {
+  readonly heals: Heals;
+  readonly ended: Promise<DashboardEnd>;
+  readonly #options: DashboardOptions;
+  readonly #folders: Folders;
+  readonly #screen = new Screen(process.stdout);
+  readonly #closed = new AbortController();
+  #trace: AbortController | undefined;
+  #state: State;
+  #draw: () => void = () => undefined;
+  #unmount: () => void = () => undefined;
+  #settle: { readonly resolve: (end: DashboardEnd) => void; readonly reject: (error: unknown) => void } | undefined;
+
+  constructor(options: DashboardOptions, value: State['value']) {
+    this.#options = options;
+    this.#state = { ...initialState(options.alias, sizeOf(process.stdout), value), adminFailure: options.adminFailure };
+    this.#folders = new Folders(options.admin.s3, (folder) => this.dispatch({ kind: 'folder', folder }));
+    this.heals = new Heals(options.admin, (job) => this.dispatch({ kind: 'heal', job }));
+    this.ended = new Promise((resolve, reject) => {
+      this.#settle = { resolve, reject };
+    });
+  }
+
+  get closed(): AbortSignal {
+    return this.#closed.signal;
+  }
+
+  async open(): Promise<void> {
+    // Otherwise the garbage of each frame makes the young generation grow.
+    setFlagsFromString('--semi-space-growth-factor=1');
+    const [{ createElement }, { render }, { Dashboard }] = await Promise.all([
+      import('react'),
+      import('ink'),
+      import('./components.js'),
+    ]);
+    const { hasColour } = this.#options;
+    const element = () =>
+      createElement(Dashboard, {
+        frame: frameOf(this.#state),
+        hasColour,
+        onKey: (key: string) => this.dispatch({ kind: 'key', key }),
+      });
+    this.#screen.open();
+    // `debug` makes Ink emit whole frames. The screen diffs them by cell, whereas Ink would rewrite whole lines.
+    const app = render(element(), {
+      stdout: frameStream(this.#screen),
+      stdin: process.stdin,
+      debug: true,
+      exitOnCtrlC: false,
+      patchConsole: false,
+    });
+    this.#draw = () => app.rerender(element());
+    this.#unmount = app.unmount;
+    app.waitUntilExit().catch((error: unknown) => this.#settle?.reject(error));
+  }
+
+  dispatch(action: Action): void {
+    if (this.closed.aborted) return;
+    const { state, effects } = reduce(this.#state, action);
+    this.#state = state;
+    this.#draw();
+    for (const effect of effects) this.#apply(effect);
+  }
+
+  resized(): void {
+    this.#screen.forget();
+    this.dispatch({ kind: 'size', ...sizeOf(process.stdout) });
+  }
+
+  end(how: DashboardEnd): void {
+    this.#settle?.resolve(how);
+  }
+
+  close(): void {
+    this.#closed.abort(new Error('closed'));
+    this.#trace?.abort(new Error('closed'));
+    this.#folders.close();
+    this.#screen.close();
+    this.#unmount();
+  }
+
+  #apply(effect: Effect): void {
+    switch (effect.kind) {
+      case 'quit':
+        return this.end(effect.isInterrupted ? 'interrupted' : 'quit');
+      case 'heal':
+        return void this.heals.run(effect.target);
+      case 'browse':
+        return void this.#folders.open(effect.path, this.#state.value.buckets, effect.isRecount);
+      case 'close-browser':
+        return this.#folders.close();
+      case 'trace':
+        this.#trace?.abort(new Error('closed'));
+        this.#trace = effect.isOn ? new AbortController() : undefined;
+        if (this.#trace !== undefined) void this.#follow(this.#trace.signal);
+    }
+  }
+
+  #follow(signal: AbortSignal): Promise<void> {
+    const { admin } = this.#options;
+    return followTrace(
+      admin,
+      {
+        lines: (lines) => this.dispatch({ kind: 'trace', lines }),
+        failed: (failure) => this.dispatch({ kind: 'trace-failed', failure }),
+      },
+      signal,
+    );
+  }
+}
+
+function sizeOf({ columns, rows }: Size): Size {
+  return { columns: columns || 80, rows: rows || 24 };
+}
+
+/** The stream that Ink uses as its terminal. */
+function frameStream(screen: Screen): NodeJS.WriteStream {
+  const stream = new Writable({
+    decodeStrings: false,
+    write: (frame, _encoding, done) => {
+      screen.draw(String(frame));
+      done();
+    },
+  });
+  Object.defineProperty(stream, 'columns', { get: () => process.stdout.columns || 80 });
+  return stream as unknown as NodeJS.WriteStream;
+}

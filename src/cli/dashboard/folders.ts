@@ -1,0 +1,49 @@
+/** Counts the folder that the browser shows, and reports the progress. */
+import type { S3 } from '../../shared/client/index.js';
+import { loadFolderSizes, type BucketSize, type Folder, type Tally } from '../operations/index.js';
+
+/** A thousand listing requests, which some services charge for. */
+export const COUNTED_MAX = 1_000_000;
+const PROGRESS_MS = 500;
+/** Sorting a large folder must leave time for counting: the pause after a report is this many times its duration. */
+const PAUSE_FACTOR = 8;
+
+export class Folders {
+  #known = new Map<string, Tally>();
+  #counting = new AbortController();
+
+  constructor(
+    private readonly s3: S3,
+    private readonly report: (folder: Folder) => void,
+  ) {}
+
+  /** @param isRecount discards earlier counts and those of the scanner, and has no limit */
+  async open(path: string, scanned: readonly BucketSize[], isRecount: boolean): Promise<void> {
+    if (isRecount) this.close();
+    this.#counting.abort();
+    const { signal } = (this.#counting = new AbortController());
+    const known = this.#known;
+    // A bucket that was empty at the last scan costs one request if it still is.
+    for (const { name, bytes, objects = 0 } of isRecount ? [] : scanned)
+      if (bytes !== undefined && objects > 0 && known.get(`${name}/`)?.accuracy !== 'exact')
+        known.set(`${name}/`, { bytes, objects, accuracy: 'scanner' });
+    const { FolderCount } = await loadFolderSizes();
+    const count = new FolderCount(this.s3, path, { signal, known, objectsMax: isRecount ? Infinity : COUNTED_MAX });
+    const report = (): void => {
+      if (!signal.aborted) this.report(count.folder);
+    };
+    let timer = setTimeout(function tick() {
+      const startedMs = performance.now();
+      report();
+      timer = setTimeout(tick, Math.max(PROGRESS_MS, PAUSE_FACTOR * (performance.now() - startedMs)));
+    }, PROGRESS_MS);
+    await count.run();
+    clearTimeout(timer);
+    report();
+  }
+
+  close(): void {
+    this.#counting.abort();
+    this.#known = new Map();
+  }
+}

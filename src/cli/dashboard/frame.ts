@@ -1,0 +1,190 @@
+/** Renders the state as the lines that the components display. */
+import {
+  drivesSentence,
+  formatRoughDuration,
+  HEALTH_LABELS,
+  replicationSentence,
+  toleranceSentence,
+  usageSentence,
+} from '../framework/index.js';
+import { HEALTH_TONES } from './drive-marks.js';
+import { helpLines } from './help.js';
+import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
+import { fit, line, lineWidth, span, spread, type Line } from './line.js';
+import { browserPanel, entryDetail } from './panels/browser.js';
+import { bucketDetail, bucketsPanel } from './panels/buckets.js';
+import { capacityPanel } from './panels/capacity.js';
+import { clientsPanel } from './panels/clients.js';
+import { driveDetail, drivesPanel } from './panels/drives.js';
+import { healingPanel } from './panels/healing.js';
+import { jobsPanel } from './panels/jobs.js';
+import { nodeDetail, nodesPanel } from './panels/nodes.js';
+import type { PanelContent } from './panels/panel.js';
+import { clock, requestDetail, requestsPanel, tracePanel } from './panels/requests.js';
+import { trafficPanel } from './panels/traffic.js';
+import { runningHeals } from './reducer.js';
+import { listOf, type Panel, type State } from './state.js';
+
+/** Lines of exactly `width` columns, exactly `height` of them. */
+export interface Pane {
+  readonly key: string;
+  readonly width: number;
+  readonly height: number;
+  readonly lines: readonly Line[];
+}
+
+export interface Frame {
+  readonly header: Pane;
+  readonly columns: readonly (readonly Pane[])[];
+  readonly footer: Pane;
+}
+
+const CONTENTS: Readonly<Record<Panel, (state: State, box: PanelBox) => PanelContent>> = {
+  drives: drivesPanel,
+  nodes: nodesPanel,
+  buckets: bucketsPanel,
+  capacity: capacityPanel,
+  clients: clientsPanel,
+  traffic: trafficPanel,
+  healing: healingPanel,
+  jobs: jobsPanel,
+  requests: requestsPanel,
+};
+
+export function frameOf(state: State): Frame {
+  const { columns: width } = state;
+  if (isTooSmall(state)) return tooSmall(state);
+  return {
+    header: pane('header', width, 2, headerLines(state)),
+    columns: bodyOf(state),
+    footer: pane('footer', width, 2, footerLines(state)),
+  };
+}
+
+function pane(key: string, width: number, height: number, lines: readonly Line[]): Pane {
+  return { key, width, height, lines: Array.from({ length: height }, (_, index) => fit(lines[index] ?? [], width)) };
+}
+
+function tooSmall({ columns, rows }: State): Frame {
+  const words = line(
+    `${columns}x${rows} is too small: ${COLUMNS_MIN}x${ROWS_MIN} is required, 80x24 is recommended.`,
+    'bad',
+  );
+  return { header: pane('header', columns, rows, [words]), columns: [], footer: pane('footer', columns, 0, []) };
+}
+
+function bodyOf(state: State): Pane[][] {
+  const whole = { width: state.columns, height: bodyHeight(state) };
+  if (state.view === 'help') return [[titled('help', whole, { title: 'Help', lines: helpLines(state.columns) }, true)]];
+  if (state.view === 'trace') return [[titled('trace', whole, tracePanel(state, whole), true)]];
+  if (state.folder !== undefined) return [[titled('browser', whole, browserPanel(state, state.folder, whole), true)]];
+  return layoutOf(state).map((column) =>
+    column.map((box) => titled(box.panel, box, CONTENTS[box.panel](state, box), box.panel === state.panel)),
+  );
+}
+
+/** The title is a horizontal rule, which separates panels without borders; a marker shows the active one. */
+function titled(
+  key: string,
+  { width, height }: Pick<PanelBox, 'width' | 'height'>,
+  { title, lines }: PanelContent,
+  isActive: boolean,
+): Pane {
+  const words = span(`${isActive ? '▶' : '─'} ${title} `, isActive ? 'accent' : 'strong');
+  const rule = [words, span('─'.repeat(Math.max(0, width - lineWidth([words]))), isActive ? 'accent' : 'dim')];
+  return pane(key, width, height, [rule, ...lines]);
+}
+
+function headerLines(state: State): Line[] {
+  const { alias, columns, value } = state;
+  const { cluster, failure, atMs } = value;
+  const name = span(` mts ${alias} `, 'chosen');
+  if (state.adminFailure !== '')
+    return [
+      [name, span(' Buckets and objects')],
+      line(`No cluster status: ${shortFailure(state.adminFailure)}`, 'dim'),
+    ];
+  const time = [span(clock(atMs), 'dim')];
+  const lost = span(` SERVER LOST ${formatRoughDuration(state.nowMs - atMs)} ago `, 'bad');
+  if (cluster === undefined)
+    return [
+      spread([name], time, columns),
+      failure === '' ? line('Waiting for the server to respond.') : line(`${shortFailure(failure)}. Retrying.`, 'bad'),
+    ];
+  const isScanned = value.buckets.every(({ bytes }) => bytes !== undefined);
+  // The capacity panel has the space of the drives.
+  const usage =
+    isScanned || cluster.objects ? usageSentence({ ...cluster, rawTotalBytes: 0 }) : 'Objects not scanned yet.';
+  const tone = HEALTH_TONES[cluster.health];
+  return [
+    spread(
+      [
+        name,
+        span(' '),
+        span(drivesSentence(cluster), tone),
+        span(`${cluster.parity > 0 ? `, EC:${cluster.parity}` : ''}, `),
+        span(HEALTH_LABELS[cluster.health], tone),
+        ...(cluster.replication === undefined ? [] : [span(`, ${replicationSentence(cluster)}`)]),
+      ],
+      failure === '' ? time : [lost, ...time],
+      columns,
+    ),
+    failure === ''
+      ? [span(`${toleranceSentence(cluster)} `, cluster.health === 'healthy' ? 'plain' : tone), span(usage, 'dim')]
+      : line(`${shortFailure(failure)}. Retrying; data is from ${clock(atMs)}.`, 'bad'),
+  ];
+}
+
+/** Shortens `Get "http://host:9000/minio/...": connection refused` to the origin and the reason. */
+function shortFailure(failure: string): string {
+  return failure.replace(/^\w+ "(\w+:\/\/[^/"]+)[^"]*": /, '$1: ');
+}
+
+function footerLines(state: State): Line[] {
+  const { question, typing, notice } = state;
+  if (question?.kind === 'heal')
+    return [
+      line(
+        `Heal ${question.target.label} of ${state.alias}? This checks every object and rebuilds missing data.`,
+        'warn',
+      ),
+      line('y heal   any other key: cancel', 'strong'),
+    ];
+  if (question?.kind === 'quit')
+    return [
+      line(`Quitting the dashboard stops the heal of ${runningHeals(state)[0]?.target.label ?? ''}. Quit?`, 'warn'),
+      line('y quit   any other key: cancel', 'strong'),
+    ];
+  if (typing !== undefined)
+    return [
+      [span('Filter: ', 'strong'), span(state.filters[typing]), span('_', 'chosen')],
+      line('enter apply   esc clear filter', 'dim'),
+    ];
+  const words = {
+    panels: 'tab panel  enter zoom  o objects  / filter  h heal  t trace  ? help  q quit',
+    browser: `enter open  left parent  s sort  r recount  / filter  ${state.adminFailure === '' ? 'o back  ' : ''}? help  q quit`,
+    trace: 't back  / filter  arrows select  ? help  q quit',
+    help: 'any key: back  q quit',
+  }[state.view];
+  return [notice === '' ? line(detailOf(state)) : line(notice, 'warn'), line(words, 'dim')];
+}
+
+/** The full details of the selected item; a list row has space for only some of them. */
+function detailOf(state: State): string {
+  const list = state.view === 'help' ? undefined : listOf(state);
+  switch (list) {
+    case 'drives':
+      return driveDetail(state);
+    case 'browser':
+      return entryDetail(state);
+    case 'nodes':
+      return nodeDetail(state);
+    case 'buckets':
+      return bucketDetail(state);
+    case 'requests':
+    case 'trace':
+      return requestDetail(state, list);
+    default:
+      return '';
+  }
+}

@@ -1,0 +1,35 @@
+/** The content of a panel. */
+import { formatTightSize } from '../../framework/index.js';
+import { line, type Line } from '../line.js';
+
+export interface PanelContent {
+  /** `Buckets (3)`. */
+  readonly title: string;
+  readonly lines: readonly Line[];
+}
+
+/** `Buckets (3) /pho`. An empty list may be unknown, so it has no count. */
+export function listTitle(name: string, shown: number, filter: string): string {
+  return `${name}${shown === 0 && filter === '' ? '' : ` (${shown})`}${filter === '' ? '' : ` /${filter}`}`;
+}
+
+/** The placeholder for an empty list. */
+export function emptyList(filter: string, why: string): Line[] {
+  return [line(filter === '' ? why : 'No matches. Press esc to clear the filter.', 'dim')];
+}
+
+/** `999 obj`, `12k obj`. */
+export function countText(objects: number | undefined): string {
+  if (objects === undefined) return '';
+  const short =
+    objects < 10_000
+      ? String(objects)
+      : objects < 10_000_000
+        ? `${Math.round(objects / 1000)}k`
+        : `${Math.round(objects / 1_000_000)}M`;
+  return `${short} obj`;
+}
+
+export const rateText = (value: number): string =>
+  `${value < 10 && value > 0 ? value.toFixed(1) : Math.round(value)}/s`;
+export const byteRateText = (value: number): string => `${formatTightSize(Math.round(value))}/s`;

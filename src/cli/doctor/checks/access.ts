@@ -1,0 +1,123 @@
+/** Checks of who can get in: the certificate, default credentials and public buckets. */
+import { matchesWildcard, EXAMPLE_CREDENTIALS } from '../../../shared/base/index.js';
+import { isS3Error, S3 } from '../../../shared/client/index.js';
+import {
+  accessRules,
+  anonymousGrants,
+  getBucketPolicy,
+  withAccess,
+  type BucketPolicy,
+} from '../../operations/index.js';
+import { shell, type Finding } from '../finding.js';
+import { checkEach } from '../requests.js';
+
+const DAY_MS = 86_400_000;
+/** ACME clients renew 30 days ahead, so this much less means that renewal has failed. */
+const CERTIFICATE_WARNING_DAYS = 21;
+const CERTIFICATE_CRITICAL_DAYS = 7;
+
+const PUBLISHED_CREDENTIALS = [{ accessKey: 'minioadmin', secretKey: 'minioadmin' }, EXAMPLE_CREDENTIALS];
+const WRITE_ACTIONS = [
+  's3:PutObject',
+  's3:DeleteObject',
+  's3:DeleteObjectVersion',
+  's3:PutBucketPolicy',
+  's3:DeleteBucket',
+];
+
+export function checkCertificate(expiresMs: number | undefined, nowMs: number, { alias }: S3): Finding[] {
+  if (expiresMs === undefined) return [];
+  const days = Math.floor((expiresMs - nowMs) / DAY_MS);
+  if (days >= CERTIFICATE_WARNING_DAYS) return [];
+  const date = new Date(expiresMs).toISOString().slice(0, 10);
+  return [
+    {
+      ...certificateFinding(alias.url, alias.name),
+      severity: days < CERTIFICATE_CRITICAL_DAYS ? 'critical' : 'warning',
+      problem: `the TLS certificate ${expiresMs < nowMs ? 'expired' : 'expires'} on ${date}`,
+    },
+  ];
+}
+
+export function certificateFinding(url: string, alias: string): Finding {
+  return {
+    check: 'certificate',
+    severity: 'critical',
+    subject: new URL(url).host,
+    problem: 'the TLS certificate has expired',
+    advice:
+      'Renew public.crt and private.key in the certificates directory of every node, or on the proxy, and restart.',
+    command: shell`mts admin service restart --insecure ${alias}`,
+  };
+}
+
+/** The root credentials are hidden from every admin call, so this tries the default ones once. */
+export async function checkCredentials(s3: S3, signal: AbortSignal): Promise<Finding[]> {
+  return (await Promise.all(PUBLISHED_CREDENTIALS.map((keys) => tryCredentials(s3, keys, signal)))).flat();
+}
+
+async function tryCredentials(
+  { alias, transport }: S3,
+  { accessKey, secretKey }: Pick<S3['alias'], 'accessKey' | 'secretKey'>,
+  signal: AbortSignal,
+): Promise<Finding[]> {
+  const keys = { accessKey, secretKey, sessionToken: undefined };
+  try {
+    await new S3({ ...alias, ...keys, credentialProvider: undefined }, {}, transport).listBuckets(signal);
+  } catch (error) {
+    if (isS3Error(error, 'InvalidAccessKeyId', 'SignatureDoesNotMatch', 'AccessDenied')) return [];
+    throw error;
+  }
+  return [
+    {
+      check: 'credentials',
+      severity: 'critical',
+      subject: alias.name,
+      problem: `the server accepts the default credentials ${accessKey}:${secretKey}`,
+      advice:
+        'Set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD on every node and restart the service. For mts, also set ' +
+        'MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD for that start.',
+      command: 'systemctl restart mts || systemctl restart minio',
+    },
+  ];
+}
+
+export async function checkPublicBuckets(s3: S3, signal: AbortSignal): Promise<Finding[]> {
+  const names = (await s3.listBuckets(signal)).map(({ name }) => name);
+  return checkEach(names, signal, async (name): Promise<Finding[]> => {
+    const policy = await getBucketPolicy(s3, name, signal).catch((error: unknown) => {
+      if (isS3Error(error, 'NoSuchBucket')) return undefined;
+      throw error;
+    });
+    const grants = anonymousGrants(policy);
+    if (grants.length === 0) return [];
+    const writes = grants.filter(({ actions }) =>
+      actions.some((pattern) => WRITE_ACTIONS.some((action) => matchesWildcard(pattern, action))),
+    );
+    const isConditional = (writes.length > 0 ? writes : grants).every((grant) => grant.isConditional);
+    return [
+      {
+        check: 'public-buckets',
+        severity: writes.length > 0 && !isConditional ? 'critical' : 'warning',
+        subject: name,
+        problem: `the bucket policy allows anonymous ${writes.length > 0 ? 'writes' : 'reads'}${isConditional ? ' under conditions' : ''}`,
+        advice: 'If that is unintended, remove the anonymous access.',
+        command: closingCommand(policy, s3.alias.name, name),
+      },
+    ];
+  });
+}
+
+/** `anonymous set` removes only statements of the kind that it writes. */
+function closingCommand(policy: BucketPolicy | undefined, alias: string, bucket: string): string {
+  const prefixes = accessRules(policy, bucket, '').map(({ resource }) =>
+    resource.slice(bucket.length + 1).replace(/\*$/, ''),
+  );
+  const rest = prefixes.reduce((left, prefix) => withAccess(left, bucket, prefix, 'private'), policy);
+  const target = `${alias}/${bucket}`;
+  return anonymousGrants(rest).length === 0
+    ? prefixes
+        .map((prefix) => shell`mts anonymous set private ${prefix === '' ? target : `${target}/${prefix}`}`)
+        .join(' && ')
+    : shell`mts anonymous get-json ${target} > policy.json && vi policy.json && mts anonymous set-json policy.json ${target}`;
+}

@@ -1,0 +1,79 @@
+/** Checks of redundancy: quorum now, and what one disk or node would take with it. */
+import { groupBy } from '../../../shared/base/index.js';
+import type { WireDrive } from '../../../shared/client/index.js';
+import type { ClusterState, SetView } from '../../operations/index.js';
+import { shell, type Finding } from '../finding.js';
+
+const nameOf = ({ pool, set }: SetView): string => `pool ${pool + 1}, set ${set + 1}`;
+
+function unusable({ health, healing, drives }: SetView): string {
+  const count = health === 'no-reads' ? healing : drives.filter((drive) => drive.refusesWrites !== undefined).length;
+  return count === 0 ? '' : `, ${count} of them ${health === 'no-reads' ? 'being rebuilt' : 'not writable'}`;
+}
+
+export function checkQuorum(state: ClusterState, alias: string): Finding[] {
+  // A full or decommissioned pool can be below quorum while the cluster serves every request.
+  if (state.health === 'healthy' || state.health === 'degraded') return [];
+  return state.sets
+    .filter(({ health, isRetired }) => isRetired !== true && (health === 'no-reads' || health === 'no-writes'))
+    .map((set) => ({
+      check: 'quorum',
+      severity: 'critical',
+      subject: nameOf(set),
+      problem: `the set is below ${set.health === 'no-reads' ? 'read' : 'write'} quorum: ${set.online} of ${set.size} drives are online${unusable(set)}`,
+      advice: 'Bring its drives back. Do not erase or format any of them.',
+      command: shell`mts cluster status ${alias}`,
+    }));
+}
+
+/** Compares device numbers, so partitions and logical volumes of one disk count as different disks. */
+export function checkSharedDisks({ sets }: ClusterState, reported: readonly WireDrive[]): Finding[] {
+  const devices = new Map(
+    reported.flatMap(({ endpoint, state, major = 0, minor = 0 }) =>
+      state !== 'ok' || major + minor === 0 ? [] : [[endpoint, `${major}:${minor}`] as const],
+    ),
+  );
+  const drives = sets.flatMap((set) => set.drives).filter(({ endpoint }) => devices.has(endpoint));
+  const groups = groupBy(drives, ({ node, endpoint }) => `${node} ${devices.get(endpoint)}`);
+  return [...groups.values()].flatMap(([first, ...others]): Finding[] =>
+    first === undefined || others.length === 0
+      ? []
+      : [
+          {
+            check: 'shared-disk',
+            severity: 'warning',
+            subject: first.endpoint,
+            problem: `the drive is on the same file system as ${others.map(({ path }) => path).join(', ')}, so they fail together`,
+            advice: 'Mount a separate disk at each path, one at a time, and wait for each to heal.',
+            command: shell`findmnt -T ${first.path}`,
+          },
+        ],
+  );
+}
+
+/** A deployment on one node is not expected to survive its loss. */
+export function checkNodeLoss({ nodes, sets }: ClusterState, alias: string): Finding[] {
+  if (nodes.length < 2) return [];
+  return sets.flatMap((set): Finding[] => {
+    const [largest] = [...groupBy(set.drives, ({ node }) => node)].sort(([, a], [, b]) => b.length - a.length);
+    if (largest === undefined || largest[0] === '') return [];
+    const [node, { length: lost }] = largest;
+    if (set.size - lost >= set.writeQuorum) return [];
+    const affected = set.size - lost < set.readQuorum ? 'reads and writes' : 'writes';
+    const isFixedByParity = lost * 2 < set.size;
+    return [
+      {
+        check: 'node-loss',
+        severity: 'warning',
+        subject: nameOf(set),
+        problem: `${affected} would fail without ${node}, which has ${lost} of the set's ${set.size} drives (EC:${set.parity})`,
+        advice: isFixedByParity
+          ? 'Raise the parity, in MINIO_STORAGE_CLASS_STANDARD if that is set. Existing objects keep theirs until they are rewritten.'
+          : 'No parity is enough for this layout. Add a pool that spans more nodes, then decommission this one.',
+        command: isFixedByParity
+          ? shell`mts admin config set ${alias} storage_class ${`standard=EC:${lost}`}`
+          : shell`mts admin decommission start ${alias} "$POOL"`,
+      },
+    ];
+  });
+}

@@ -1,0 +1,71 @@
+/** Checks of policies that grant less than they do on MinIO, and of the setting that restores MinIO's evaluation. */
+import { isS3Error, readText, type S3, type ServerInfo } from '../../../shared/client/index.js';
+import type { NarrowedPolicy } from '../../../server/iam/index.js';
+import { shell, type Finding } from '../finding.js';
+
+interface Report {
+  readonly policies: readonly NarrowedPolicy[];
+  /** The number of those that the requester may not read. */
+  readonly hidden: number;
+}
+
+export async function checkPolicies(s3: S3, signal: AbortSignal): Promise<Finding[]> {
+  const alias = s3.alias.name;
+  const { policies, hidden } = await reportOf(s3, signal);
+  const findings = policies.map(({ kind, name, narrowings }): Finding => ({
+    check: 'policies',
+    severity: 'warning',
+    subject: name,
+    problem: `the ${kind === 'policy' ? kind : `${kind} policy`} grants less than on MinIO`,
+    advice: `${narrowings.map(({ text }) => text).join('. ')}.`,
+    command: editCommand(alias, kind, name),
+  }));
+  if (hidden === 0) return findings;
+  return [
+    ...findings,
+    {
+      check: 'policies',
+      severity: 'warning',
+      subject: alias,
+      problem: `policies that you may not read grant less than on MinIO: ${hidden}`,
+      advice: 'Run the check with admin:ListUserPolicies, admin:ListServiceAccounts and s3:GetBucketPolicy.',
+      command: shell`mts doctor ${alias}`,
+    },
+  ];
+}
+
+/** MinIO and older versions of mts lack this call, and narrow no policy. */
+async function reportOf(s3: S3, signal: AbortSignal): Promise<Report> {
+  try {
+    const { body } = await s3.request({ method: 'GET', plainPath: '/minio/admin/v3/mts/narrowed-policies', signal });
+    return JSON.parse(await readText(body)) as Report;
+  } catch (error) {
+    if (isS3Error(error) && [400, 404, 426, 501].includes(error.status)) return { policies: [], hidden: 0 };
+    throw error;
+  }
+}
+
+function editCommand(alias: string, kind: NarrowedPolicy['kind'], name: string): string {
+  const bucket = `${alias}/${name}`;
+  switch (kind) {
+    case 'policy':
+      return shell`mts admin policy info ${alias} ${name} --policy-file policy.json && vi policy.json && mts admin policy create ${alias} ${name} policy.json`;
+    case 'access key':
+      return shell`mts admin accesskey info ${alias} ${name} && vi policy.json && mts admin accesskey edit ${alias} ${name} --policy policy.json`;
+    case 'bucket':
+      return shell`mts anonymous get-json ${bucket} > policy.json && vi policy.json && mts anonymous set-json policy.json ${bucket}`;
+  }
+}
+
+export function checkPolicyEvaluation({ servers }: ServerInfo): Finding[] {
+  return (servers ?? [])
+    .filter((server) => server.minio_env_vars?.['MTS_POLICY_EVALUATION']?.trim().toLowerCase() === 'minio')
+    .map(({ endpoint }) => ({
+      check: 'policy-evaluation',
+      severity: 'warning',
+      subject: endpoint,
+      problem: 'MTS_POLICY_EVALUATION=minio is set, so policies can grant more than they say',
+      advice: 'Correct the policies that the check "policies" names, then unset the variable and restart the node.',
+      command: "sed -i '/^MTS_POLICY_EVALUATION=/d' /etc/default/mts && systemctl restart mts",
+    }));
+}

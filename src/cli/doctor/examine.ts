@@ -1,0 +1,217 @@
+/** Runs all checks against a server, within one deadline. It changes nothing. */
+import { errorMessage } from '../../shared/base/index.js';
+import {
+  ConnectionError,
+  isS3Error,
+  loadAdmin,
+  loadTiers,
+  type Admin,
+  type ServerInfo,
+} from '../../shared/client/index.js';
+import { loadCluster } from '../operations/index.js';
+import { certificateFinding, checkCertificate, checkCredentials, checkPublicBuckets } from './checks/access.js';
+import { checkDrives } from './checks/drives.js';
+import { checkFileSystems } from './checks/file-systems.js';
+import { checkJobs } from './checks/jobs.js';
+import { checkNodeLoss, checkQuorum, checkSharedDisks } from './checks/layout.js';
+import { checkClocks, checkNodes, checkVersions, startingFinding, type ClockOffset } from './checks/nodes.js';
+import { checkPolicies, checkPolicyEvaluation } from './checks/policies.js';
+import { checkKms, checkQueues, checkReplication, checkSites, checkTiers, checkUnreadable } from './checks/services.js';
+import { CHECKS, shell, type Check, type Finding, type Severity } from './finding.js';
+import { IncompleteCheck, orNone, probe } from './requests.js';
+
+export interface ExamineOptions {
+  readonly timeoutMs: number;
+  readonly ignored: readonly Check[];
+  readonly signal: AbortSignal;
+}
+
+const ORDER: readonly Severity[] = ['critical', 'unknown', 'warning'];
+/** The Date header has whole seconds. */
+const DATE_RESOLUTION_MS = 1000;
+/** While it starts, mts holds admin requests and then rejects them. */
+const STARTING_INFO_MS = 2000;
+
+/** The findings, most severe first. Throws if the server is unreachable or rejects the credentials. */
+export async function examine(admin: Admin, options: ExamineOptions): Promise<Finding[]> {
+  const deadline = AbortSignal.timeout(options.timeoutMs);
+  const findings = await new Examination(admin, options, deadline).run();
+  return findings
+    .filter(({ check, severity }) => !options.ignored.includes(check) || severity === 'unknown')
+    .sort(
+      (a, b) =>
+        ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity) || CHECKS.indexOf(a.check) - CHECKS.indexOf(b.check),
+    );
+}
+
+class Examination {
+  readonly #alias: string;
+  readonly #signal: AbortSignal;
+
+  constructor(
+    private readonly admin: Admin,
+    private readonly options: ExamineOptions,
+    private readonly deadline: AbortSignal,
+  ) {
+    this.#alias = admin.s3.alias.name;
+    this.#signal = AbortSignal.any([deadline, options.signal]);
+  }
+
+  async run(): Promise<Finding[]> {
+    const { s3 } = this.admin;
+    let connection;
+    try {
+      connection = await this.#connection();
+    } catch (error) {
+      if (!(error instanceof ConnectionError && error.code === 'CERT_HAS_EXPIRED')) throw error;
+      if (this.options.ignored.includes('certificate')) throw error;
+      return [certificateFinding(s3.alias.url, this.#alias)];
+    }
+    if (connection.isStarting && !this.options.ignored.includes('nodes'))
+      return [...connection.findings, ...(await this.#starting())];
+    const rest = await Promise.all([
+      this.#cluster(),
+      this.#attempt('tiers', () => this.#tiers()),
+      this.#attempt('credentials', () => checkCredentials(s3, this.#signal)),
+      this.#attempt('public-buckets', () => checkPublicBuckets(s3, this.#signal)),
+      this.#attempt('policies', () => checkPolicies(s3, this.#signal)),
+      this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
+    ]);
+    return [...connection.findings, ...rest.flat()];
+  }
+
+  async #connection(): Promise<{ findings: Finding[]; isStarting: boolean }> {
+    const { s3 } = this.admin;
+    const {
+      offsetMs = 0,
+      durationMs,
+      certificateExpiresMs,
+      isStarting,
+    } = await probe(s3, this.#signal).catch((error: unknown) => {
+      throw this.deadline.aborted ? new Error(`${s3.alias.url} ${this.#lateness}`) : error;
+    });
+    const subject = new URL(s3.alias.url).host;
+    const findings = [
+      ...checkCertificate(certificateExpiresMs, Date.now(), s3),
+      ...checkClocks([{ subject, reference: 'this machine', offsetMs, errorMs: durationMs + DATE_RESOLUTION_MS }]),
+    ];
+    return { findings, isStarting };
+  }
+
+  /** No other check can run yet. MinIO already reports the state of its nodes. */
+  async #starting(): Promise<Finding[]> {
+    const soon = new AbortController();
+    const timer = setTimeout(() => soon.abort(), STARTING_INFO_MS);
+    const [{ clusterState }, info] = await Promise.all([
+      loadCluster(),
+      this.admin.info(AbortSignal.any([this.#signal, soon.signal])).catch(() => undefined),
+    ]).finally(() => clearTimeout(timer));
+    const nodes = info === undefined ? [] : clusterState({ info, nowMs: Date.now() }).nodes;
+    return [startingFinding(this.#alias), ...checkNodes(nodes, this.#alias)];
+  }
+
+  async #cluster(): Promise<Finding[]> {
+    const { admin } = this;
+    const alias = this.#alias;
+    const signal = this.#signal;
+    const [{ clusterState }, info, storage, background, clocks] = await Promise.all([
+      loadCluster(),
+      this.#info(),
+      // As for `cluster status`, these only add detail: not every server or policy provides them.
+      admin.storageInfo(signal).catch(() => undefined),
+      admin.backgroundHeal(signal).catch(() => undefined),
+      this.#nodeTimes().catch(() => []),
+    ]);
+    // Ignoring `nodes` must not hide that none of the checks below ran.
+    if ('check' in info) return [this.options.ignored.includes('nodes') ? { ...info, severity: 'unknown' } : info];
+    const state = clusterState({ info, storage, background, nowMs: Date.now() });
+    const drives = [...(info.servers ?? []).flatMap((server) => server.drives ?? []), ...(storage?.Disks ?? [])];
+    const measured = state.nodes.flatMap(({ endpoint, clockOffsetMs }) =>
+      clockOffsetMs === undefined ? [] : [[endpoint, clockOffsetMs] as const],
+    );
+    return [
+      ...checkNodes(state.nodes, alias),
+      ...checkVersions(state.nodes, alias),
+      ...checkClocks(measured.length > 0 ? fromMedian(measured, 0) : clocks),
+      ...checkPolicyEvaluation(info),
+      ...checkQuorum(state, alias),
+      ...checkDrives(state, drives, alias),
+      ...checkFileSystems(drives),
+      ...checkSharedDisks(state, drives),
+      ...checkNodeLoss(state, alias),
+      ...checkUnreadable(state),
+      ...checkQueues(info, alias),
+      ...checkKms(info, alias),
+      ...checkReplication(state, alias),
+      ...checkSites(state, alias),
+    ];
+  }
+
+  /** MinIO and older versions of mts lack this call. */
+  async #tiers(): Promise<Finding[]> {
+    const calls = new (await loadTiers()).TierCalls(this.admin.s3);
+    const unavailable = await orNone(calls.unavailable(this.options.timeoutMs / 2, this.#signal));
+    return checkTiers(unavailable ?? [], this.#alias);
+  }
+
+  /** A finding if the server is up but cannot describe the cluster. */
+  async #info(): Promise<ServerInfo | Finding> {
+    try {
+      return await this.admin.info(this.#signal);
+    } catch (error) {
+      if (isS3Error(error, 'RequestTimeTooSkewed')) return this.#unknown('nodes', error);
+      if (isS3Error(error, 'XMinioServerNotInitialized')) return startingFinding(this.#alias);
+      if (!this.deadline.aborted) throw error;
+      return {
+        check: 'nodes',
+        severity: 'critical',
+        subject: this.#alias,
+        problem: `the cluster status ${this.#lateness}, which usually means that a node or drive hangs`,
+        advice: 'Find the node or drive, with a longer timeout.',
+        command: shell`mts doctor --timeout 60 ${this.#alias}`,
+      };
+    }
+  }
+
+  /** MinIO measures no offsets, but each of its nodes timestamps its own metrics. */
+  async #nodeTimes(): Promise<ClockOffset[]> {
+    const startedMs = performance.now();
+    const times = await this.admin.nodeTimes(this.#signal);
+    return fromMedian([...times], performance.now() - startedMs);
+  }
+
+  async #attempt(check: Check, work: () => Promise<Finding[]>): Promise<Finding[]> {
+    if (this.options.ignored.includes(check)) return [];
+    return work().catch((error: unknown) => [
+      ...(error instanceof IncompleteCheck ? error.findings : []),
+      this.#unknown(check, error),
+    ]);
+  }
+
+  #unknown(check: Check, error: unknown): Finding {
+    const isLate = this.deadline.aborted && !isS3Error(error instanceof IncompleteCheck ? error.cause : error);
+    return {
+      check,
+      severity: 'unknown',
+      subject: this.#alias,
+      problem: `the check ${isLate ? this.#lateness : `could not run: ${errorMessage(error)}`}`,
+      advice: isLate
+        ? 'Allow more time.'
+        : 'Remove the cause, for example by granting the permission, or skip the check.',
+      command: isLate
+        ? shell`mts doctor --timeout 60 ${this.#alias}`
+        : shell`mts doctor --ignore ${check} ${this.#alias}`,
+    };
+  }
+
+  get #lateness(): string {
+    return `gave no result within ${this.options.timeoutMs / 1000} s`;
+  }
+}
+
+/** Relative to the median, so that the finding names the node with the wrong clock even if that node was queried. */
+function fromMedian(clocks: (readonly [node: string, timeMs: number])[], errorMs: number): ClockOffset[] {
+  clocks.sort(([, a], [, b]) => a - b);
+  const [reference, referenceMs] = clocks[Math.floor((clocks.length - 1) / 2)] ?? ['', 0];
+  return clocks.map(([subject, timeMs]) => ({ subject, reference, offsetMs: timeMs - referenceMs, errorMs }));
+}

@@ -1,0 +1,63 @@
+/** The file systems of a running server's drives. mts reports them, and MinIO reports some of its mounts. */
+import { readText, type Admin, type ServerInfo, type WireDrive } from '../../../shared/client/index.js';
+import { UNKNOWN_FILE_SYSTEM } from '../../../shared/platform/index.js';
+
+interface Partition {
+  readonly mountpoint?: string;
+  readonly fs_type?: string;
+  readonly space_total?: number;
+  readonly inode_total?: number;
+}
+
+interface NodePartitions {
+  readonly addr?: string;
+  readonly partitions?: readonly Partition[];
+}
+
+/** These have no block device number, like the file systems that MinIO omits. */
+const MULTI_DEVICE = ['btrfs', 'zfs'];
+
+/** Returns the type by drive. */
+export async function serverFileSystems(
+  admin: Admin,
+  info: ServerInfo,
+  signal: AbortSignal,
+): Promise<Map<string, string>> {
+  const servers = info.servers ?? [];
+  const nodes = servers.some(({ mts }) => mts !== undefined) ? [] : await partitionsOf(admin, signal);
+  const types = new Map<string, string>();
+  for (const { endpoint, drives } of servers) {
+    const node = nodes.find(({ addr }) => servers.length === 1 || addr === endpoint);
+    for (const drive of drives ?? [])
+      types.set(drive.endpoint, drive.mts?.fileSystem ?? partitionType(drive, node?.partitions ?? []));
+  }
+  return types;
+}
+
+async function partitionsOf({ s3 }: Admin, signal: AbortSignal): Promise<readonly NodePartitions[]> {
+  const query = { sysdrivehw: 'true', deadline: '10s' };
+  const { body } = await s3.request({ method: 'GET', plainPath: '/minio/admin/v3/healthinfo', query, signal });
+  // Each line repeats the report with what has been collected so far.
+  const last = (await readText(body)).trim().split('\n').at(-1) ?? '';
+  return (JSON.parse(last) as { sys?: { partitions?: NodePartitions[] } }).sys?.partitions ?? [];
+}
+
+/**
+ * MinIO omits mounts such as NFS, SMB, mergerfs and tmpfs, and a path may be a symbolic link. The nearest mount point
+ * therefore counts only if its kind of device and its size fit the drive.
+ */
+export function partitionType(drive: WireDrive, partitions: readonly Partition[]): string {
+  const { path = '', major = 0, totalspace = 0, used_inodes = 0, free_inodes = 0 } = drive;
+  const nearest = partitions
+    .filter(({ mountpoint }) => mountpoint === '/' || `${path}/`.startsWith(`${mountpoint}/`))
+    .sort((a, b) => (a.mountpoint?.length ?? 0) - (b.mountpoint?.length ?? 0))
+    .at(-1);
+  if (nearest?.fs_type === undefined) return UNKNOWN_FILE_SYSTEM.name;
+  const fits =
+    isNear(used_inodes + free_inodes, nearest.inode_total) &&
+    (MULTI_DEVICE.includes(nearest.fs_type) ? isNear(totalspace, nearest.space_total) : major !== 0);
+  return fits ? nearest.fs_type : UNKNOWN_FILE_SYSTEM.name;
+}
+
+/** Some file systems derive their totals from the free space, which changes between two reports. */
+const isNear = (a: number, b = 0): boolean => Math.abs(a - b) <= b / 100;

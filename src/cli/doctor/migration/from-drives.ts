@@ -1,0 +1,115 @@
+/** The inventory of drives, which are opened read-only. MinIO may be running on them. */
+import type { Log } from '../../../shared/base/index.js';
+import { openStored, type Environment } from '../../../shared/config/index.js';
+import { kmsSettings, openDocument, openKms } from '../../../engine/content/index.js';
+import { listsSites, parseTierConfig, SITE_REPLICATION_PATH } from '../../../shared/format/index.js';
+import { accountOf, sessionPolicyOf, type Document } from '../../../server/iam/index.js';
+import { expandLocations, openSource, rootCredential, type OpenedSource } from '../../offline/index.js';
+import { fileSystemAt, UNKNOWN_FILE_SYSTEM } from '../../../shared/platform/index.js';
+import { mapLimited } from '../requests.js';
+import { Gaps, type Inventory } from './inventory.js';
+
+const POLICIES = 'config/iam/policies/';
+const ACCESS_KEYS = 'config/iam/service-accounts/';
+
+const ENCRYPTED = "it is encrypted: run the command with the server's environment, or against its alias";
+
+/** @param environment the server's variables, if the command runs with them. Throws a UsageError for invalid drives. */
+export async function driveInventory(
+  paths: readonly string[],
+  environment: Environment,
+  log: Log,
+  signal: AbortSignal,
+): Promise<Inventory> {
+  const source = await openSource(paths, log);
+  try {
+    return await inventoryOf(source, paths, environment, signal);
+  } finally {
+    await source.close();
+  }
+}
+
+function fileSystemName(path: string): string {
+  try {
+    return fileSystemAt(path).name;
+  } catch {
+    // The drive is missing or failing, and the others have a read quorum.
+    return UNKNOWN_FILE_SYSTEM.name;
+  }
+}
+
+async function inventoryOf(
+  source: OpenedSource,
+  paths: readonly string[],
+  environment: Environment,
+  signal: AbortSignal,
+): Promise<Inventory> {
+  const { store, system } = source;
+  const gaps = new Gaps();
+  const kms = await gaps.read('KMS', () => openKms(kmsSettings(environment, [])));
+  const list = async (prefix: string): Promise<string[]> => {
+    const found = [];
+    for await (const { path } of system.list(prefix)) found.push(path);
+    return found;
+  };
+  const open = async (path: string): Promise<Uint8Array> => {
+    const keys = { kms, rootCredential: rootCredential(environment) };
+    const opened = await openDocument(await system.read(path), path, keys);
+    if (opened === undefined) throw new Error(`${path}: ${ENCRYPTED}`);
+    return opened;
+  };
+  const has = async (path: string): Promise<boolean> =>
+    (await list(path.slice(0, path.lastIndexOf('/') + 1))).includes(path);
+  const notOnDrives = 'they are not stored on the drives: check the alias of the running server';
+  // The variables of this command are assessed too, but they need not be all of the server's.
+  gaps.all.push({ feature: 'environment variables', reason: notOnDrives });
+  gaps.all.push({ feature: 'server flags', reason: notOnDrives });
+  return {
+    backend: source.isErasureCoded ? 'erasure' : 'fs',
+    fileSystems: new Map(expandLocations(paths).map((path) => [path, fileSystemName(path)])),
+    environment,
+    commandLine: undefined,
+    settings: await gaps.read('stored settings', async () => {
+      if (!(await has('config/config.json'))) return {};
+      const stored = openStored(await open('config/config.json'));
+      if (stored === undefined) throw new Error('config/config.json is not valid');
+      return stored;
+    }),
+    buckets: await gaps.readBuckets(
+      () => store.listBuckets(),
+      async (name) => {
+        const { documents } = await store.bucketSettings(name);
+        return new Map([...documents].map(([kind, bytes]) => [kind, Buffer.from(bytes).toString()]));
+      },
+      signal,
+    ),
+    tiers: await gaps.read('tiers', async () => {
+      if (!(await has('config/tier-config.bin'))) return new Map<string, string>();
+      const bytes = await system.read('config/tier-config.bin');
+      if (bytes[0] !== 1) throw new Error('the tier configuration is encrypted: check the alias of the running server');
+      return new Map([...parseTierConfig(bytes)].map(([name, { type }]) => [name, type.toLowerCase()]));
+    }),
+    policies: await gaps.read('policies', async () => {
+      const policies = await mapLimited(await list(POLICIES), signal, async (path) => {
+        const stored = JSON.parse(Buffer.from(await open(path)).toString()) as { readonly Policy?: unknown };
+        return [path.slice(POLICIES.length, path.lastIndexOf('/')), stored.Policy ?? stored] as const;
+      });
+      return new Map(policies);
+    }),
+    keyPolicies: await gaps.read('access keys', async () => {
+      const keys = await mapLimited(await list(ACCESS_KEYS), signal, async (path) => {
+        const name = path.slice(ACCESS_KEYS.length, path.lastIndexOf('/'));
+        const account = accountOf(JSON.parse(Buffer.from(await open(path)).toString()) as Document, name);
+        return [name, sessionPolicyOf(account?.sessionToken ?? '')] as const;
+      });
+      return new Map(keys.filter(([, policy]) => policy !== undefined));
+    }),
+    users: await gaps.read('users', async () => (await list('config/iam/users/')).length),
+    groups: await gaps.read('groups', async () => (await list('config/iam/groups/')).length),
+    hasSiteReplication: await gaps.read(
+      'site replication',
+      async () => (await has(SITE_REPLICATION_PATH)) && listsSites(await open(SITE_REPLICATION_PATH)),
+    ),
+    gaps: gaps.all,
+  };
+}

@@ -1,0 +1,78 @@
+/** What a deployment uses, whether read from a running server or from its drives. */
+import { errorMessage } from '../../../shared/base/index.js';
+import type { Environment, StoredSettings } from '../../../shared/config/index.js';
+import { mapLimited } from '../requests.js';
+
+export interface BucketInventory {
+  readonly name: string;
+  /** By their names in `.metadata.bin`. */
+  readonly documents: ReadonlyMap<string, string>;
+}
+
+/** A part that could not be read is undefined, and has an entry in `gaps`. */
+export interface Inventory {
+  readonly backend: 'erasure' | 'fs' | 'gateway';
+  /** Type by drive, as `mount` prints it, or `unknown`. */
+  readonly fileSystems: ReadonlyMap<string, string> | undefined;
+  readonly environment: Environment | undefined;
+  /** The server's arguments. */
+  readonly commandLine: string | undefined;
+  readonly settings: StoredSettings | undefined;
+  readonly buckets: readonly BucketInventory[] | undefined;
+  /** Type by name, in lower case: `s3`, `minio`, `azure`, `gcs`. */
+  readonly tiers: ReadonlyMap<string, string> | undefined;
+  readonly policies: ReadonlyMap<string, unknown> | undefined;
+  /** Of the access keys that have a policy of their own. */
+  readonly keyPolicies?: ReadonlyMap<string, unknown> | undefined;
+  readonly users: number | undefined;
+  readonly groups: number | undefined;
+  readonly hasSiteReplication: boolean | undefined;
+  readonly gaps: readonly Gap[];
+}
+
+export interface Gap {
+  readonly feature: string;
+  /** The bucket, if only its part is missing. */
+  readonly usedBy?: readonly string[];
+  readonly reason: string;
+}
+
+/** Collects what could not be read, so that it is never reported as unused. */
+export class Gaps {
+  readonly all: Gap[] = [];
+
+  async read<T>(feature: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work();
+    } catch (error) {
+      this.all.push({ feature, reason: errorMessage(error) });
+      return undefined;
+    }
+  }
+
+  /** A bucket that cannot be read does not hide the others. One that is deleted meanwhile is left out. */
+  readBuckets(
+    list: () => Promise<readonly { readonly name: string }[]>,
+    documentsOf: (bucket: string) => Promise<BucketInventory['documents']>,
+    signal: AbortSignal,
+  ): Promise<BucketInventory[] | undefined> {
+    const feature = 'bucket configuration';
+    return this.read(feature, async () => {
+      const failures = new Map<string, string>();
+      const buckets = await mapLimited(await list(), signal, ({ name }) =>
+        documentsOf(name).then(
+          (documents) => [{ name, documents }],
+          (error: unknown) => {
+            failures.set(name, errorMessage(error));
+            return [];
+          },
+        ),
+      );
+      for (const { name } of failures.size > 0 ? await list() : []) {
+        const reason = failures.get(name);
+        if (reason !== undefined) this.all.push({ feature, usedBy: [name], reason });
+      }
+      return buckets.flat();
+    });
+  }
+}

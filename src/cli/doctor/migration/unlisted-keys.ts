@@ -1,0 +1,79 @@
+/**
+ * The keys that MinIO serves but does not list: `a/b`, if `a` is an object too. Its resync and scanner miss them as
+ * well. They are found by a search of its drives through the admin API.
+ */
+import { mapInOrder } from '../../../shared/base/index.js';
+import { loadAdmin, loadVerify } from '../../../shared/client/index.js';
+import type { Admin, ListedKey, ListedVersion, Marker, S3, VerifyOptions } from '../../../shared/client/index.js';
+import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/format/index.js';
+
+/** A larger directory is searched key by key, so that no request keeps the server busy for long. */
+const DIRECTORY_KEYS_MAX = 50_000;
+const WILDCARD = /[*?[\]\\]/g;
+/** `**` does not work below a name with a wildcard character. */
+const FIXED_DEPTHS = ['*', '*/*', '*/*/*', '*/*/*/*'];
+const FORMAT_FILE = '.minio.sys/format.json';
+
+/** Empty for other servers. Throws if MinIO denies `admin:InspectData`. */
+export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptions): AsyncGenerator<ListedKey, void> {
+  const { headers } = await s3.request({ method: 'HEAD', bucket, signal: options.signal });
+  if (!/^minio/i.test(headers['server']?.toString() ?? '')) return;
+  const admin = new (await loadAdmin()).Admin(s3);
+  const { CONCURRENCY } = await loadVerify();
+  const patterns = searchPatterns(s3, bucket, options);
+  for await (const found of mapInOrder(patterns, CONCURRENCY, (one) => search(admin, bucket, one, options.signal)))
+    yield* found.filter(({ key }) => key.startsWith(options.prefix));
+}
+
+/** Each matches metadata files below listed objects. One pattern covers a directory that has nothing but objects. */
+async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): AsyncGenerator<string, void> {
+  const { prefix, signal } = options;
+  const keys = new Set<string>();
+  let isFlat = (prefix === '' || prefix.endsWith('/')) && prefix.search(WILDCARD) < 0;
+  let isEmpty = true;
+  let marker: Marker | undefined;
+  do {
+    const page = await s3.listVersions(bucket, { prefix, delimiter: '/', marker, signal });
+    for (const { key } of page.entries) if (!key.endsWith('/')) keys.add(key);
+    const directories = page.prefixes.filter((one) => one !== prefix);
+    isEmpty &&= keys.size + directories.length === 0;
+    isFlat &&= directories.length === 0 && keys.size <= DIRECTORY_KEYS_MAX;
+    isFlat &&= page.entries.every(({ key }) => key.search(WILDCARD) < 0);
+    if (!isFlat) {
+      for (const key of keys) yield* patternsBelow(key);
+      keys.clear();
+    }
+    for (const directory of directories) yield* searchPatterns(s3, bucket, { ...options, prefix: directory });
+    marker = page.next;
+  } while (marker !== undefined);
+  // The prefix itself may lead into an object.
+  if (isEmpty && prefix.includes('/')) yield* patternsBelow(prefix.slice(0, prefix.lastIndexOf('/')));
+  else if (keys.size > 0) yield `${prefix}**/*/*/xl.meta`;
+}
+
+function patternsBelow(key: string): string[] {
+  if (key.search(WILDCARD) < 0) return [`${key}/**/*/xl.meta`];
+  return FIXED_DEPTHS.map((depth) => `${key.replace(WILDCARD, '[\\$&]')}/${depth}/xl.meta`);
+}
+
+async function search(admin: Admin, bucket: string, pattern: string, signal: AbortSignal): Promise<ListedKey[]> {
+  const files = await admin.inspect(bucket, pattern, signal);
+  // Each file is named by its path, which begins with its drive's.
+  const roots = files.flatMap(({ drive: path }) =>
+    path.endsWith(FORMAT_FILE) ? `${path.slice(0, -FORMAT_FILE.length)}${bucket}/` : [],
+  );
+  const keys = new Map<string, Map<string, ListedVersion>>();
+  for (const { drive: path, bytes } of files) {
+    if (bytes === undefined || !path.endsWith('/xl.meta')) continue;
+    const root = roots.find((one) => path.startsWith(one));
+    if (root === undefined) throw new Error(`the file ${path} is on an unknown drive`);
+    const key = decodeObjectPath(path.slice(root.length, -'/xl.meta'.length));
+    const versions = keys.get(key) ?? new Map<string, ListedVersion>();
+    keys.set(key, versions);
+    for (const { header } of parseXlMetaIndex(bytes).versions.filter((entry) => !isHidden(entry))) {
+      const { versionId, type } = header;
+      versions.set(versionId, { versionId, isDeleteMarker: type === 'delete-marker', size: 0, modifiedMs: 0 });
+    }
+  }
+  return [...keys].map(([key, versions]) => ({ key, versions: [...versions.values()] }));
+}

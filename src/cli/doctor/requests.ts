@@ -1,0 +1,91 @@
+/** Requests that the checks share. */
+import { TLSSocket } from 'node:tls';
+import { errorMessage, mapParallel } from '../../shared/base/index.js';
+import { isS3Error, type S3 } from '../../shared/client/index.js';
+import type { Finding } from './finding.js';
+
+const REQUESTS_AT_ONCE = 16;
+
+/** Results in order. Stops at the first failure. */
+export function mapLimited<T, R>(
+  items: readonly T[],
+  signal: AbortSignal,
+  work: (item: T) => Promise<R>,
+): Promise<R[]> {
+  return mapParallel(items, REQUESTS_AT_ONCE, (item) => {
+    signal.throwIfAborted();
+    return work(item);
+  });
+}
+
+/** A check that failed for some of its subjects, with the findings for the others. */
+export class IncompleteCheck extends Error {
+  constructor(
+    message: string,
+    readonly findings: readonly Finding[],
+    cause: unknown,
+  ) {
+    super(message, { cause });
+  }
+}
+
+/** Checks every subject, so that one that fails or hangs hides no finding. Throws an IncompleteCheck. */
+export async function checkEach(
+  subjects: readonly string[],
+  signal: AbortSignal,
+  check: (subject: string) => Promise<Finding[]>,
+): Promise<Finding[]> {
+  const failures: { subject: string; error: unknown }[] = [];
+  const results = await mapParallel(subjects, REQUESTS_AT_ONCE, async (subject) => {
+    try {
+      signal.throwIfAborted();
+      return await check(subject);
+    } catch (error) {
+      failures.push({ subject, error });
+      return [];
+    }
+  });
+  const [first] = failures;
+  if (first === undefined) return results.flat();
+  const more = failures.length > 1 ? ` and ${failures.length - 1} more` : '';
+  throw new IncompleteCheck(`${first.subject}${more}: ${errorMessage(first.error)}`, results.flat(), first.error);
+}
+
+export interface Probe {
+  /** The server's clock minus ours; undefined without a Date header. */
+  readonly offsetMs: number | undefined;
+  readonly durationMs: number;
+  /** undefined without TLS. */
+  readonly certificateExpiresMs: number | undefined;
+  /** The server listens, but still waits for other nodes or drives. */
+  readonly isStarting: boolean;
+}
+
+/**
+ * An unsigned request, which works whatever the clocks say. It must be the first on its transport, because a resumed
+ * TLS session has no certificate. Throws a ConnectionError.
+ */
+export async function probe({ alias, transport }: S3, signal: AbortSignal): Promise<Probe> {
+  const origin = new URL(alias.url);
+  const startedMs = Date.now();
+  const target = { origin, path: '/minio/health/live' };
+  const { headers, body } = await transport.send({ method: 'GET', target, headers: { host: origin.host }, signal });
+  const durationMs = Date.now() - startedMs;
+  const validTo = body.socket instanceof TLSSocket ? body.socket.getPeerX509Certificate()?.validTo : undefined;
+  body.resume();
+  const serverMs = Date.parse(headers.date ?? '');
+  return {
+    offsetMs: Number.isNaN(serverMs) ? undefined : serverMs - startedMs,
+    durationMs,
+    certificateExpiresMs: validTo === undefined ? undefined : Date.parse(validTo),
+    isStarting: headers['x-minio-server-status'] !== undefined,
+  };
+}
+
+/** A release that lacks the call lacks the feature. */
+export function orNone<T>(response: Promise<T>): Promise<T | null> {
+  return response.catch((error: unknown) => {
+    if (isS3Error(error) && (error.status === 426 || error.status === 501)) return null;
+    throw error;
+  });
+}

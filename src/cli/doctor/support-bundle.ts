@@ -1,0 +1,130 @@
+/**
+ * A zip archive of a cluster's state that can be shared. A setting's value is included only if its type cannot hold a
+ * secret, and the values that were withheld are also removed from every other file. So are the credentials and paths
+ * of URLs.
+ */
+import { errorMessage, sanitize } from '../../shared/base/index.js';
+import { loadConfiguration, type Admin, type ServerInfo } from '../../shared/client/index.js';
+import { settingNamed, subsystemNamed } from '../../shared/config/index.js';
+import { writeZip } from '../../shared/encoding/index.js';
+import { examine } from './examine.js';
+
+const REDACTED = '*REDACTED*';
+const TIMEOUT_MS = 30_000;
+const LOG_LINES = 1000;
+/** The log is a stream without an end. The stored lines arrive at once. */
+const LOG_WAIT_MS = 2000;
+/** Numbers, durations, ranges and choices. */
+const PLAIN_TYPE = /^(number|count|duration|parity)$|\.\.|\|/;
+/** Values of such settings are searched for in the other files. A URL may have a token in its path. */
+const SECRET_NAME = /pass|secret|token|key|credential|seed|dsn|connection|license|jwt|url|endpoint/i;
+/** Shorter values would match ordinary text. */
+const SECRET_LENGTH_MIN = 6;
+
+/** The origin, then the path and query. Servers rewrite URLs, so the value of a setting does not always match. */
+const URL_WITH_PATH = /(:\/\/[^\s/?#"']+)[/?#][^\s"']+/g;
+
+/** A user name can be a token. */
+const URL_CREDENTIALS = /:\/\/[^\s/?#"]+@/g;
+
+export interface SupportBundle {
+  readonly archive: Buffer;
+  /** What is missing from it, and why. */
+  readonly omissions: readonly string[];
+}
+
+/** Throws if the server is unreachable or denies `admin:ServerInfo`. */
+export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promise<SupportBundle> {
+  const { secretKey, sessionToken = '' } = await admin.s3.refreshCredentials();
+  const secrets = new Set([secretKey, sessionToken]);
+  const withhold = (name: string, value: string): string => {
+    if (SECRET_NAME.test(name)) secrets.add(value);
+    return value === '' ? '' : REDACTED;
+  };
+  // First, because the certificate check needs a new connection.
+  const findings = await examine(admin, { ignored: [], timeoutMs: TIMEOUT_MS, signal: interrupt });
+  const signal = AbortSignal.any([interrupt, AbortSignal.timeout(TIMEOUT_MS)]);
+  const info = admin.info(signal);
+  const sources: Record<string, () => Promise<unknown>> = {
+    'doctor.json': () => Promise.resolve(findings),
+    'info.json': async () => withoutVariables(await info, withhold),
+    'storage.json': () => admin.storageInfo(signal),
+    'usage.json': () => admin.dataUsage(signal),
+    'settings.json': () => settingsOf(admin, withhold, signal),
+    'log.json': () => logOf(admin, signal),
+    'metrics-cluster.txt': () => admin.metrics('cluster', signal),
+    'metrics-node.txt': () => admin.metrics('node', signal),
+  };
+  const omissions: string[] = [];
+  const files = await Promise.all(
+    Object.entries(sources).map(async ([name, read]) => {
+      try {
+        return [[name, await read()] as const];
+      } catch (error) {
+        omissions.push(`${name}: ${errorMessage(error)}`);
+        return [];
+      }
+    }),
+  );
+  const known = [...secrets].filter(({ length }) => length >= SECRET_LENGTH_MIN).sort((a, b) => b.length - a.length);
+  const nodes = await info.then(
+    ({ servers }) => new Set(servers?.map(({ endpoint }) => `://${endpoint}`)),
+    () => new Set<string>(),
+  );
+  const clean = (text: string, name = ''): string => {
+    // URLs come first: once a known value has replaced the start of one, the rest is no longer recognizable.
+    const withoutUrls = sanitize(text, { name, isJsonValue: true })
+      .replace(URL_CREDENTIALS, `://${REDACTED}@`)
+      // The URLs of the nodes name their drives.
+      .replace(URL_WITH_PATH, (url, origin: string) => (nodes.has(origin) ? url : `${origin}/${REDACTED}`));
+    return known.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), withoutUrls);
+  };
+  const entries = [...files.flat(), ['omissions.txt', omissions.join('\n')] as const].map(([name, content]) => ({
+    name,
+    bytes: Buffer.from(
+      typeof content === 'string'
+        ? clean(content)
+        : JSON.stringify(content, (key, value: unknown) => (typeof value === 'string' ? clean(value, key) : value), 2),
+    ),
+  }));
+  return { archive: writeZip(entries), omissions };
+}
+
+type Withhold = (name: string, value: string) => string;
+
+/** MinIO redacts only a few of its variables. */
+function withoutVariables(info: ServerInfo, withhold: Withhold): ServerInfo {
+  const servers = (info.servers ?? []).map((server) => ({
+    ...server,
+    minio_env_vars: Object.fromEntries(
+      Object.entries(server.minio_env_vars ?? {}).map(([name, value]) => [name, withhold(name, value)]),
+    ),
+  }));
+  return { ...info, servers };
+}
+
+async function settingsOf(
+  { s3 }: Admin,
+  withhold: Withhold,
+  signal: AbortSignal,
+): Promise<Record<string, Record<string, string>>> {
+  const { Configuration, readShown } = await loadConfiguration();
+  const targets = readShown(await new Configuration(s3).export(signal)).map(({ subSystem, target, kv }) => {
+    const subsystem = subsystemNamed(subSystem);
+    const values = kv.map(({ key, value, envOverride }) => {
+      const setting = subsystem && settingNamed(subsystem, key);
+      const effective = envOverride?.value ?? value;
+      const isPlain = setting !== undefined && (effective === setting.default || PLAIN_TYPE.test(setting.type));
+      return [key, isPlain ? effective : withhold(setting?.isSecret === true ? 'secret' : key, effective)] as const;
+    });
+    return [target === undefined ? subSystem : `${subSystem}:${target}`, Object.fromEntries(values)] as const;
+  });
+  return Object.fromEntries(targets);
+}
+
+async function logOf(admin: Admin, signal: AbortSignal): Promise<unknown[]> {
+  const lines = [];
+  for await (const line of admin.logs({ limit: LOG_LINES, kind: 'all', durationMs: LOG_WAIT_MS, signal }))
+    lines.push(line);
+  return lines;
+}

@@ -1,0 +1,51 @@
+/** The base of commands that call a server's admin API. */
+import type { Command } from '@oclif/core';
+import {
+  loadAdmin,
+  loadConfiguration,
+  loadIdentities,
+  type Admin,
+  type Configuration,
+  type Identities,
+} from '../../../shared/client/index.js';
+import type { LocationUse, RemoteLocation } from '../../operations/index.js';
+import { MtsCommand } from '../command/command.js';
+import { Failure } from '../command/failure.js';
+import { unknownAlias } from '../command/unknown-alias.js';
+
+export interface AdminTarget {
+  readonly admin: Admin;
+  readonly alias: string;
+  /** What follows the alias: `bucket/prefix`, empty for none. */
+  readonly path: string;
+}
+
+export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
+  /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an unknown alias. */
+  protected async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {
+    const { s3, alias, bucket, key } = this.server(text, use);
+    const { Admin: AdminClient } = await loadAdmin();
+    return { admin: new AdminClient(s3), alias, path: key === '' ? bucket : `${bucket}/${key}` };
+  }
+
+  /** The IAM client for that server. */
+  protected async identities(text: string): Promise<Identities> {
+    const { s3 } = this.server(text);
+    const { Identities: IdentitiesClient } = await loadIdentities();
+    return new IdentitiesClient(s3);
+  }
+
+  /** The configuration client for that server. */
+  protected async configuration(text: string): Promise<Configuration> {
+    const { s3 } = this.server(text);
+    const { Configuration: ConfigurationClient } = await loadConfiguration();
+    return new ConfigurationClient(s3);
+  }
+
+  protected server(text: string, use: LocationUse = 'look'): RemoteLocation {
+    const location = this.location(text, use);
+    if (location.kind === 'remote') return location;
+    const { message } = unknownAlias(text.split('/')[0] ?? '');
+    throw new Failure('Unable to initialize admin connection.', new Error(message));
+  }
+}

@@ -1,0 +1,327 @@
+/** Heal output: mc's colours for an item's state before and after, the progress lines, and the summary. */
+import { escapeControls, plural } from '../../../shared/base/index.js';
+import type { HealResultDrive, HealResultItem } from '../../../shared/client/index.js';
+import type { ClusterState, DriveView } from '../../operations/index.js';
+import { printable } from '../output/printable.js';
+import { formatRemaining } from '../output/short-time.js';
+import { formatSize } from '../output/size.js';
+import type { Paint, Palette } from '../output/terminal.js';
+
+export type HealColour = 'green' | 'yellow' | 'red' | 'grey';
+
+/** Green: all drives have the item. Yellow: enough have it. Red: too few have it. Grey: unknown. */
+export function healColour(item: HealResultItem, drives: readonly HealResultDrive[]): HealColour {
+  if (drives.length === 0) return 'grey';
+  const good = goodOf(drives);
+  if (good === drives.length) return 'green';
+  return good >= Math.max(1, item.type === 'object' ? (item.dataBlocks ?? 1) : 1) ? 'yellow' : 'red';
+}
+
+const before = (item: HealResultItem): readonly HealResultDrive[] => item.before.drives ?? [];
+const after = (item: HealResultItem): readonly HealResultDrive[] => item.after.drives ?? [];
+const goodOf = (drives: readonly HealResultDrive[]): number => drives.filter(({ state }) => state === 'ok').length;
+
+export function healItemName({ bucket, object, versionId }: HealResultItem): string {
+  const name = object === '' ? bucket : `${bucket}/${object}`;
+  return versionId === undefined || versionId === '' || versionId === 'null' ? name : `${name} (${versionId})`;
+}
+
+/** True if the item needed healing and was not healed. */
+export function hasFailed(item: HealResultItem): boolean {
+  const outcome = item.mts?.outcome;
+  if (outcome !== undefined) return outcome === 'failed' || outcome === 'dangling';
+  return (
+    healColour(item, after(item)) === 'red' ||
+    (item.detail ?? '') !== '' ||
+    after(item).some(({ state }) => state.startsWith('unknown'))
+  );
+}
+
+/** True if the heal repaired the item on a drive. */
+export function wasHealed(item: HealResultItem): boolean {
+  return item.mts?.outcome === undefined ? goodOf(after(item)) > goodOf(before(item)) : item.mts.outcome === 'healed';
+}
+
+/** True unless the item is known to need healing. MinIO's dry run reports no state for buckets. */
+export function wasHealthy(item: HealResultItem): boolean {
+  return item.mts?.outcome === undefined
+    ? ['green', 'grey'].includes(healColour(item, before(item)))
+    : item.mts.outcome === 'ok';
+}
+
+/** `[Yellow -> Green] photos/cat.jpg`, followed by any remaining problem. */
+export function healItemLine(item: HealResultItem, paint: Palette): string {
+  const [from, to] = [healColour(item, before(item)), healColour(item, after(item))];
+  const outcome = item.mts?.outcome;
+  const note = outcome === 'quarantined' || outcome === 'dangling' || outcome === 'skipped' ? `${outcome}: ` : '';
+  const reason = item.detail === undefined || item.detail === '' ? lackText(after(item)) : `${note}${item.detail}`;
+  const detail = reason === '' ? '' : `: ${reason}`;
+  return `[${painted(from, paint)} -> ${painted(to, paint)}] ${healItemName(item)}${detail}`;
+}
+
+/** `missing on /d1, /d2; corrupt on /d3`. */
+function lackText(drives: readonly HealResultDrive[]): string {
+  const byState = new Map<string, string[]>();
+  drives.forEach(({ state, endpoint = '' }, index) => {
+    if (state !== 'ok')
+      byState.set(state, [...(byState.get(state) ?? []), endpoint === '' ? `drive ${index + 1}` : endpoint]);
+  });
+  // MinIO's unknown states contain a node's whole response.
+  return [...byState]
+    .map(([state, endpoints]) => `${state.replace(/\s+/g, ' ')} on ${endpoints.join(', ')}`)
+    .join('; ');
+}
+
+function painted(colour: HealColour, paint: Palette): string {
+  const paints: Readonly<Record<HealColour, Paint>> = {
+    green: paint.good,
+    yellow: paint.size,
+    red: paint.bad,
+    grey: (text) => text,
+  };
+  return paints[colour](colour.charAt(0).toUpperCase() + colour.slice(1));
+}
+
+/** An item in mc's JSON format. */
+export function healItemObject(item: HealResultItem): object {
+  const side = (drives: readonly HealResultDrive[]): object => ({
+    color: healColour(item, drives),
+    offline: countOf(drives, 'offline'),
+    online: goodOf(drives),
+    missing: countOf(drives, 'missing'),
+    corrupted: countOf(drives, 'corrupt'),
+    drives,
+  });
+  return {
+    status: hasFailed(item) ? 'error' : 'success',
+    error: item.detail ?? '',
+    type: item.type,
+    name: item.object === '' ? item.bucket : `${item.bucket}/${item.object}`,
+    versionId: item.versionId ?? '',
+    before: side(before(item)),
+    after: side(after(item)),
+    size: item.objectSize ?? 0,
+    ...(item.mts?.outcome !== undefined && { outcome: item.mts.outcome }),
+  };
+}
+
+const countOf = (drives: readonly HealResultDrive[], state: string): number =>
+  drives.filter((drive) => drive.state === state).length;
+
+/** Running totals of a heal. */
+export class HealTally {
+  items = 0;
+  itemsHealed = 0;
+  objects = 0;
+  objectsHealed = 0;
+  objectsWhole = 0;
+  failed = 0;
+  quarantined = 0;
+  bytes = 0;
+  bytesHealed = 0;
+  current = '';
+  /** Items that a drive still lacks, or that could not be checked on an offline drive. */
+  incomplete = 0;
+  /** By endpoint: the items that were missing or corrupted, how many still are, and those skipped while offline. */
+  readonly drives = new Map<string, { bad: number; left: number; skipped: number }>();
+
+  add(item: HealResultItem): void {
+    const isObject = item.type === 'object';
+    const isHealed = wasHealed(item);
+    this.items++;
+    this.objects += Number(isObject);
+    this.bytes += item.objectSize ?? 0;
+    this.current = escapeControls(healItemName(item));
+    if (isHealed) {
+      this.itemsHealed++;
+      this.objectsHealed += Number(isObject);
+      this.bytesHealed += item.objectSize ?? 0;
+    }
+    if (isObject && wasHealthy(item)) this.objectsWhole++;
+    if (hasFailed(item)) this.failed++;
+    if (item.mts?.outcome === 'quarantined') {
+      // A quarantined item is no longer an object, so it is not missing from any drive.
+      this.quarantined++;
+      return;
+    }
+    // It was written or deleted during the heal, so the drives may differ for a moment.
+    if (item.mts?.outcome === 'skipped') return;
+    // The remains of a deleted item are healed by removing them from every drive.
+    if (goodOf(after(item)) > 0 && goodOf(after(item)) < after(item).length) this.incomplete++;
+    before(item).forEach((drive, index) => {
+      const name = drive.endpoint === undefined || drive.endpoint === '' ? `drive ${index + 1}` : drive.endpoint;
+      const tally = this.drives.get(name) ?? { bad: 0, left: 0, skipped: 0 };
+      const state = after(item)[index]?.state ?? drive.state;
+      if (state === 'offline') tally.skipped++;
+      else {
+        if (drive.state !== 'ok') tally.bad++;
+        if (state !== 'ok') tally.left++;
+      }
+      this.drives.set(name, tally);
+    });
+  }
+
+  /** A dry run is not expected to heal anything. */
+  isSuccess(isDryRun: boolean): boolean {
+    return this.failed === 0 && (isDryRun || this.incomplete === 0);
+  }
+}
+
+interface ProgressFacts {
+  readonly elapsedMs: number;
+  readonly bytesPerSecond: number;
+  /** undefined if the object count is unknown. */
+  readonly objectsTotal: number | undefined;
+  readonly width: number;
+  readonly frame: number;
+}
+
+const FRAMES = '◐◓◑◒';
+
+/** The live progress line. */
+export function healProgressLine(tally: HealTally, info: ProgressFacts): string {
+  const { objectsTotal, elapsedMs } = info;
+  const fraction =
+    objectsTotal === undefined || objectsTotal === 0 ? undefined : Math.min(1, tally.objects / objectsTotal);
+  const left =
+    fraction === undefined || fraction === 0 || fraction === 1
+      ? ''
+      : `, ${formatRemaining((elapsedMs * (1 - fraction)) / fraction)} left`;
+  const share = fraction === undefined ? '' : ` (${Math.floor(fraction * 100)}%)`;
+  const failed = tally.failed === 0 ? '' : `, ${tally.failed} failed`;
+  const line =
+    `${FRAMES[info.frame % FRAMES.length] ?? ''} ${plural(tally.objects, 'object')}${share}, ` +
+    `${formatSize(tally.bytes)} scanned; ${tally.objectsHealed} healed${failed}; ` +
+    `${formatSize(Math.round(info.bytesPerSecond))}/s${left}; ${tally.current}`;
+  const characters = [...line];
+  return characters.length < info.width ? line : `${characters.slice(0, info.width - 2).join('')}…`;
+}
+
+/** One block per drive: green if nothing was missing, yellow if all was healed, red if something is still missing. */
+export function healDrivesLine(tally: HealTally, paint: Palette): string {
+  const blocks = [...tally.drives.values()].map(({ bad, left, skipped }) =>
+    skipped > 0 ? paint.bad('✖') : bad === 0 ? paint.good('●') : left === 0 ? paint.size('◐') : paint.bad('✖'),
+  );
+  return blocks.length === 0 ? '' : `  drives ${blocks.join('')}`;
+}
+
+interface SummaryOptions {
+  readonly durationMs: number;
+  readonly isDryRun: boolean;
+  /** Why the heal stopped early; empty if it completed. */
+  readonly detail: string;
+  readonly paint: Palette;
+}
+
+/** The heal's totals and, if anything was missing, its findings by drive. */
+export function healSummary(tally: HealTally, { durationMs, isDryRun, detail, paint }: SummaryOptions): string {
+  const healable = tally.objects - tally.objectsWhole;
+  const drives = [...tally.drives]
+    .filter(([, { bad }]) => bad > 0)
+    .map(
+      ([endpoint, { bad, left }]) =>
+        `  ${left === 0 || isDryRun ? paint.size('◐') : paint.bad('✖')} ${endpoint}: ${plural(bad, 'item')} ` +
+        `missing or corrupted${isDryRun ? '' : left === 0 ? ', all healed' : `, ${left} not healed`}`,
+    );
+  const offline = [...tally.drives]
+    .filter(([, { skipped }]) => skipped > 0)
+    .map(
+      ([endpoint, { skipped }]) => `  ${paint.bad('✖')} ${endpoint}: offline, ${plural(skipped, 'item')} not checked`,
+    );
+  const head = isDryRun
+    ? `Would heal:\t${healable}/${plural(tally.objects, 'object')}; ${formatSize(tally.bytes)} in ${formatRemaining(durationMs)}`
+    : `Healed:\t${tally.objectsHealed}/${plural(tally.objects, 'object')}; ${formatSize(tally.bytesHealed)} in ${formatRemaining(durationMs)}`;
+  return [
+    ...(detail === '' ? [] : [paint.bad(`The heal stopped: ${detail}`)]),
+    head,
+    ...(tally.failed > 0 ? [paint.bad(`Failed:\t${plural(tally.failed, 'item')}`)] : []),
+    ...(tally.quarantined > 0
+      ? [`In quarantine:\t${plural(tally.quarantined, 'version')}; see \`mts admin quarantine list\``]
+      : []),
+    ...drives,
+    ...offline,
+  ].join('\n');
+}
+
+export function healSummaryObject(tally: HealTally, durationMs: number, detail: string, isDryRun = false): object {
+  return {
+    status: detail === '' && tally.isSuccess(isDryRun) ? 'success' : 'error',
+    error: detail,
+    type: 'summary',
+    objects_scanned: tally.objects,
+    objects_healed: tally.objectsHealed,
+    items_scanned: tally.items,
+    items_healed: tally.itemsHealed,
+    items_failed: tally.failed,
+    items_incomplete: tally.incomplete,
+    items_quarantined: tally.quarantined,
+    size: tally.bytes,
+    size_healed: tally.bytesHealed,
+    duration: Math.round(durationMs / 1000),
+  };
+}
+
+/** The background healing status, by drive. */
+export function backgroundHealText(
+  state: ClusterState,
+  background: { readonly itemsHealed: number; readonly bytesHealed: number },
+  paint: Palette,
+): string {
+  const all = state.sets.flatMap((set) => set.drives);
+  const drives = all.filter((drive) => drive.state === 'healing');
+  const faults = unhealableDrives(state).map(
+    ({ endpoint, state: word, remark }) =>
+      `${paint.bad('!')} ${remark.includes(endpoint) ? remark : `drive ${endpoint} is ${word}${remark === '' ? '' : `: ${remark}`}`}`,
+  );
+  const behind = all
+    .filter((drive) => drive.missedChanges > 0 && drive.state !== 'healing' && !isUnhealable(drive))
+    .map(({ endpoint, missedChanges }) => `Healing ${plural(missedChanges, 'missed write')} on ${endpoint}`);
+  const pending = [...behind, ...(faults.length > 0 ? ['Healing waits until these are fixed:'] : []), ...faults];
+  const done =
+    background.itemsHealed === 0
+      ? []
+      : [
+          `Healed in the background since startup: ${plural(background.itemsHealed, 'version')}, ` +
+            `${formatSize(background.bytesHealed)}`,
+        ];
+  if (drives.length === 0)
+    return [...(pending.length > 0 ? pending : ['No active healing is detected for new drives.']), ...done].join('\n');
+  return [
+    `Healing ${plural(drives.length, 'drive')}:`,
+    ...drives.map((drive) => driveBlock(drive, paint)),
+    ...pending,
+    ...done,
+  ].join('\n');
+}
+
+const isUnhealable = ({ isHindered, isWritable, isReadable, missedChanges, state }: DriveView): boolean =>
+  isHindered || (!isWritable && (state !== 'full' || !isReadable || missedChanges > 0));
+
+/** The drives that healing cannot reach or write to. A full drive counts only if it lacks something. */
+export function unhealableDrives({ sets, strays }: ClusterState): DriveView[] {
+  const drives = [...sets.flatMap((set) => (set.isRetired === true ? [] : set.drives)), ...strays];
+  return drives.filter((drive) => drive.endpoint !== '' && isUnhealable(drive));
+}
+
+function driveBlock({ endpoint, pool, set, healing }: DriveView, paint: Palette): string {
+  const {
+    percent,
+    itemsHealed = 0,
+    itemsFailed = 0,
+    bytesHealed = 0,
+    bytesPerSecond = 0,
+    remainingMs,
+    current = '',
+  } = healing ?? {};
+  const rest = [
+    `${plural(itemsHealed, 'version')}, ${formatSize(bytesHealed)} healed`,
+    ...(itemsFailed > 0 ? [paint.bad(`${itemsFailed} failed`)] : []),
+    ...(bytesPerSecond > 0 ? [`${formatSize(Math.round(bytesPerSecond))}/s`] : []),
+    ...(remainingMs === undefined ? [] : [`${formatRemaining(remainingMs)} left`]),
+  ];
+  return [
+    `  ${paint.size('◐')} ${endpoint} (pool ${pool + 1}, set ${set + 1}): ${percent === undefined ? 'healing' : `${percent.toFixed(1)}%`}`,
+    `    ${rest.join('; ')}`,
+    ...(current === '' ? [] : [`    at ${printable(current)}`]),
+  ].join('\n');
+}

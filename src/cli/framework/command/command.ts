@@ -1,0 +1,413 @@
+/**
+ * What all commands share: mc's global flags, one session, the two forms of output (lines for people, one JSON object per
+ * line with --json), failures, exit codes and Ctrl-C.
+ */
+import { setMaxListeners } from 'node:events';
+import { Command, Config, Flags, loadHelpClass, type Interfaces } from '@oclif/core';
+import { lastValues, lenient, spellValues, UsageError, withLimit } from '../../../shared/base/index.js';
+import type { Encryption, S3Options } from '../../../shared/client/index.js';
+import { defaultConfigDir, Session, type Location, type LocationUse } from '../../operations/index.js';
+import { standardOutput } from '../../../shared/platform/index.js';
+import type { CommandLine } from './command-line.js';
+import { countsOf } from './positionals.js';
+import { EXIT } from './exit-codes.js';
+import { Failure, failureObject, failureSentence, parserMessage } from './failure.js';
+import { refuseAmbiguousFilters, type GivenFlag } from './filter-flags.js';
+import { outageOptions } from './outage.js';
+import { refuseUnsupportedFlags } from './unsupported-flags.js';
+import { Output } from '../output/output.js';
+import { terminalText } from '../output/printable.js';
+import { describeTerminal, loadPalette, type Palette, type Terminal } from '../output/terminal.js';
+
+/** Time limit for cleanup after Ctrl-C. */
+const CLEANUP_TIMEOUT_MS = 5000;
+
+const globalFlags = {
+  'config-dir': Flags.string({
+    char: 'C',
+    description: 'directory that contains config.json [default: ~/.mts, env MTS_CONFIG_DIR or MC_CONFIG_DIR]',
+    helpGroup: 'GLOBAL',
+  }),
+  json: Flags.boolean({ description: 'print one JSON object per line [env MTS_JSON or MC_JSON]', helpGroup: 'GLOBAL' }),
+  quiet: Flags.boolean({
+    char: 'q',
+    description: 'disable the progress bar [env MTS_QUIET or MC_QUIET]',
+    helpGroup: 'GLOBAL',
+  }),
+  'no-color': Flags.boolean({
+    description: 'disable colored output [env MTS_NO_COLOR, MC_NO_COLOR or NO_COLOR]',
+    helpGroup: 'GLOBAL',
+  }),
+  debug: Flags.boolean({
+    description: 'print HTTP requests and responses to stderr [env MTS_DEBUG or MC_DEBUG]',
+    helpGroup: 'GLOBAL',
+  }),
+  insecure: Flags.boolean({
+    description: 'skip TLS certificate verification [env MTS_INSECURE or MC_INSECURE]',
+    helpGroup: 'GLOBAL',
+  }),
+  resolve: Flags.string({
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'resolve a host name to a fixed address: HOST[:PORT]=IP',
+    helpGroup: 'GLOBAL',
+  }),
+  'limit-upload': Flags.string({ description: 'limit the upload rate per second, e.g. 10MiB', helpGroup: 'GLOBAL' }),
+  'limit-download': Flags.string({
+    description: 'limit the download rate per second, e.g. 10MiB',
+    helpGroup: 'GLOBAL',
+  }),
+  'custom-header': Flags.string({
+    char: 'H',
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'add a header to every request: key:value',
+    helpGroup: 'GLOBAL',
+  }),
+  'disable-pager': Flags.boolean({
+    aliases: ['dp'],
+    hidden: true,
+    description: 'ignored; accepted for mc compatibility',
+  }),
+};
+
+type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalFlags & T['flags']>;
+
+/** The parsed values of a set of flags. */
+export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.InferredFlags<T>, 'json'>;
+
+export abstract class MtsCommand<T extends typeof Command> extends Command {
+  /**
+   * Abstract subclasses must have no static fields. If a command's parent has any, oclif copies inherited fields only up
+   * to the first class without one, and the help loses these flags.
+   */
+  static override baseFlags = globalFlags;
+
+  protected flags!: FlagsOf<T>;
+  /** Describes standard output. */
+  protected terminal!: Terminal;
+  protected paint!: Palette;
+  protected session!: Session;
+  readonly #output = new Output();
+  readonly #interrupt = new AbortController();
+  readonly #cleanups = new Set<() => Promise<void>>();
+  #arguments: string[] = [];
+  #givenFlags: readonly GivenFlag[] = [];
+
+  /** Aborted by Ctrl-C and SIGTERM. */
+  protected get signal(): AbortSignal {
+    return this.#interrupt.signal;
+  }
+
+  override async init(): Promise<void> {
+    await super.init();
+    this.#watchProcess();
+    // Every request in flight listens to it.
+    setMaxListeners(0, this.signal);
+    const flags = this.ctor.flags ?? {};
+    const all = { ...globalFlags, ...flags };
+    // Arguments are counted by `given`, which prints the help as mc does.
+    const parsed = await this.parse(
+      { flags: lenient(flags), baseFlags: lenient(globalFlags), strict: false },
+      spellValues(this.argv, all),
+    ).catch((error: unknown) => {
+      refuseUnsupportedFlags(this.words, this.argv);
+      throw error;
+    });
+    this.flags = withEnvironment({ ...unsetBooleans(flags), ...lastValues(parsed.flags, all) } as FlagsOf<T>);
+    const unknown = (parsed as { nonExistentFlags?: string[] }).nonExistentFlags ?? [];
+    if (unknown[0] !== undefined) {
+      refuseUnsupportedFlags(this.words, unknown);
+      throw new UsageError(
+        `Invalid command usage, flag provided but not defined: ${unknown[0].replace(/^--/, '-')}`,
+        `See \`mts ${this.words} --help\`.`,
+      );
+    }
+    // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
+    this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
+    const given = parsed.raw.filter((token) => token.type === 'flag');
+    this.#givenFlags = given;
+    this.terminal = describeTerminal(this.flags['no-color']);
+    this.#output.hasColors = this.terminal.hasColour && !this.flags.json;
+    this.paint = await loadPalette(this.#output.hasColors);
+    this.session = new Session(this.#sessionOptions());
+    refuseAmbiguousFilters(given, this.#arguments);
+  }
+
+  protected get failureCode(): number {
+    return EXIT.failed;
+  }
+
+  /** The command as typed: `alias set`. */
+  protected get words(): string {
+    return (this.id ?? '').replaceAll(':', ' ');
+  }
+
+  /** Returns the arguments. Shows the help and fails if their number is outside the limits, by default those of `args`. */
+  protected async given(...limits: [least?: number, most?: number]): Promise<string[]> {
+    const [least = 0, most = Infinity] = limits.length > 0 ? limits : countsOf(this.ctor.args);
+    if (this.#arguments.length >= least && this.#arguments.length <= most) return this.#arguments;
+    const config = await Config.load(this.config.root);
+    const Help = await loadHelpClass(config);
+    await new Help(config, config.pjson.oclif.helpOptions).showHelp([...this.words.split(' '), '--help']);
+    return this.exit(this.failureCode);
+  }
+
+  /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
+  protected async givenNonEmpty(...limits: [least?: number, most?: number]): Promise<string[]> {
+    const given = await this.given(...limits);
+    if (given.includes('')) throw new UsageError('An argument is empty.', 'Check for an unset shell variable.');
+    return given;
+  }
+
+  /** True if the flag is on the command line, which distinguishes `--flag=false` from an omitted flag. */
+  protected hasFlag(name: keyof FlagsOf<T> & string): boolean {
+    return this.#givenFlags.some(({ flag }) => flag === name);
+  }
+
+  protected get commandLine(): CommandLine {
+    const values: Readonly<Record<string, unknown>> = this.flags;
+    const flags = this.#givenFlags.map(({ flag: name, input }) => {
+      const value = values[name];
+      return { name, value: typeof value === 'boolean' ? value : input };
+    });
+    return { flags, args: this.#arguments };
+  }
+
+  /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */
+  protected location(text: string, use: LocationUse = 'look', isDangerous = false): Location {
+    return this.session.location(text, use, isDangerous);
+  }
+
+  /** One result: the object with --json, else the line (none when undefined). */
+  protected say(object: object, line: string | undefined): void {
+    if (this.flags.json) this.document(object);
+    else if (line !== undefined) this.#output.line(line);
+  }
+
+  /** Prints a result that is always JSON: indented on a terminal, otherwise on one line. */
+  protected document(value: object): void {
+    this.#output.line(JSON.stringify(value, undefined, this.terminal.isTty ? ' ' : undefined));
+  }
+
+  /** A line of a result that has no JSON form of its own. */
+  protected print(line: string): void {
+    this.#output.line(line);
+  }
+
+  /** Like `say`, on standard error, for information that is not a result. */
+  protected note(object: object, text: string): void {
+    this.#output.flush();
+    process.stderr.write(`${forStandardError(this.flags.json ? JSON.stringify(object) : text)}\n`);
+  }
+
+  /** The number of results printed so far. */
+  protected get lineCount(): number {
+    return this.#output.lineCount;
+  }
+
+  /** Clears the terminal and prints `text` at its top. */
+  protected replaceScreen(text: string): void {
+    process.stdout.write('\u001b[H\u001b[2J');
+    this.print(text);
+  }
+
+  /** To be awaited in long loops of `say`: resolves when the reader has caught up. */
+  protected async outputReady(): Promise<void> {
+    await this.#output.ready();
+  }
+
+  /** True if the command can prompt the user. */
+  protected get canPrompt(): boolean {
+    return this.terminal.isTty && process.stdin.isTTY === true && !this.flags.json;
+  }
+
+  /** Asks for confirmation to write drive identities. Throws a UsageError if it cannot prompt. */
+  protected async mayWriteIdentities(count: number): Promise<boolean> {
+    if (!this.canPrompt)
+      throw new UsageError(
+        'nothing was written: confirmation requires a terminal',
+        'review the plan with --dry-run, then confirm with --yes',
+      );
+    this.flushOutput();
+    const { confirm } = await import('@inquirer/prompts');
+    return confirm({
+      message: `Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`,
+      default: false,
+    });
+  }
+
+  /** Flushes buffered output. Call it before writing to standard output directly. */
+  protected flushOutput(): void {
+    this.#output.flush();
+  }
+
+  /** Reports the failure of one item; the command continues and exits with code 1. */
+  protected itemFailed(what: string, cause?: unknown): void {
+    this.#report(new Failure(what, cause), 'error');
+  }
+
+  /** Registers cleanup for Ctrl-C, such as aborting uploads. Returns a function that unregisters it. */
+  protected onInterrupt(cleanup: () => Promise<void>): () => void {
+    this.#cleanups.add(cleanup);
+    return () => this.#cleanups.delete(cleanup);
+  }
+
+  /** Prints what comes last, also after a fatal error or Ctrl-C. */
+  protected conclude(_exitCode: number): void {}
+
+  protected override async catch(error: Error & { exitCode?: number; oclif?: { exit?: number } }): Promise<void> {
+    if (this.signal.aborted) return new Promise(() => {});
+    if (error.oclif?.exit !== undefined && error.name === 'Error' && error.message.startsWith('EEXIT')) {
+      process.exitCode = error.oclif.exit;
+      return;
+    }
+    this.#report(
+      error.oclif === undefined
+        ? error
+        : new UsageError(
+            `Invalid command usage, ${lowerFirst(parserMessage(error))}`,
+            `See \`mts ${this.words} --help\`.`,
+          ),
+      'fatal',
+    );
+  }
+
+  protected override async finally(error: Error | undefined): Promise<void> {
+    if (!this.signal.aborted) this.conclude(Number(process.exitCode ?? EXIT.ok));
+    this.#output.flush();
+    await this.#output.ready();
+    this.session?.close();
+    await super.finally(error);
+  }
+
+  #report(error: unknown, type: 'fatal' | 'error'): void {
+    process.exitCode = this.failureCode;
+    const isJson = this.flags?.json ?? (process.argv.includes('--json') || isOn(fromEnvironment('JSON')));
+    if (isJson) {
+      this.#output.line(
+        JSON.stringify(failureObject(error, type), undefined, process.stdout.isTTY === true ? ' ' : undefined),
+      );
+      return;
+    }
+    this.#output.flush();
+    const sentence = forStandardError(`mts: <ERROR> ${failureSentence(error)}`);
+    const paint = type === 'fatal' ? this.paint?.fatalError : this.paint?.itemError;
+    process.stderr.write(`${process.stderr.isTTY === true && paint !== undefined ? paint(sentence) : sentence}\n`);
+    if (this.flags?.debug === true && error instanceof Error)
+      process.stderr.write(`${forStandardError(error.stack ?? '')}\n`);
+  }
+
+  /** The server-side encryption options, for commands that have encryption flags. */
+  protected encryption(_paths: readonly string[]): Encryption | undefined {
+    return undefined;
+  }
+
+  /** Retries and timeouts, for commands that have flags for them. */
+  protected connectionOptions(): S3Options {
+    return {};
+  }
+
+  /** Identifies the command's requests in traces and logs. */
+  protected readonly userAgent: string | undefined = undefined;
+
+  /** False for commands that report the server's state. */
+  protected readonly waitsInOutage: boolean = true;
+
+  #notice(text: string): void {
+    if (process.stderr.isTTY === true && !this.flags.quiet) process.stderr.write(`mts: ${forStandardError(text)}\n`);
+  }
+
+  #sessionOptions() {
+    const { 'config-dir': configDir, insecure, resolve = [], 'custom-header': headers = [], debug } = this.flags;
+    return {
+      configDir: configDir ?? defaultConfigDir(),
+      insecure,
+      outage: this.waitsInOutage ? outageOptions((text) => this.#notice(text)) : undefined,
+      ...this.connectionOptions(),
+      encryption: this.encryption(this.#arguments),
+      resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
+      customHeaders: {
+        ...(this.userAgent !== undefined && { 'user-agent': this.userAgent }),
+        ...Object.fromEntries(headers.map((text) => pair(text, ':', '--custom-header', 'key:value'))),
+      },
+      ...(debug
+        ? {
+            trace: (text: string) =>
+              void process.stderr.write(forStandardError(text).replace(/^/gm, 'mts: <DEBUG> ') + '\n'),
+          }
+        : {}),
+    };
+  }
+
+  #watchProcess(): void {
+    process.once('SIGINT', () => void this.#interrupted(EXIT.interrupted));
+    process.once('SIGTERM', () => void this.#interrupted(EXIT.terminated));
+    const onWriteError = (error: NodeJS.ErrnoException): void => {
+      if (this.signal.aborted) return;
+      const isReaderGone = error.code === 'EPIPE';
+      if (!isReaderGone)
+        process.stderr.write(
+          `mts: <ERROR> ${failureSentence(new Failure('Unable to write to standard output.', error))}\n`,
+        );
+      void this.#interrupted(isReaderGone ? EXIT.brokenPipe : this.failureCode);
+    };
+    // The framework's own listener would throw the error with a stack trace.
+    for (const stream of [process.stdout, standardOutput()])
+      stream.removeAllListeners('error').on('error', onWriteError);
+  }
+
+  async #interrupted(code: number): Promise<void> {
+    process.once('SIGINT', () => process.exit(code));
+    this.#interrupt.abort(new Error('interrupted'));
+    const cleanups = Promise.allSettled([...this.#cleanups].map((cleanup) => cleanup()));
+    await withLimit(cleanups, CLEANUP_TIMEOUT_MS);
+    this.conclude(code);
+    this.#output.flush();
+    process.exit(code);
+  }
+}
+
+const forStandardError = (text: string): string => (process.stderr.isTTY === true ? terminalText(text, false) : text);
+
+const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+
+const fromEnvironment = (name: string): string | undefined => process.env[`MTS_${name}`] ?? process.env[`MC_${name}`];
+const isOn = (value: string | undefined): boolean =>
+  value !== undefined && !['', '0', 'false', 'off', 'no'].includes(value.toLowerCase());
+
+/** oclif leaves out what was not given; its types say otherwise. */
+const unsetBooleans = (flags: Interfaces.FlagInput): Record<string, false> =>
+  Object.fromEntries(
+    Object.entries(flags).flatMap(([name, { type }]) => (type === 'boolean' ? [[name, false] as const] : [])),
+  );
+
+/** Fills what the command line left out from MTS_* and MC_* variables. */
+function withEnvironment<F extends Interfaces.InferredFlags<typeof globalFlags>>(flags: F): F {
+  const filled: Record<string, unknown> = { ...flags };
+  for (const [name, variable] of [
+    ['json', 'JSON'],
+    ['quiet', 'QUIET'],
+    ['no-color', 'NO_COLOR'],
+    ['debug', 'DEBUG'],
+    ['insecure', 'INSECURE'],
+  ] as const) {
+    filled[name] = flags[name] ?? isOn(fromEnvironment(variable));
+  }
+  for (const [name, variable] of [
+    ['limit-upload', 'LIMIT_UPLOAD'],
+    ['limit-download', 'LIMIT_DOWNLOAD'],
+  ] as const) {
+    const value = flags[name] ?? fromEnvironment(variable);
+    if (value !== undefined && value !== '') filled[name] = value;
+  }
+  const resolve = fromEnvironment('RESOLVE');
+  if (flags.resolve === undefined && resolve) filled['resolve'] = resolve.split(',');
+  return filled as F;
+}
+
+function pair(text: string, separator: string, flag: string, form: string): [string, string] {
+  const at = text.indexOf(separator);
+  if (at <= 0) throw new UsageError(`Invalid ${flag} value \`${text}\`.`, `Expected format: ${form}.`);
+  return [text.slice(0, at).trim(), text.slice(at + 1).trim()];
+}

@@ -1,0 +1,281 @@
+/**
+ * The base of the commands that move data: flags, flag parsing and progress output.
+ */
+import { Flags, type Command } from '@oclif/core';
+import { monotonicMs, UsageError } from '../../../shared/base/index.js';
+import { RETRY_DEFAULT, type Encryption } from '../../../shared/client/index.js';
+import {
+  chooseVersion,
+  loadTransfers,
+  parseCutoff,
+  parseRewind,
+  saveRetryFile,
+  type CopyRun,
+  type ReadChoice,
+  type RunOptions,
+  type TransferContext,
+  type TransferListener,
+  type TransferTotals,
+} from '../../operations/index.js';
+import { standardOutput } from '../../../shared/platform/index.js';
+import { ProgressCommand, statsFlags } from '../progress/progress-command.js';
+import { encryptionFlags, encryptionFrom } from './encryption-flags.js';
+import { Failure } from '../command/failure.js';
+import { dryRunFlags, filterFlags, walkFlags } from './object-flags.js';
+import { transferLine, transferTable, transferTotalsJson } from './transfer.js';
+
+/** The lines of this period are written together. */
+const FLUSH_MS = 20;
+
+export const writeFlags = {
+  attr: Flags.string({
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'metadata for the new objects: "Cache-Control=max-age=90;artist=Unknown"',
+  }),
+  'storage-class': Flags.string({ aliases: ['sc'], description: 'storage class of the new objects' }),
+  checksum: Flags.string({
+    description: 'checksum algorithm for uploads: CRC64NVME, CRC32, CRC32C, SHA1, SHA256 or MD5',
+  }),
+  'disable-multipart': Flags.boolean({ description: 'upload each object in a single request, regardless of size' }),
+  ...encryptionFlags,
+};
+
+export const ageFlags = {
+  'older-than': Flags.string({ description: 'include only objects older than this duration or time, e.g. 7d10h31s' }),
+  'newer-than': Flags.string({ description: 'include only objects newer than this duration or time, e.g. 7d10h31s' }),
+};
+
+/** Flags of commands that copy many objects. */
+export const bulkFlags = {
+  ...writeFlags,
+  ...ageFlags,
+  ...walkFlags,
+  ...dryRunFlags,
+  ...statsFlags,
+  md5: Flags.boolean({ hidden: true, exclusive: ['checksum'], description: 'the same as --checksum MD5' }),
+  preserve: Flags.boolean({
+    char: 'a',
+    description: 'store file mode, owner and timestamps with objects, and restore them on download',
+  }),
+  'max-workers': Flags.integer({
+    min: 0,
+    description: 'number of objects to transfer concurrently [default: 10 large ones, or up to 128 small ones]',
+  }),
+};
+
+export const copyFlags = {
+  ...bulkFlags,
+  'no-overwrite': Flags.boolean({ description: 'skip sources whose target exists' }),
+  recursive: Flags.boolean({ char: 'r', description: 'include everything under a directory or prefix' }),
+  tags: Flags.string({
+    multiple: true,
+    multipleNonGreedy: true,
+    description: 'tags for the new objects: "key=value&key2=value2"',
+  }),
+};
+
+/** The values of those flags; a command may have only some of them. */
+interface TransferFlags {
+  readonly attr?: readonly string[] | undefined;
+  readonly tags?: readonly string[] | undefined;
+  readonly checksum?: string | undefined;
+  readonly md5?: boolean | undefined;
+  readonly 'storage-class'?: string | undefined;
+  readonly 'disable-multipart'?: boolean;
+  readonly preserve?: boolean;
+  readonly 'max-workers'?: number | undefined;
+  readonly 'limit-upload'?: string | undefined;
+  readonly 'limit-download'?: string | undefined;
+}
+
+interface LineOptions {
+  readonly verb: 'copy' | 'move' | 'download' | 'upload';
+  /** No line per object. */
+  readonly isSilent: boolean;
+  /** The lines of a mirror have more fields. */
+  readonly isMirror: boolean;
+}
+
+export abstract class TransferCommand<T extends typeof Command> extends ProgressCommand<T> {
+  protected override encryption(paths: readonly string[]): Encryption | undefined {
+    return encryptionFrom(this.flags as Parameters<typeof encryptionFrom>[0], paths);
+  }
+
+  /** `--older-than` and `--newer-than` as points in time. */
+  protected ages(flags: { readonly 'older-than'?: string | undefined; readonly 'newer-than'?: string | undefined }): {
+    beforeMs: number | undefined;
+    afterMs: number | undefined;
+  } {
+    const [older, newer] = [flags['older-than'], flags['newer-than']];
+    return {
+      beforeMs: older === undefined ? undefined : parseCutoff(older, '--older-than', Date.now()).getTime(),
+      afterMs: newer === undefined ? undefined : parseCutoff(newer, '--newer-than', Date.now()).getTime(),
+    };
+  }
+
+  protected rewindMs(text: string | undefined): number | undefined {
+    return text === undefined ? undefined : parseRewind(text, Date.now()).getTime();
+  }
+
+  protected async runOptions(flags: TransferFlags, isMove: boolean): Promise<RunOptions> {
+    const { DryRun, parseAttributes, parseTags } = await loadTransfers();
+    return {
+      metadata: parseAttributes(flags.attr),
+      tags: parseTags(flags.tags),
+      storageClass: flags['storage-class'],
+      isPreserving: flags.preserve ?? false,
+      itemParallel: flags['max-workers'],
+      isMove,
+      dryRun: this.isDryRun ? new DryRun(this.signal) : undefined,
+    };
+  }
+
+  protected async context(
+    flags: TransferFlags,
+    parts: Partial<Pick<TransferContext, 'partSizeBytes' | 'partParallel'>> = {},
+  ): Promise<TransferContext> {
+    const { parseChecksum, parseRateLimit, transferContext } = await loadTransfers();
+    const { attempts = RETRY_DEFAULT.attempts, onRetry } = this.connectionOptions();
+    return transferContext(this.session.aliases.dir, this.signal, {
+      isMultipartDisabled: flags['disable-multipart'] ?? false,
+      checksum: parseChecksum(flags.md5 === true ? 'MD5' : flags.checksum),
+      uploadLimit: parseRateLimit(flags['limit-upload'], '--limit-upload'),
+      downloadLimit: parseRateLimit(flags['limit-download'], '--limit-download'),
+      retry: { ...RETRY_DEFAULT, attempts, onRetry },
+      ...parts,
+    });
+  }
+
+  /** Returns the function that passes the content of one argument of `cat` or `head` to `write`. */
+  protected async reader(
+    flags: TransferFlags & { readonly rewind?: string | undefined; readonly 'version-id'?: string | undefined },
+    choice: ReadChoice = {},
+  ): Promise<(argument: string, write: (chunk: Uint8Array) => Promise<void>) => Promise<void>> {
+    const { copyToStream } = await loadTransfers();
+    const context = await this.context(flags);
+    const rewindTo = flags.rewind === undefined ? undefined : parseRewind(flags.rewind, Date.now());
+    const version = { rewindTo, versionId: flags['version-id'], signal: this.signal };
+    return async (argument, write) => {
+      try {
+        const location = argument === '-' ? undefined : this.location(argument);
+        const versionId = location?.kind === 'remote' ? await chooseVersion(location, version) : undefined;
+        await copyToStream(location, { ...choice, versionId }, write, context);
+      } catch (error) {
+        throw new Failure(`Unable to read from \`${argument}\`.`, error);
+      }
+    };
+  }
+
+  /** Lets `task` finish its clean-up after Ctrl-C before the process ends. */
+  protected async untilDone<R>(task: Promise<R>): Promise<R> {
+    const forget = this.onInterrupt(() =>
+      task.then(
+        () => undefined,
+        () => undefined,
+      ),
+    );
+    try {
+      return await task;
+    } finally {
+      forget();
+    }
+  }
+
+  /** Runs the copies and shows their progress. */
+  protected async copyAll(
+    verb: LineOptions['verb'],
+    copies: CopyRun,
+    options: RunOptions,
+    context: TransferContext,
+  ): Promise<void> {
+    const { ownStream, ServerUnreachable } = await loadTransfers();
+    const { target } = copies;
+    const isDataOnStdout = target.kind === 'local' && ownStream(target.text) === standardOutput() && !this.isDryRun;
+    const listener = await this.copyListener({ verb, isSilent: isDataOnStdout, isMirror: false });
+    const startMs = monotonicMs();
+    const totals: TransferTotals = this.startProgress({
+      action: options.isMove ? 'move' : 'copy',
+      noun: 'file',
+      kind: isDataOnStdout ? 'log' : copies.isBulk ? 'bulk' : 'single',
+      remainder: ({ flags }) => {
+        const sources = copies.remainingSources;
+        if (sources.length === 0) return undefined;
+        const args = [...sources, target].map(({ text }) => text);
+        // A move finds only the rest anyway.
+        const names = options.isMove || totals.doneCount === 0 ? undefined : copies.remainingNames;
+        const list = names && saveRetryFile(this.session.aliases.dir, names.map((name) => `/${name}\0`).join(''));
+        if (list === undefined) return { flags, args };
+        return {
+          flags: [...flags.filter(({ name }) => !(name in filterFlags)), { name: 'files-from0', value: list }],
+          args,
+        };
+      },
+    });
+    try {
+      await this.untilDone(copies.run(options, context, listener, totals));
+    } catch (error) {
+      if (error instanceof ServerUnreachable) throw error;
+      throw new Failure('Unable to prepare URL for copying.', error);
+    }
+    if (!isDataOnStdout) this.printTotals(totals, startMs);
+  }
+
+  /** Prints a line for each copy, unless the progress display replaces them. */
+  protected async copyListener({ verb, isSilent, isMirror }: LineOptions): Promise<TransferListener> {
+    const { locationName, sourceName } = await loadTransfers();
+    const { isDryRun } = this;
+    const hasLines = !isSilent && (isDryRun || !this.isInteractive);
+    let flushing: NodeJS.Timeout | undefined;
+    const flush = (): void => {
+      flushing = undefined;
+      this.flushOutput();
+    };
+    return {
+      onStart: (item, planned) => {
+        if (!hasLines) return;
+        flushing ??= setTimeout(flush, FLUSH_MS).unref();
+        const [source, target, size] = [sourceName(item.source), locationName(item.target), item.sizeBytes ?? 0];
+        if (isDryRun) return this.sayPlanned(source, target, size);
+        this.say(
+          {
+            status: 'success',
+            source,
+            target,
+            size,
+            totalCount: planned.itemCount,
+            ...(isMirror ? { totalSize: planned.sizeBytes, eventTime: '', eventType: '' } : { totalSize: 0 }),
+          },
+          transferLine(source, target),
+        );
+      },
+      onFailed: (item, error) => this.notCopied(`Failed to ${verb} \`${sourceName(item.source)}\`.`, error),
+    };
+  }
+
+  /** One step of a dry run. */
+  protected sayPlanned(source: string, target: string, size: number, line = transferLine(source, target)): void {
+    this.say({ status: 'success', source, target, size, dryRun: true }, `DRYRUN: ${line}`);
+  }
+
+  /** mc's table or JSON object. On a terminal, the summary replaces it. */
+  protected printTotals({ sizeBytes, movedBytes }: TransferTotals, startMs: number): void {
+    const summary = { sizeBytes, movedBytes, elapsedMs: monotonicMs() - startMs };
+    if (this.flags.json) this.document(transferTotalsJson(summary));
+    else if (!this.isInteractive) this.print(transferTable(summary));
+  }
+
+  /** Pipes, sockets and dangling symlinks are skipped; any other item that could not be copied is a failure. */
+  protected notCopied(what: string, error: unknown): void {
+    if (error instanceof Error && error.name === 'NoFile') this.mention('Skipped.', error);
+    else this.itemFailed(what, error);
+  }
+
+  /** Moving something into itself would remove it. */
+  protected refuseNesting(source: string, target: string): void {
+    const [from, to] = [`${source.replace(/\/+$/, '')}/`, `${target.replace(/\/+$/, '')}/`];
+    if (from.startsWith(to) || to.startsWith(from)) {
+      throw new UsageError(`The source ${source} and destination ${target} cannot be subdirectories of each other`);
+    }
+  }
+}

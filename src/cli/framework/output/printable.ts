@@ -1,0 +1,18 @@
+/** Keeps control characters in names and server messages from reaching a terminal. Pipes and files get exact names. */
+import { escapeControls } from '../../../shared/base/index.js';
+
+/** A name as standard output shows it. */
+export const printable = (name: string): string => (process.stdout.isTTY === true ? escapeControls(name) : name);
+
+/** The palette's colors are the only escape sequences in output. Line breaks and tabs are layout. */
+// eslint-disable-next-line no-control-regex
+const LAYOUT_AND_COLORS = /([\n\t]|\u001b\[(?:[13]|2[23]|3[1-69])m)/;
+const LAYOUT = /([\n\t])/;
+
+/** Escapes the control characters of formatted text. Valid JSON stays valid. */
+export function terminalText(text: string, hasColors: boolean): string {
+  return text
+    .split(hasColors ? LAYOUT_AND_COLORS : LAYOUT)
+    .map((piece, index) => (index % 2 === 0 ? escapeControls(piece) : piece))
+    .join('');
+}

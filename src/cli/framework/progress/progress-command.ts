@@ -1,0 +1,159 @@
+/** The base of the commands that show their progress and end with a summary. */
+import { Flags, type Command } from '@oclif/core';
+import { monotonicMs } from '../../../shared/base/index.js';
+import type { S3Options } from '../../../shared/client/index.js';
+import { saveRetryFile, TransferTotals } from '../../operations/index.js';
+import { commandText, type CommandLine } from '../command/command-line.js';
+import { EXIT } from '../command/exit-codes.js';
+import { Failure, failureSentence } from '../command/failure.js';
+import { parseIntervalMs } from '../command/interval.js';
+import { ObjectCommand } from '../objects/object-command.js';
+import { NO_COLOURS } from '../output/terminal.js';
+import type { ProgressDisplay } from './display.js';
+import { StatusMeter, type Run } from './status.js';
+import { countsObject, statsLine, statsObject, summaryText, type Ending } from './text.js';
+
+/** A command that ends sooner does not load the display. */
+const DISPLAY_AFTER_MS = 200;
+const REPEATED_ERRORS_MAX = 5;
+
+export const statsFlags = {
+  stats: Flags.string({
+    helpValue: 'INTERVAL',
+    description: 'log the progress to standard error at this interval, e.g. 30s, and a summary at the end',
+  }),
+};
+
+interface RunOptions extends Pick<Run, 'action' | 'noun'> {
+  /**
+   * `single` has one item, whose error says everything. `summarized` prints a summary of its own. `log` prints a line for
+   * each event, and has no display.
+   */
+  readonly kind: 'bulk' | 'single' | 'summarized' | 'log';
+  /** Narrows the command line to the work that is left. Undefined if no command does just that. */
+  readonly remainder?: (line: CommandLine) => CommandLine | undefined;
+}
+
+export abstract class ProgressCommand<T extends typeof Command> extends ObjectCommand<T> {
+  #run: (Run & RunOptions) | undefined;
+  #display: ProgressDisplay | undefined;
+  #displayTimer: NodeJS.Timeout | undefined;
+  #statsTimer: NodeJS.Timeout | undefined;
+  /** The first errors, and the number of result lines before them. */
+  #errors: { readonly lineCount: number; readonly sentences: string[] } | undefined;
+
+  /** True if a person is watching standard output. */
+  protected get isInteractive(): boolean {
+    return this.terminal.isTty && !this.flags.quiet && !this.flags.json;
+  }
+
+  /** Shows the returned totals until the command ends. */
+  protected startProgress(options: RunOptions): TransferTotals {
+    const { isDryRun } = this;
+    const statsMs = parseIntervalMs((this.flags as { stats?: string }).stats, '--stats') ?? 0;
+    const hasDisplay = this.isInteractive && !isDryRun && options.kind !== 'log' && process.env['TERM'] !== 'dumb';
+    const totals = new TransferTotals(!isDryRun && (hasDisplay || statsMs > 0));
+    const run = (this.#run = { ...options, isDryRun, totals, startMs: monotonicMs(), retryCount: 0 });
+    if (hasDisplay) this.#displayTimer = setTimeout(() => void this.#openDisplay(), DISPLAY_AFTER_MS).unref();
+    if (statsMs > 0) {
+      const meter = new StatusMeter(run);
+      this.#statsTimer = setInterval(() => {
+        const [status, now] = [meter.measure(monotonicMs()), new Date()];
+        this.note(statsObject(status, now), statsLine(status, now));
+      }, statsMs).unref();
+    }
+    return totals;
+  }
+
+  protected override connectionOptions(): S3Options {
+    return { ...super.connectionOptions(), onRetry: (error) => this.#retried(error) };
+  }
+
+  #retried(error: Error): void {
+    if (this.#run === undefined) return;
+    this.#run.retryCount += 1;
+    this.#run.lastRetry = { atMs: monotonicMs(), error };
+  }
+
+  protected override itemFailed(what: string, cause?: unknown): void {
+    super.itemFailed(what, cause);
+    this.rememberError(failureSentence(new Failure(what, cause)));
+  }
+
+  /** The summary repeats the first errors if results have pushed them off the screen. */
+  protected rememberError(sentence: string): void {
+    const { sentences } = (this.#errors ??= { lineCount: this.lineCount, sentences: [] });
+    if (sentences.length < REPEATED_ERRORS_MAX) sentences.push(sentence);
+  }
+
+  /** Reports a problem without failing the command. */
+  protected mention(what: string, cause?: unknown): void {
+    const { exitCode } = process;
+    super.itemFailed(what, cause);
+    process.exitCode = exitCode;
+  }
+
+  protected override summarize(exitCode: number): void {
+    if (this.#run === undefined) return super.summarize(exitCode);
+    clearTimeout(this.#displayTimer);
+    clearInterval(this.#statsTimer);
+    this.#display?.close();
+    this.#run.totals.endPlan();
+    if (exitCode !== EXIT.brokenPipe)
+      this.#printSummary(
+        this.#run,
+        exitCode === EXIT.ok ? 'Done' : exitCode === EXIT.failed ? 'Incomplete' : 'Interrupted',
+      );
+    this.#run = undefined;
+  }
+
+  async #openDisplay(): Promise<void> {
+    const { ProgressDisplay } = await import('./display.js');
+    if (this.#run === undefined || this.signal.aborted) return;
+    this.#display = new ProgressDisplay(this.#run, this.paint);
+    this.signal.addEventListener('abort', () => {
+      this.#display?.close();
+      this.print('Stopping...');
+    });
+  }
+
+  /** Scripts parse standard output, and cron mails standard error, so a successful run adds to neither unless asked. */
+  #printSummary(run: Run & RunOptions, ending: Ending): void {
+    const { kind, totals, remainder = (line: CommandLine) => line } = run;
+    const isOnScreen = this.isInteractive && kind !== 'log';
+    const isRequested = run.isDryRun || this.#statsTimer !== undefined;
+    const isNotable = (ending !== 'Done' || process.stderr.isTTY === true) && kind === 'bulk';
+    if (!isOnScreen && !isRequested && (!isNotable || this.flags.json || this.flags.quiet)) return;
+    // The error of a run that never began needs no figures.
+    if (ending === 'Incomplete' && totals.itemCount + totals.skippedCount + totals.failedCount === 0) return;
+    const lines = isOnScreen ? this.#hiddenErrors() : [];
+    if (kind !== 'summarized' || ending === 'Interrupted')
+      lines.push(summaryText(run, ending, monotonicMs() - run.startMs, isOnScreen ? this.paint : NO_COLOURS));
+    const isRetried = ending !== 'Done' && !run.isDryRun && kind !== 'log';
+    const retry = isRetried ? remainder(this.commandLine) : undefined;
+    const command = retry && this.#pastable(retry);
+    if (command !== undefined) lines.push(`To retry the rest, run:\n  ${command}`);
+    if (lines.length === 0) return;
+    if (isOnScreen) return this.print(lines.join('\n'));
+    const sizes = { total: totals.sizeBytes, transferred: totals.movedBytes };
+    this.note({ type: 'summary', ...sizes, ...countsObject(run), retryCommand: command }, lines.join('\n'));
+  }
+
+  /** Replaces pipes with files, because the command would select other names without their content. */
+  #pastable({ flags, args }: CommandLine): string | undefined {
+    const saved: CommandLine['flags'][number][] = [];
+    for (const { name, value: typed } of flags) {
+      const content = name.includes('-from') ? this.pipedInput.get(String(typed)) : undefined;
+      const value = content === undefined ? typed : saveRetryFile(this.session.aliases.dir, content);
+      if (value === undefined) return undefined;
+      saved.push({ name, value });
+    }
+    return commandText(this.words, { flags: saved, args });
+  }
+
+  #hiddenErrors(): string[] {
+    const errors = this.#errors;
+    if (errors === undefined || this.lineCount - errors.lineCount < (process.stdout.rows || 24) / 2) return [];
+    return ['First errors:', ...errors.sentences.map((sentence) => `  ${this.paint.itemError(sentence)}`)];
+  }
+}

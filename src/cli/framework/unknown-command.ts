@@ -1,0 +1,67 @@
+/** The message for an unknown command: oclif's hook `command_not_found`. */
+import type { Hook } from '@oclif/core';
+import { closest, UsageError } from '../../shared/base/index.js';
+import { EXIT } from './command/exit-codes.js';
+import { failureObject, failureSentence } from './command/failure.js';
+
+/** Never suggested, so that following a hint cannot delete data. */
+const DESTROYING: readonly string[] = ['rm', 'rb', 'mv'];
+
+/** Commands that only mc has. */
+const MC_ONLY = ['od'];
+
+/** Command names that mc has retired. */
+const RENAMED: Readonly<Record<string, string>> = {
+  policy: 'anonymous',
+  'config host': 'alias',
+  'config host add': 'alias set',
+  'config host list': 'alias list',
+  'config host ls': 'alias list',
+  'config host remove': 'alias remove',
+  'config host rm': 'alias remove',
+  'admin policy add': 'admin policy create',
+  'admin policy set': 'admin policy attach',
+  'admin policy unset': 'admin policy detach',
+  'admin policy update': 'admin policy attach',
+};
+
+const unknownCommand: Hook<'command_not_found'> = function ({ id, config, argv = [] }) {
+  const isTopic = (topic: string): boolean => topic === 'config:host' || config.findTopic(topic) !== undefined;
+  const typed = commandWords(id.split(':'), isTopic);
+  // In mc this retired command succeeds and does nothing, and many setup scripts still contain it. A call that
+  // may be meant to revoke access must not appear to have worked.
+  const mayRevoke = [...id.split(':'), ...argv].some((word) => ['none', 'private', 'set-json'].includes(word));
+  if (typed === 'policy' && !mayRevoke) {
+    process.stderr.write('mts: `policy` has no effect, as in mc: access is unchanged. Use `mts anonymous`.\n');
+    return Promise.resolve();
+  }
+  const names = config.commands
+    .filter(({ id, hidden }) => hidden !== true && !DESTROYING.includes(id))
+    .map((command) => command.id.replaceAll(':', ' '));
+  const error = absentCommand(typed) ?? mistypedCommand(typed, names);
+  if (argv.includes('--json')) process.stdout.write(`${JSON.stringify(failureObject(error, 'fatal'))}\n`);
+  else process.stderr.write(`mts: <ERROR> ${failureSentence(error)}\n`);
+  this.exit(EXIT.failed);
+  return Promise.resolve();
+};
+export default unknownCommand;
+
+function absentCommand(typed: string): UsageError | undefined {
+  const renamed = RENAMED[typed];
+  if (renamed !== undefined) return new UsageError(`\`${typed}\` has been renamed.`, `Use \`mts ${renamed}\`.`);
+  if (!MC_ONLY.includes(typed)) return undefined;
+  return new UsageError(`mts does not support \`${typed}\`.`, `Use the MinIO client: \`mc ${typed}\`.`);
+}
+
+function mistypedCommand(typed: string, names: readonly string[]): UsageError {
+  const meant = closest(typed, names);
+  const hint = `${meant === undefined ? '' : `Did you mean \`mts ${meant}\`? `}Get help using \`--help\` flag.`;
+  return new UsageError(`\`${typed}\` is not a recognized command.`, hint);
+}
+
+/** The words that were meant as a command, without the arguments that follow: topics, and one more. */
+function commandWords(words: readonly string[], isTopic: (id: string) => boolean): string {
+  let count = 1;
+  while (count < words.length && isTopic(words.slice(0, count).join(':'))) count += 1;
+  return words.slice(0, count).join(' ');
+}

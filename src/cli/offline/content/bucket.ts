@@ -1,0 +1,21 @@
+/** The bucket on a server that versions are sent to. */
+import { isS3Error, type S3 } from '../../../shared/client/index.js';
+
+/** Creates the bucket unless it exists. Returns true only if it certainly did not exist. */
+export async function ensureBucket(s3: S3, bucket: string, withLock = false): Promise<boolean> {
+  let isNew: boolean;
+  try {
+    await s3.headBucket(bucket);
+    return false;
+  } catch (error) {
+    if (!isS3Error(error)) throw error;
+    isNew = error.status === 404;
+  }
+  try {
+    await s3.createBucket(bucket, { withLock });
+    return isNew;
+  } catch (error) {
+    if (!isS3Error(error, 'BucketAlreadyExists')) throw error;
+    return false;
+  }
+}

@@ -1,0 +1,54 @@
+/** A version as its client wrote it: decompressed and, given the keys, decrypted for sending to a server. */
+import { clientEtag, Content, isTransformed } from '../../../engine/content/index.js';
+import {
+  etagOf,
+  exportVersion,
+  requireOnDrives,
+  type ObjectInfo,
+  type VersionSource,
+} from '../../../engine/store/index.js';
+import { counted, type OnBytes } from '../content/counted.js';
+import type { KeysFor } from '../content/keys.js';
+import type { SourceStore } from './open-drives.js';
+
+/** Describes the original content. */
+interface ClientObject {
+  readonly size: number;
+  readonly parts: readonly { readonly number: number; readonly size: number }[];
+  readonly etag: string;
+  /** False if the ETag depends on secrets of the source server: at the target it would not match the content. */
+  readonly isEtagKept: boolean;
+  readonly read: VersionSource['read'];
+}
+
+/** Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt, and object-on-tier. */
+export async function clientObject(
+  source: SourceStore,
+  bucket: string,
+  version: ObjectInfo,
+  keysFor: KeysFor,
+  onBytes?: OnBytes,
+): Promise<ClientObject> {
+  const { key } = version;
+  requireOnDrives(version);
+  const { read } = exportVersion(source, bucket, version);
+  const stored: VersionSource['read'] = (range) => counted(read(range), onBytes);
+  if (!isTransformed(version))
+    return {
+      size: version.size,
+      parts: version.parts,
+      etag: etagOf(version),
+      isEtagKept: true,
+      read: stored,
+    };
+  const name = { bucket, key };
+  const keys = keysFor(version, name);
+  const content = await Content.open(version, name, keys);
+  return {
+    size: content.size,
+    parts: content.parts,
+    etag: await clientEtag(version, name, keys),
+    isEtagKept: content.encryption === undefined || content.encryption === 'SSE-S3',
+    read: (range) => content.read(stored, range),
+  };
+}

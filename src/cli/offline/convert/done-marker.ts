@@ -1,0 +1,50 @@
+/**
+ * `.minio.sys/mts/conversion.json` on the target drives records which source was fully converted, and when. A later run
+ * then copies nothing, so that users' changes are preserved.
+ */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Drive } from '../../../engine/drive/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+
+const PATH = 'mts/conversion.json';
+
+/** When the source with this fingerprint was fully converted; undefined if it never was. */
+export async function completionOf(drives: readonly Drive[], fingerprint: string): Promise<Date | undefined> {
+  for (const drive of drives) {
+    const bytes = await drive.readFile(SYSTEM_VOLUME, PATH).catch(() => undefined);
+    const completed = bytes && completedIn(bytes, fingerprint);
+    if (completed !== undefined) return completed;
+  }
+  return undefined;
+}
+
+/** Like `completionOf`, without opening the drives: a dry run writes nothing. @param paths the drive directories */
+export async function completionAt(paths: readonly string[], fingerprint: string): Promise<Date | undefined> {
+  for (const path of paths) {
+    const bytes = await readFile(join(path, SYSTEM_VOLUME, PATH)).catch(() => undefined);
+    const completed = bytes && completedIn(bytes, fingerprint);
+    if (completed !== undefined) return completed;
+  }
+  return undefined;
+}
+
+/** Write failures are ignored: one copy is enough. */
+export async function noteCompletion(drives: readonly Drive[], fingerprint: string, completed: Date): Promise<void> {
+  const bytes = Buffer.from(JSON.stringify({ version: 1, source: fingerprint, completed: completed.toISOString() }));
+  await Promise.allSettled(drives.map((drive) => drive.writeFile(SYSTEM_VOLUME, PATH, bytes)));
+}
+
+/** Undefined for a corrupted marker, so that everything is compared again. */
+function completedIn(bytes: Uint8Array, fingerprint: string): Date | undefined {
+  try {
+    const { source, completed } = JSON.parse(Buffer.from(bytes).toString()) as {
+      readonly source?: unknown;
+      readonly completed?: unknown;
+    };
+    const date = new Date(String(completed));
+    return source === fingerprint && !Number.isNaN(date.getTime()) ? date : undefined;
+  } catch {
+    return undefined;
+  }
+}

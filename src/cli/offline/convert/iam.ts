@@ -1,0 +1,92 @@
+/**
+ * Copies users, groups, policies and access keys, stored as objects below `.minio.sys/config/iam/` since 2019. From
+ * 2019 to early 2021 they were encrypted with the root credentials; those are written unencrypted, as later releases
+ * store them. Files encrypted with a KMS key are copied unchanged. `config/config.json` is not copied, because it
+ * configures the old server.
+ */
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { orUndefined } from '../../../shared/base/index.js';
+import { openDocument, sealOf } from '../../../engine/content/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { Store } from '../../../engine/store/index.js';
+import type { SettingNote } from './target.js';
+
+const FOLDER = 'config/iam/';
+/** Holds only the layout version; every server recreates it. */
+const LAYOUT_FILE = 'config/iam/format.json';
+
+/** A source's `.minio.sys` files, however they are stored. */
+export interface SystemFiles {
+  /** Paths that begin with the prefix. */
+  list(prefix: string): AsyncIterable<{ readonly path: string; readonly modTimeNs: bigint }>;
+  read(path: string): Promise<Uint8Array>;
+}
+
+/** The old server's root credentials as `USER:PASSWORD`; undefined if they are not set. */
+export function rootCredential(environment: Readonly<Record<string, string | undefined>>): string | undefined {
+  const user = environment['MINIO_ROOT_USER'] ?? environment['MINIO_ACCESS_KEY'];
+  const password = environment['MINIO_ROOT_PASSWORD'] ?? environment['MINIO_SECRET_KEY'];
+  return user === undefined || password === undefined ? undefined : `${user}:${password}`;
+}
+
+/** Returns the files that could not be copied. Never overwrites a file on the target. Throws drive errors. */
+export async function copyIam(
+  files: SystemFiles,
+  target: Pick<Store, 'put' | 'open'>,
+  credential: string | undefined,
+): Promise<SettingNote[]> {
+  const notes: SettingNote[] = [];
+  const skip = (document: string, reason: string): void => void notes.push({ bucket: SYSTEM_VOLUME, document, reason });
+  for await (const { path, modTimeNs } of files.list(FOLDER)) {
+    if (path === LAYOUT_FILE) continue;
+    const bytes = await opened(await files.read(path), path, credential);
+    if (bytes === undefined) {
+      skip(
+        path,
+        "encrypted with the old server's root credentials: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD to " +
+          'those credentials',
+      );
+      continue;
+    }
+    const there = await orUndefined(readSystemObject(target, path), 'object-not-found');
+    if (there === undefined) {
+      const etag = createHash('md5').update(bytes).digest('hex');
+      await target.put(
+        SYSTEM_VOLUME,
+        path,
+        { size: bytes.length, stream: Readable.from([bytes]), digests: [] },
+        {
+          origin: { modTimeNs },
+          metaUser: new Map([['content-type', 'application/octet-stream']]),
+          finalize: () => ({ etag }),
+        },
+      );
+    }
+    const back = there ?? (await orUndefined(readSystemObject(target, path), 'object-not-found'));
+    if (back === undefined || !Buffer.from(bytes).equals(back))
+      skip(
+        path,
+        there === undefined
+          ? 'the data read back from the target does not match the data written'
+          : 'a different entry already exists on the target and was not overwritten',
+      );
+  }
+  return notes;
+}
+
+/** Throws object-not-found. */
+export async function readSystemObject(store: Pick<Store, 'open'>, path: string): Promise<Buffer> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of (await store.open(SYSTEM_VOLUME, path, {})).read()) chunks.push(Uint8Array.from(chunk));
+  return Buffer.concat(chunks);
+}
+
+/** Returns plaintext, or KMS-encrypted bytes unchanged; undefined without the root credentials that encrypted it. */
+async function opened(
+  bytes: Uint8Array,
+  path: string,
+  rootCredential: string | undefined,
+): Promise<Uint8Array | undefined> {
+  return sealOf(bytes) === 'kms' ? bytes : openDocument(bytes, path, { rootCredential });
+}

@@ -1,0 +1,171 @@
+/**
+ * Copies all buckets of one store to another, version by version, oldest first, with IDs, times, parts, metadata and
+ * settings. Each version is read back and compared. Existing versions are only compared, so a second run resumes the
+ * first.
+ */
+import type { BucketSettings } from '../../../shared/bucket/index.js';
+import { createHash } from 'node:crypto';
+import { errorMessage, forEachParallel, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { ConnectionError } from '../../../shared/client/index.js';
+import { withoutTier } from '../../../shared/format/index.js';
+import type { TransferTotals } from '../../operations/index.js';
+import type { VersionInfo } from '../../../engine/store/index.js';
+import type { SourceStore } from './open-drives.js';
+import type { ConvertTarget, Difference, SettingNote } from './target.js';
+
+export interface ConvertTotals {
+  bucketCount: number;
+  /** Total versions and stored bytes; delete markers count as versions. */
+  versionCount: number;
+  sizeBytes: number;
+  /** Versions copied or found at the target, and verified. */
+  doneCount: number;
+  doneBytes: number;
+  /** Of those, the ones that already existed. */
+  foundCount: number;
+}
+
+export interface ConvertFailure {
+  readonly bucket: string;
+  readonly key: string;
+  readonly versionId: string;
+  readonly reason: string;
+}
+
+export interface ConvertDifference extends Omit<ConvertFailure, 'reason'> {
+  readonly what: readonly Difference[];
+}
+
+export interface ConvertListener {
+  /** Updated during the run. */
+  readonly progress: TransferTotals;
+  onFailure(failure: ConvertFailure): void;
+  /** Called if the target has a version but could not preserve all its attributes. */
+  onDifference(difference: ConvertDifference): void;
+}
+
+const KEYS_AT_ONCE = 4;
+const PAGE_SIZE = 1000;
+
+interface Counted {
+  readonly totals: ConvertTotals;
+  /** Changes if any version is added, deleted or modified. */
+  readonly fingerprint: string;
+}
+
+/** Counts the buckets, versions and bytes to copy. */
+export async function countSource(source: SourceStore, signal: AbortSignal): Promise<Counted> {
+  const totals = { bucketCount: 0, versionCount: 0, sizeBytes: 0, doneCount: 0, doneBytes: 0, foundCount: 0 };
+  const hash = createHash('sha256');
+  for (const { name } of await source.listBuckets()) {
+    totals.bucketCount++;
+    hash.update(`${JSON.stringify(name)}\n`);
+    for await (const versions of keysOf(source, name, signal)) {
+      totals.versionCount += versions.length;
+      for (const version of versions) {
+        const { key, versionId, kind, modTimeNs } = version;
+        const size = kind === 'object' ? version.size : 0;
+        totals.sizeBytes += size;
+        hash.update(`${JSON.stringify([key, versionId, kind, String(modTimeNs), size])}\n`);
+      }
+    }
+  }
+  return { totals, fingerprint: hash.digest('hex') };
+}
+
+interface ConvertOutcome {
+  readonly failures: readonly ConvertFailure[];
+  /** Number of versions that differ from the source, by attribute. */
+  readonly differences: ReadonlyMap<Difference, number>;
+  readonly notes: readonly SettingNote[];
+}
+
+/** Throws errors that affect a whole bucket, and aborted. */
+export async function convert(
+  source: SourceStore,
+  target: ConvertTarget,
+  totals: ConvertTotals,
+  listener: ConvertListener,
+  signal: AbortSignal,
+): Promise<ConvertOutcome> {
+  const outcome = {
+    failures: [] as ConvertFailure[],
+    differences: new Map<Difference, number>(),
+    notes: [] as SettingNote[],
+  };
+  for (const { name } of await source.listBuckets()) {
+    const settings = await source.bucketSettings(name);
+    outcome.notes.push(...(await target.beginBucket(name, settings)));
+    await forEachParallel(keysOf(source, name, signal), KEYS_AT_ONCE, (versions) =>
+      convertKey(versions, { target, bucket: name, settings, totals, listener, outcome }),
+    );
+    await target.endBucket(name);
+  }
+  return outcome;
+}
+
+interface KeyWork {
+  readonly target: ConvertTarget;
+  readonly bucket: string;
+  readonly settings: BucketSettings;
+  readonly totals: ConvertTotals;
+  readonly listener: ConvertListener;
+  readonly outcome: { readonly failures: ConvertFailure[]; readonly differences: Map<Difference, number> };
+}
+
+/** The versions of one key, newest first. */
+async function convertKey(
+  versions: readonly VersionInfo[],
+  { target, bucket, settings, totals, listener, outcome }: KeyWork,
+): Promise<void> {
+  const { progress } = listener;
+  const keyTarget = await target.key(bucket, settings, versions);
+  for (const version of [...versions].reverse()) {
+    const file = { name: `${bucket}/${version.key}`, sizeBytes: version.kind === 'object' ? version.size : 0 };
+    try {
+      const { isFound, differences } = await progress.whileReading(file, target.passCount, (onBytes) =>
+        keyTarget.take(version, onBytes),
+      );
+      progress.settle(isFound ? 'skipped' : 'done', file.sizeBytes);
+      if (!isFound) progress.movedBytes += file.sizeBytes;
+      if (isFound) totals.foundCount++;
+      totals.doneCount++;
+      totals.doneBytes += file.sizeBytes;
+      if (differences.length > 0)
+        listener.onDifference({ bucket, key: version.key, versionId: version.versionId, what: differences });
+      for (const difference of differences)
+        outcome.differences.set(difference, (outcome.differences.get(difference) ?? 0) + 1);
+    } catch (error) {
+      if (error instanceof ConnectionError || isStorageError(error, 'aborted')) throw error;
+      const failure = { bucket, key: version.key, versionId: version.versionId, reason: errorMessage(error) };
+      progress.settle('failed', file.sizeBytes);
+      outcome.failures.push(failure);
+      listener.onFailure(failure);
+    }
+  }
+}
+
+/** All versions of each key in turn. */
+async function* keysOf(
+  source: SourceStore,
+  bucket: string,
+  signal: AbortSignal,
+): AsyncGenerator<readonly VersionInfo[], void> {
+  let marker: { after: string; afterVersionId?: string } = { after: '' };
+  let current: VersionInfo[] = [];
+  for (;;) {
+    if (signal.aborted)
+      throw new StorageError('aborted', 'The conversion was interrupted; run the same command again to resume');
+    const page = await source.listVersions(bucket, { prefix: '', delimiter: '', limit: PAGE_SIZE, ...marker });
+    for (const version of page.versions) {
+      if (current.length > 0 && current[0]?.key !== version.key) {
+        yield current;
+        current = [];
+      }
+      current.push(version.kind === 'object' ? withoutTier(version) : version);
+    }
+    if (!page.isTruncated || page.nextKey === undefined) break;
+    marker = { after: page.nextKey, ...(page.nextVersionId !== undefined && { afterVersionId: page.nextVersionId }) };
+  }
+  if (current.length > 0) yield current;
+}

@@ -1,0 +1,85 @@
+/** Creates buckets and their settings on a server through the S3 API. A rejected setting is reported, not fatal. */
+import type { BucketSettings } from '../../../shared/bucket/index.js';
+import { createHash } from 'node:crypto';
+import { text } from 'node:stream/consumers';
+import { isS3Error, S3Error, type S3 } from '../../../shared/client/index.js';
+import { ensureBucket } from '../content/bucket.js';
+import { ALREADY_CONFIGURED, type SettingNote } from './target.js';
+
+/** Maps a field of `.metadata.bin` to the S3 subresource that accepts the document. */
+const RESOURCES: Readonly<Record<string, string>> = {
+  PolicyConfigJSON: 'policy',
+  LifecycleConfigXML: 'lifecycle',
+  TaggingConfigXML: 'tagging',
+  EncryptionConfigXML: 'encryption',
+  NotificationConfigXML: 'notification',
+  ObjectLockConfigXML: 'object-lock',
+};
+const VERSIONING = 'VersioningConfigXML';
+
+/** An unconfigured bucket also has notification and object lock documents, but without any of these elements. */
+const HAS_ENTRIES = /^\s*\{|<(?:Rule|Tag|(?:Queue|Topic|CloudFunction|EventBridge)Configuration)[\s/>]/;
+
+interface PreparedBucket {
+  readonly notes: SettingNote[];
+  /** Versioning is enabled for the copy only, and must be suspended afterwards. */
+  readonly endsSuspended: boolean;
+}
+
+/** Creates the bucket unless it exists, and applies the settings that it does not have. */
+export async function prepareBucket(s3: S3, bucket: string, settings: BucketSettings): Promise<PreparedBucket> {
+  const isNew = await ensureBucket(s3, bucket, settings.objectLockEnabled);
+  const notes: SettingNote[] = [];
+  let endsSuspended = false;
+  if (settings.versioning !== 'unversioned') {
+    const present = isNew ? '' : await s3.versioningOf(bucket);
+    // Versions can be created only while versioning is enabled.
+    if (present !== 'Enabled') await s3.setVersioning(bucket, 'Enabled');
+    // A suspended source wins over an enabled target, which an interrupted run may have enabled.
+    endsSuspended = present === 'Suspended' || settings.versioning === 'suspended';
+    if (present === 'Suspended' && settings.versioning === 'enabled')
+      notes.push({ bucket, document: VERSIONING, reason: ALREADY_CONFIGURED });
+  }
+  for (const [document, bytes] of settings.documents) {
+    if (bytes.length === 0 || document === VERSIONING) continue;
+    const resource = RESOURCES[document];
+    const reason =
+      resource === undefined
+        ? 'the S3 API has no operation for this setting'
+        : await bring(s3, { bucket, resource, isNew }, bytes);
+    if (reason !== undefined) notes.push({ bucket, document, reason });
+  }
+  return { notes, endsSuspended };
+}
+
+/** Returns the reason if the document was not applied. */
+async function bring(
+  s3: S3,
+  { bucket, resource, isNew }: { readonly bucket: string; readonly resource: string; readonly isNew: boolean },
+  bytes: Uint8Array,
+): Promise<string | undefined> {
+  try {
+    const there = isNew ? '' : await documentOn(s3, bucket, resource);
+    if (HAS_ENTRIES.test(there))
+      return comparable(there) === comparable(Buffer.from(bytes).toString()) ? undefined : ALREADY_CONFIGURED;
+    const headers = { 'content-md5': createHash('md5').update(bytes).digest('base64') };
+    await s3.request({ method: 'PUT', bucket, query: { [resource]: '' }, headers, body: bytes });
+    return undefined;
+  } catch (error) {
+    if (error instanceof S3Error) return error.message;
+    throw error;
+  }
+}
+
+/** Empty if the bucket has none. */
+async function documentOn(s3: S3, bucket: string, resource: string): Promise<string> {
+  try {
+    return await text((await s3.request({ method: 'GET', bucket, query: { [resource]: '' } })).body);
+  } catch (error) {
+    if (isS3Error(error) && error.status === 404) return '';
+    throw error;
+  }
+}
+
+/** Removes what servers add when they return a document. */
+const comparable = (document: string): string => document.replace(/<\?xml[^>]*>| xmlns="[^"]*"/g, '').trim();

@@ -1,0 +1,227 @@
+/**
+ * Copies versions to a server over S3. mts, and MinIO with admin credentials, preserve IDs, times and ETags through
+ * MinIO's replication headers; other S3 servers assign new IDs and times. Objects are sent in their original parts to
+ * reproduce their ETags, and each is read back. Existing versions are recognized by content; no state is stored at the
+ * target.
+ */
+import type { BucketSettings } from '../../../shared/bucket/index.js';
+import { setMaxListeners } from 'node:events';
+import { digestOf, StorageError } from '../../../shared/base/index.js';
+import { isS3Error, knownTime, type Marker, type S3, type VersionEntry } from '../../../shared/client/index.js';
+import type { RemoteLocation } from '../../operations/index.js';
+import { NULL_VERSION_ID } from '../../../shared/format/index.js';
+import { loadTransfer } from '../../../server/replication/index.js';
+import type { ObjectInfo, VersionInfo } from '../../../engine/store/index.js';
+import type { OnBytes } from '../content/counted.js';
+import type { KeysFor } from '../content/keys.js';
+import { sendPlain } from '../content/send.js';
+import { clientObject } from './client-object.js';
+import type { SourceStore } from './open-drives.js';
+import { partSizes } from './part-sizes.js';
+import { prepareBucket } from './server-settings.js';
+import { occupied, type ConvertTarget, type Difference, type KeyTarget } from './target.js';
+
+export interface ServerTarget extends ConvertTarget {
+  /** It keeps ids, times and etags. */
+  readonly isExact: boolean;
+}
+
+const KEPT =
+  /^(?:content-type|content-encoding|content-language|content-disposition|cache-control|expires|x-amz-meta-.*|x-amz-tagging|x-amz-storage-class|x-amz-website-redirect-location)$/;
+const LOCK = /^x-amz-object-lock-/;
+
+/** Throws S3Error, ConnectionError. */
+export async function openServerTarget(
+  source: SourceStore,
+  location: RemoteLocation,
+  { keysFor, signal }: { readonly keysFor: KeysFor; readonly signal: AbortSignal },
+): Promise<ServerTarget> {
+  const { s3 } = location;
+  // All concurrent requests listen to this signal.
+  setMaxListeners(0, signal);
+  const { headers } = await s3.request({ method: 'GET', signal });
+  const isExact = /^(?:minio|mts\b)/i.test(String(headers['server'] ?? ''));
+  const toSuspend = new Set<string>();
+  return {
+    isExact,
+    passCount: 2,
+    async beginBucket(bucket, settings) {
+      const { notes, endsSuspended } = await prepareBucket(s3, bucket, settings);
+      if (endsSuspended) toSuspend.add(bucket);
+      return notes;
+    },
+    async endBucket(bucket) {
+      if (toSuspend.delete(bucket)) await s3.setVersioning(bucket, 'Suspended');
+    },
+    async key(bucket, settings, versions) {
+      const key = versions[0]?.key ?? '';
+      const work = { source, s3, bucket, key, settings, isExact, keysFor, signal };
+      return isExact || settings.versioning === 'unversioned'
+        ? new NamedVersions(work)
+        : new OrderedVersions(work, await versionsThere(s3, bucket, key));
+    },
+  };
+}
+
+interface Work {
+  readonly source: SourceStore;
+  readonly s3: S3;
+  readonly bucket: string;
+  readonly key: string;
+  readonly settings: BucketSettings;
+  readonly isExact: boolean;
+  readonly keysFor: KeysFor;
+  readonly signal: AbortSignal;
+  readonly onBytes?: OnBytes;
+}
+
+/** For targets that preserve version IDs, and for unversioned buckets: each version is looked up by its ID. */
+class NamedVersions implements KeyTarget {
+  constructor(private readonly work: Work) {}
+
+  async take(version: VersionInfo, onBytes: OnBytes): ReturnType<KeyTarget['take']> {
+    const work = { ...this.work, onBytes };
+    const { s3, bucket, key, settings, signal } = work;
+    const versionId = settings.versioning === 'unversioned' ? undefined : version.versionId;
+    const there = await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing);
+    if (version.kind === 'delete-marker') {
+      if (there === 'marker') return { isFound: true, differences: [] };
+      if (there !== undefined) throw occupied(work);
+      await (await loadTransfer()).sendDeleteMarker({ s3, bucket, protocol: 'replica', signal }, key, version);
+      if ((await s3.head(bucket, key, { versionId, signal }).catch(markerOrMissing)) !== 'marker')
+        throw new StorageError('checksum-mismatch', 'the server did not store the delete marker');
+      return { isFound: false, differences: [] };
+    }
+    if (there === 'marker') throw occupied(work);
+    const isFound = there !== undefined;
+    if (isFound && !(await isSame(work, version, versionId))) throw occupied(work);
+    if (!isFound) await writeChecked(work, version, versionId);
+    return { isFound, differences: await differencesOf(work, version, versionId) };
+  }
+}
+
+/** For targets that assign their own version IDs: versions are matched by order, oldest first. */
+class OrderedVersions implements KeyTarget {
+  #next = 0;
+
+  /** @param there oldest first */
+  constructor(
+    private readonly work: Work,
+    private readonly there: readonly VersionEntry[],
+  ) {}
+
+  async take(version: VersionInfo, onBytes: OnBytes): ReturnType<KeyTarget['take']> {
+    const work = { ...this.work, onBytes };
+    const { s3, bucket, key, signal } = work;
+    const found = this.there[this.#next];
+    this.#next++;
+    if (version.kind === 'delete-marker') {
+      if (found?.isDeleteMarker === false) throw occupied(work);
+      if (found === undefined) await s3.delete(bucket, key, { signal });
+      return { isFound: found !== undefined, differences: ['time', 'version-id'] };
+    }
+    if (found !== undefined && (found.isDeleteMarker || !(await isSame(work, version, found.versionId))))
+      throw occupied(work);
+    const versionId = found?.versionId ?? (await writeChecked(work, version, undefined));
+    return { isFound: found !== undefined, differences: await differencesOf(work, version, versionId) };
+  }
+}
+
+/** Oldest first. */
+async function versionsThere(s3: S3, bucket: string, key: string): Promise<VersionEntry[]> {
+  const found: VersionEntry[] = [];
+  let marker: Marker | undefined;
+  do {
+    const page = await s3.listVersions(bucket, { prefix: key, marker });
+    const own = page.entries.filter((entry) => entry.key === key);
+    found.push(...own);
+    marker = own.length === page.entries.length ? page.next : undefined;
+  } while (marker !== undefined);
+  return found.reverse();
+}
+
+function markerOrMissing(error: unknown): 'marker' | undefined {
+  if (!isS3Error(error)) throw error;
+  if (error.status === 405) return 'marker';
+  if (error.status === 404) return undefined;
+  throw error;
+}
+
+/** Sends it and reads it back; returns its ID at the target. */
+async function writeChecked(
+  work: Work,
+  version: ObjectInfo,
+  versionId: string | undefined,
+): Promise<string | undefined> {
+  const { s3, bucket, key, isExact, signal } = work;
+  const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
+  const { size, read } = object;
+  const parts = await partSizes(object, object.etag, (start, length) => read({ start, length }));
+  const sentId = await sendPlain(
+    { s3, bucket, protocol: isExact ? 'copy' : 'plain', signal },
+    { key, version, etag: object.isEtagKept ? object.etag : '', size, parts, read },
+  );
+  const id = work.settings.versioning === 'unversioned' ? undefined : (versionId ?? sentId);
+  if (!(await isSame(work, version, id)))
+    throw new StorageError('checksum-mismatch', 'the data read back from the server does not match the data sent');
+  return id;
+}
+
+/** Compares the bytes. */
+async function isSame(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<boolean> {
+  const { s3, bucket, key, signal } = work;
+  const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);
+  const there = await s3.get(bucket, key, { versionId, signal });
+  if (there.sizeBytes !== object.size) {
+    there.body.destroy();
+    return false;
+  }
+  const [own, theirs] = await Promise.all([
+    digestOf(object.read({ start: 0, length: object.size })),
+    digestOf(there.body),
+  ]);
+  return own === theirs;
+}
+
+async function differencesOf(
+  { source, s3, bucket, key, isExact, keysFor, signal }: Work,
+  version: ObjectInfo,
+  versionId: string | undefined,
+): Promise<Difference[]> {
+  const there = await s3.head(bucket, key, { versionId, signal });
+  const wanted = keptHeaders(version);
+  const tags = wanted['x-amz-tagging'];
+  const isOther = async ([name, value]: [string, string]): Promise<boolean> => {
+    if (name !== 'x-amz-tagging') return !LOCK.test(name) && there.headers[name] !== value;
+    const found = await s3.tagsOf(bucket, key, there.versionId);
+    return (
+      new URLSearchParams(tags).size !== Object.keys(found).length ||
+      [...new URLSearchParams(tags)].some(([tag, wantedValue]) => found[tag] !== wantedValue)
+    );
+  };
+  const others = await Promise.all(Object.entries(wanted).map(isOther));
+  const ownId = version.versionId === NULL_VERSION_ID ? undefined : version.versionId;
+  const theirId = there.versionId === NULL_VERSION_ID ? undefined : there.versionId;
+  const { etag } = await clientObject(source, bucket, version, keysFor);
+  return [
+    ...(there.etag === etag ? [] : (['etag'] as const)),
+    ...(isExact && Math.floor(knownTime(there).getTime() / 1000) === Number(version.modTimeNs / 1_000_000_000n)
+      ? []
+      : (['time'] as const)),
+    ...(ownId === theirId ? [] : (['version-id'] as const)),
+    ...(others.some(Boolean) ? (['metadata'] as const) : []),
+  ];
+}
+
+/** Omits expired retention, which has no effect and which servers reject. */
+function keptHeaders({ metaUser }: ObjectInfo): Record<string, string> {
+  const all = [...metaUser].map(([name, value]): [string, string] => [name.toLowerCase(), value]);
+  const until = all.find(([name]) => name === 'x-amz-object-lock-retain-until-date')?.[1];
+  const isHeld = until !== undefined && Date.parse(until) > Date.now();
+  return Object.fromEntries(
+    all.filter(
+      ([name, value]) =>
+        (KEPT.test(name) && value !== '') || (LOCK.test(name) && (isHeld || name === 'x-amz-object-lock-legal-hold')),
+    ),
+  );
+}

@@ -1,0 +1,102 @@
+/** What is known of one drive before it is compared with others: its format.json, or why there is none. */
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage, expandRanges, isErrno } from '../../../shared/base/index.js';
+import {
+  decodeFormatJson,
+  decodeHealingTracker,
+  SYSTEM_VOLUME,
+  type FormatJson,
+} from '../../../shared/format/index.js';
+import type { DriveCondition } from './findings.js';
+import { readIfThere } from '../read-file.js';
+
+export interface FormatObservation {
+  /** The drive's location: a directory, `host:folder`, or the URL that its server reports. */
+  readonly path: string;
+  readonly format?: FormatJson;
+  /** The raw format.json, valid or not, if it could be read. */
+  readonly bytes?: Uint8Array;
+  readonly failure?: { readonly condition: DriveCondition; readonly remark: string };
+  readonly isHealing: boolean;
+}
+
+/** format.json of a thousand drives takes 40 KB. */
+export const FORMAT_SIZE_MAX = 16 * 1024 * 1024;
+
+/** `/data{1...4}` -> four locations. Throws a UsageError for a malformed range. */
+export function expandLocations(locations: readonly string[]): string[] {
+  return locations.flatMap((location) => (location.includes('...') ? expandRanges(location).labels : [location]));
+}
+
+/** Inspects a local directory. Never rejects. */
+export async function lookAt(path: string): Promise<FormatObservation> {
+  try {
+    if (!(await stat(path)).isDirectory()) return unseen(path, 'missing', 'the path is a file, not a directory');
+    const bytes = await readIfThere(join(path, SYSTEM_VOLUME, 'format.json'), FORMAT_SIZE_MAX);
+    return observationOf(path, bytes, await isBeingHealed(path));
+  } catch (error) {
+    if (isErrno(error, 'ENOENT', 'ENOTDIR')) return unseen(path, 'missing', 'the directory does not exist');
+    return unseen(path, 'unreadable', errorMessage(error));
+  }
+}
+
+/** `bytes`: of format.json; undefined where there is none. */
+export function observationOf(path: string, bytes: Uint8Array | undefined, isHealing = false): FormatObservation {
+  if (bytes === undefined) return unseen(path, 'unformatted', `${SYSTEM_VOLUME}/format.json is missing`, isHealing);
+  try {
+    return { path, format: decodeFormatJson(bytes), bytes, isHealing };
+  } catch (error) {
+    return { ...unseen(path, 'unreadable', errorMessage(error), isHealing), bytes };
+  }
+}
+
+export function unseen(path: string, condition: DriveCondition, remark: string, isHealing = false): FormatObservation {
+  return { path, failure: { condition, remark }, isHealing };
+}
+
+async function isBeingHealed(path: string): Promise<boolean> {
+  try {
+    const bytes = await readIfThere(join(path, SYSTEM_VOLUME, 'buckets', '.healing.bin'), FORMAT_SIZE_MAX);
+    return bytes !== undefined && !decodeHealingTracker(bytes).isFinished;
+  } catch {
+    // An unreadable tracker counts as unfinished.
+    return true;
+  }
+}
+
+/** Drives of one deployment have this in common. Formats without an id are told apart by their tables. */
+export function deploymentKey(format: FormatJson): string {
+  return format.deploymentId === '' ? `no id ${tableKey(format)}` : format.deploymentId;
+}
+
+/** What all drives of a pool have in common besides the deployment. */
+export function tableKey({ generation, isSingle, sets, algorithm }: FormatJson): string {
+  return JSON.stringify([generation, isSingle, sets, algorithm]);
+}
+
+/** Normalizes to host and directory, so that a drive has one key over SSH, through a server and in a layout. */
+export function locationKey(location: string): string {
+  const url = /^[a-z]+:\/\/(?:[^/@]*@)?(\[[^\]]*\]|[^/:]*)(?::\d+)?(\/.*)$/.exec(location);
+  const ssh =
+    url === null && !location.startsWith('/') && !location.startsWith('.')
+      ? /^(?:[^/@]*@)?(\[[^\]]*\]|[^/:]+):(\/.*)$/.exec(location)
+      : null;
+  const [, host = '', path = location] = url ?? ssh ?? [];
+  return `${host.toLowerCase()}:${path.replace(/(.)\/+$/, '$1')}`;
+}
+
+/** Deduplicates drives that several servers report, preferring an observation that could read the format. */
+export function eachOnce(observations: readonly FormatObservation[]): FormatObservation[] {
+  const byLocation = new Map<string, FormatObservation>();
+  for (const observation of observations) {
+    const key = locationKey(observation.path);
+    const known = byLocation.get(key);
+    const isSame = known?.format?.driveId === observation.format?.driveId;
+    // Conflicting results for one location are both kept.
+    if (known === undefined || known.format === undefined) byLocation.set(key, observation);
+    else if (observation.format !== undefined && !isSame)
+      byLocation.set(`${key} ${observation.format.driveId}`, observation);
+  }
+  return [...byLocation.values()];
+}

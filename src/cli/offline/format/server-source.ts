@@ -1,0 +1,97 @@
+/** Fetches the format.json of all drives of a deployment through one server's admin API. */
+import { errorMessage } from '../../../shared/base/index.js';
+import { isS3Error, loadAdmin, type Alias, type InspectedFile, type WireDrive } from '../../../shared/client/index.js';
+import type { Session } from '../../operations/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { DriveCondition } from './findings.js';
+import { observationOf, unseen, type FormatObservation } from './observation.js';
+
+export interface ServerAccess {
+  readonly session: Session;
+  /** Total for all requests. */
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface SeenByServer {
+  readonly observations: readonly FormatObservation[];
+  /** Drives of each pool in slot order, if the server reported them. */
+  readonly layout?: readonly (readonly string[])[] | undefined;
+}
+
+const FORMAT_FILE = `/${SYSTEM_VOLUME}/format.json`;
+
+/** `drive`: restricts the result to this directory. A failed request yields an observation with the reason. */
+export async function seeServer(
+  alias: Alias,
+  location: string,
+  drive: string | undefined,
+  { session, timeoutMs, signal }: ServerAccess,
+): Promise<SeenByServer> {
+  const limit = AbortSignal.timeout(timeoutMs);
+  const stop = signal === undefined ? limit : AbortSignal.any([signal, limit]);
+  try {
+    const { Admin } = await loadAdmin();
+    const admin = new Admin(session.s3Of(alias));
+    const files = await admin.inspect(SYSTEM_VOLUME, 'format.json', stop);
+    const { servers, mode } = await admin.info(stop);
+    const drives = (servers ?? []).flatMap((server) => server.drives ?? []);
+    const all = observationsOf(files, drives, mode === 'initializing');
+    const observations =
+      drive === undefined ? all : all.filter(({ path }) => path === drive || path === location || path.endsWith(drive));
+    return {
+      observations:
+        observations.length > 0 ? observations : [unseen(location, 'missing', 'the server does not report this drive')],
+      layout: layoutOf(drives),
+    };
+  } catch (error) {
+    const reason = limit.aborted ? `no response within ${timeoutMs / 1000} s` : errorMessage(error);
+    const hint = isS3Error(error, 'XMinioServerNotInitialized')
+      ? 'it is still starting: use the credentials of its root user, or read its drives over SSH'
+      : 'credentials are read from the alias or from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';
+    return { observations: [unseen(location, 'offline', `the server request failed: ${reason}; ${hint}`)] };
+  }
+}
+
+/** MinIO omits drives without the file, so those are taken from the server info. */
+function observationsOf(
+  files: readonly InspectedFile[],
+  drives: readonly WireDrive[],
+  isWaiting: boolean,
+): FormatObservation[] {
+  const reported = new Set<WireDrive>();
+  const seen = files.map(({ drive: name, bytes, error }) => {
+    const folder = name.endsWith(FORMAT_FILE) ? name.slice(0, -FORMAT_FILE.length) : name;
+    const drive = drives.find(({ endpoint }) => endpoint.replace(/^https?:\/\//, '') === folder || endpoint === folder);
+    if (drive !== undefined) reported.add(drive);
+    const path = drive?.endpoint ?? folder;
+    if (bytes !== undefined) return observationOf(path, bytes);
+    const awaited = isWaiting ? drive?.mts?.remark : undefined;
+    const remark =
+      awaited === undefined ? `the server reports: ${error ?? 'no details'}` : `the server is waiting: ${awaited}`;
+    return unseen(path, conditionOf(error), remark);
+  });
+  const silent = drives
+    .filter((drive) => !reported.has(drive))
+    .map(({ endpoint, state }) => unseen(endpoint, conditionOf(state), `the server reports: ${state}`));
+  return [...seen, ...silent];
+}
+
+function conditionOf(word: string | undefined): DriveCondition {
+  return ['file-not-found', 'volume-not-found', 'drive-unformatted', 'unformatted'].includes(word ?? '')
+    ? 'unformatted'
+    : 'offline';
+}
+
+/** The drives of each pool, by set and slot; undefined unless the server reports every drive's position. */
+function layoutOf(drives: readonly WireDrive[]): readonly (readonly string[])[] | undefined {
+  const pools: string[][] = [];
+  for (const drive of [...drives].sort(
+    (a, b) => a.pool_index - b.pool_index || a.set_index - b.set_index || a.disk_index - b.disk_index,
+  )) {
+    if (Math.min(drive.pool_index, drive.set_index, drive.disk_index) < 0) return undefined;
+    (pools[drive.pool_index] ??= []).push(drive.endpoint);
+  }
+  const isWhole = pools.length > 0 && Object.keys(pools).length === pools.length;
+  return isWhole ? pools : undefined;
+}

@@ -1,0 +1,252 @@
+/**
+ * Sources of format.json: local directories, running servers (whose admin API returns it for all drives of the
+ * deployment), and other machines over SSH. Each location yields observations; a failure yields an observation with the
+ * reason.
+ */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { errorMessage, getOrInsert, UsageError } from '../../../shared/base/index.js';
+import type { Alias } from '../../../shared/client/index.js';
+import { loadSsh, type Session, type SshFiles, type SshOptions } from '../../operations/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { systemHosts } from '../../../shared/net/index.js';
+import { VOLUME_FILES, volumesIn } from './minio-volumes.js';
+import {
+  expandLocations,
+  FORMAT_SIZE_MAX,
+  lookAt,
+  observationOf,
+  unseen,
+  type FormatObservation,
+} from './observation.js';
+import { seeServer, type SeenByServer, type ServerAccess } from './server-source.js';
+
+export interface SourceAccess {
+  readonly session: Session;
+  readonly ssh: SshOptions;
+  /** Credentials for servers without an alias. */
+  readonly credentials: { readonly accessKey: string; readonly secretKey: string };
+  /** The server's drive arguments, if known; they determine each host's drives. */
+  readonly layout: readonly string[];
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface InspectedLocation extends SeenByServer {
+  /** The drive arguments of the host's server, if they were looked up. */
+  readonly volumes?: readonly string[] | undefined;
+}
+
+const PROBE_MS = 3000;
+const SERVER_PORT = 9000;
+
+/**
+ * Inspects locations: a directory, ALIAS, `http://host:9000` (or one of its drives), `[user@]host[:port]:/folder`,
+ * `ssh://...`, or a bare HOST, which is tried on port 9000 and then over SSH. Ranges are expanded. Throws a UsageError
+ * only for a malformed location.
+ */
+export async function inspectLocations(
+  locations: readonly string[],
+  access: SourceAccess,
+): Promise<InspectedLocation[]> {
+  const expanded = expandLocations(locations);
+  const logins = new Logins(access.ssh);
+  try {
+    return await Promise.all(expanded.map((location) => see(location, { ...access, logins })));
+  } finally {
+    await logins.close();
+  }
+}
+
+/** Shares one connection per login, because sshd drops some connections if many arrive at once. */
+class Logins {
+  readonly #opened = new Map<string, Promise<SshFiles>>();
+
+  constructor(readonly options: SshOptions) {}
+
+  async open(login: string): Promise<SshFiles> {
+    const { openSsh, parseSshTarget } = await loadSsh();
+    return getOrInsert(this.#opened, login, () => openSsh(parseSshTarget(login), this.options));
+  }
+
+  async close(): Promise<void> {
+    for (const opened of await Promise.allSettled(this.#opened.values()))
+      if (opened.status === 'fulfilled') opened.value.close();
+  }
+}
+
+interface Access extends SourceAccess {
+  readonly logins: Logins;
+}
+
+/** Arguments of the server of this machine. */
+export async function ownVolumes(environment: NodeJS.ProcessEnv): Promise<readonly string[]> {
+  const typed = environment['MINIO_VOLUMES'];
+  if (typed !== undefined && typed.trim() !== '') return typed.trim().split(/\s+/);
+  for (const file of VOLUME_FILES) {
+    const volumes = volumesIn(await readFile(file, 'utf8').catch(() => ''));
+    if (volumes !== undefined) return volumes;
+  }
+  return [];
+}
+
+async function see(location: string, access: Access): Promise<InspectedLocation> {
+  const { session } = access;
+  if (/^https?:\/\//.test(location)) return seeUrl(location, access);
+  if (location.startsWith('ssh://')) return seeSshUrl(location, access);
+  if (/^[./~]/.test(location) || existsSync(location)) return { observations: [await lookAt(location)] };
+  const alias = session.aliases.find(location);
+  if (alias !== undefined) return seeServer(alias, location, undefined, adminOf(access));
+  const remote = /^((?:[^@/]+@)?(?:\[[^\]]+\]|[^/:]+)(?::\d{1,5})?):(\/.*)$/.exec(location);
+  if (remote !== null) return seeOverSsh(remote[1] ?? '', remote[2], location, access);
+  if (location.includes('/')) return { observations: [await lookAt(location)] };
+  return seeHost(location, access);
+}
+
+async function seeUrl(location: string, access: Access): Promise<InspectedLocation> {
+  if (!URL.canParse(location))
+    throw new UsageError(`"${location}" is not a valid URL`, 'use a URL such as http://192.168.2.151:9000');
+  const url = new URL(location);
+  const drive = url.pathname.replace(/\/+$/, '');
+  return seeServer(
+    aliasOf(url.origin, access),
+    location,
+    drive === '' ? undefined : decodeURIComponent(drive),
+    adminOf(access),
+  );
+}
+
+async function seeSshUrl(location: string, access: Access): Promise<InspectedLocation> {
+  const match = /^ssh:\/\/([^/]+)(\/.*)?$/.exec(location);
+  if (match === null)
+    throw new UsageError(
+      `"${location}" is not a valid SSH location`,
+      'use a location such as ssh://root@192.168.2.151:22/mnt/drive1',
+    );
+  const folder = match[2]?.replace(/\/+$/, '');
+  return seeOverSsh(match[1] ?? '', folder === '' ? undefined : folder, location, access);
+}
+
+/** `HOST`, `HOST:PORT` or `user@HOST` alone. */
+async function seeHost(location: string, access: Access): Promise<InspectedLocation> {
+  const match = /^(\[[^\]]+\]|[^@:]+)(?::(\d{1,5}))?$/.exec(location);
+  if (match === null) return seeOverSsh(location, undefined, location, access);
+  const [, host = '', port = String(SERVER_PORT)] = match;
+  if (match[2] !== undefined || (await isListening(host.replace(/^\[|\]$/g, ''), Number(port)))) {
+    const seen = await seeServer(aliasOf(`http://${host}:${port}`, access), location, undefined, adminOf(access));
+    if (match[2] !== undefined || seen.observations.some(({ format }) => format !== undefined)) return seen;
+    const over = await seeOverSsh(host, undefined, location, access);
+    return over.observations.some(({ format }) => format !== undefined)
+      ? over
+      : { observations: [...seen.observations, ...over.observations] };
+  }
+  return seeOverSsh(host, undefined, location, access);
+}
+
+/** The alias for this origin, or a temporary one with the credentials from the environment. */
+function aliasOf(origin: string, { session, credentials }: SourceAccess): Alias {
+  const known = session.aliases
+    .list()
+    .find(
+      ({ url, accessKey, credentialProvider }) =>
+        (accessKey !== '' || credentialProvider !== undefined) &&
+        URL.canParse(url) &&
+        new URL(url).origin === new URL(origin).origin,
+    );
+  return known ?? { name: origin, url: origin, ...credentials, api: 's3v4', path: 'on', source: 'env' };
+}
+
+function adminOf({ session, ssh: { timeoutMs }, signal }: SourceAccess): ServerAccess {
+  return { session, timeoutMs, signal };
+}
+
+/** Without `folder`, inspects the drives that the layout or the host's own configuration lists. */
+async function seeOverSsh(
+  login: string,
+  folder: string | undefined,
+  location: string,
+  access: Access,
+): Promise<InspectedLocation> {
+  const { parseSshTarget } = await loadSsh();
+  const target = parseSshTarget(login);
+  try {
+    const files = await access.logins.open(login);
+    if (folder !== undefined) return { observations: [await lookOver(files, target.host, folder)] };
+    const volumes = access.layout.length > 0 ? access.layout : await volumesOver(files);
+    if (volumes === undefined)
+      return {
+        observations: [
+          unseen(
+            location,
+            'offline',
+            `no drives were found in MINIO_VOLUMES or a systemd unit file on ${target.host}: specify --from ` +
+              `${login}:/FOLDER, or --layout`,
+          ),
+        ],
+      };
+    const folders = await foldersOn(target.host, volumes);
+    if (folders.length === 0)
+      return {
+        observations: [
+          unseen(location, 'offline', `the layout (${volumes.join(' ')}) contains no drive on ${target.host}`),
+        ],
+        volumes,
+      };
+    return { observations: await Promise.all(folders.map((one) => lookOver(files, target.host, one))), volumes };
+  } catch (error) {
+    return { observations: [unseen(location, 'offline', sentenceOf(error))] };
+  }
+}
+
+async function lookOver(files: SshFiles, host: string, folder: string): Promise<FormatObservation> {
+  const path = `${host}:${folder}`;
+  try {
+    const bytes = await files.read(`${folder}/${SYSTEM_VOLUME}/format.json`, FORMAT_SIZE_MAX);
+    if (bytes === undefined && !(await files.isFolder(folder)))
+      return unseen(path, 'missing', `directory ${folder} does not exist on ${host}`);
+    return observationOf(path, bytes);
+  } catch (error) {
+    return unseen(path, 'unreadable', sentenceOf(error));
+  }
+}
+
+async function volumesOver(files: SshFiles): Promise<readonly string[] | undefined> {
+  for (const file of VOLUME_FILES) {
+    const bytes = await files.read(file, 1024 * 1024).catch(() => undefined);
+    const volumes = bytes === undefined ? undefined : volumesIn(Buffer.from(bytes).toString('utf8'));
+    if (volumes !== undefined) return volumes;
+  }
+  return undefined;
+}
+
+/** Paths of a host's drives in a layout; all paths if the layout names no hosts. */
+async function foldersOn(host: string, volumes: readonly string[]): Promise<string[]> {
+  const drives = expandLocations(volumes);
+  const urls = drives.flatMap((drive) => (URL.canParse(drive) ? [new URL(drive)] : []));
+  if (urls.length === 0) return drives;
+  const named = urls.filter(({ hostname }) => hostname.replace(/^\[|\]$/g, '') === host.toLowerCase());
+  if (named.length > 0) return named.map(({ pathname }) => decodeURIComponent(pathname));
+  const own = await systemHosts.addressesOf(host).catch((): string[] => []);
+  const same = await Promise.all(
+    urls.map(async (url) =>
+      (await systemHosts.addressesOf(url.hostname).catch((): string[] => [])).some((address) => own.includes(address)),
+    ),
+  );
+  return urls.filter((_, index) => same[index]).map(({ pathname }) => decodeURIComponent(pathname));
+}
+
+async function isListening(host: string, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: PROBE_MS });
+    const end = (answer: boolean) => (): void => {
+      socket.destroy();
+      resolve(answer);
+    };
+    socket.once('connect', end(true)).once('error', end(false)).once('timeout', end(false));
+  });
+}
+
+function sentenceOf(error: unknown): string {
+  if (error instanceof UsageError) return [error.message, error.hint].filter(Boolean).join('; ');
+  return errorMessage(error);
+}

@@ -1,0 +1,192 @@
+/** Checks whether a server would start with these arguments, and reports its error if not. Changes nothing. */
+import { resolve } from 'node:path';
+import { UsageError } from '../../../shared/base/index.js';
+import {
+  DrivesMissingError,
+  requestFormat,
+  formatResponseOf,
+  isEmptyDrive,
+  parseDriveArguments,
+  planPool,
+  sameFormat,
+  type FormatResponse,
+  type PoolLayout,
+  type PoolPlan,
+} from '../../../engine/cluster/index.js';
+import { LocalDrive } from '../../../engine/drive/index.js';
+import { parseListenAddress, systemHosts } from '../../../shared/net/index.js';
+import { findFsDrive, type FsDrive } from '../../../engine/store/index.js';
+import { inspectFormats } from './report.js';
+import { expandLocations, locationKey, type FormatObservation } from './observation.js';
+import { ownVolumes } from './sources.js';
+
+export interface VerifyOptions {
+  readonly args: readonly string[];
+  /** As for `mts server`. */
+  readonly address: string;
+  /** Observations of the drives on other nodes. */
+  readonly seen: readonly FormatObservation[];
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+export interface VerifiedPool {
+  readonly commandLine: string;
+  readonly setCount: number;
+  readonly drivesPerSet: number;
+  /** True for new drives, which the server would format at startup. */
+  readonly isNew: boolean;
+  readonly deploymentId: string;
+  readonly drives: readonly { readonly path: string; readonly condition: string; readonly remark: string }[];
+}
+
+export interface VerifyReport {
+  readonly wouldStart: boolean;
+  /** The arguments are valid drives, but only some of their pool, such as those of one node. */
+  readonly isPartial: boolean;
+  readonly pools: readonly VerifiedPool[];
+  /** Why it would not; empty where it would. */
+  readonly reason: string;
+  readonly hint: string;
+}
+
+/** A startup error is returned in the report, not thrown. */
+export async function verifyLayout(options: VerifyOptions): Promise<VerifyReport> {
+  const pools: VerifiedPool[] = [];
+  try {
+    const { environment } = options;
+    const layout = await parseDriveArguments(options.args, {
+      setDriveCount: environment['MINIO_ERASURE_SET_DRIVE_COUNT'],
+      listen: parseListenAddress(options.address),
+      hosts: systemHosts,
+    });
+    const fsDrive = await findFsDrive(layout);
+    if (fsDrive !== undefined)
+      return { wouldStart: true, isPartial: false, pools: [fsPool(fsDrive)], reason: '', hint: '' };
+    for (const pool of layout.pools) pools.push(await verifyPool(pool, options));
+    refuseMixture(pools);
+    return { wouldStart: true, isPartial: false, pools, reason: '', hint: '' };
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return {
+      wouldStart: false,
+      isPartial: await isPartOfPool(options.args),
+      pools,
+      reason: error.message,
+      hint: error.hint ?? '',
+    };
+  }
+}
+
+/** The arguments of this machine's server if `args` are its directories in a cluster, otherwise `args`. */
+export async function completeArguments(
+  args: readonly string[],
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly string[]> {
+  if (!(await isPartOfPool(args))) return args;
+  const volumes = await ownVolumes(environment);
+  const paths = expandLocations(volumes).flatMap((name) =>
+    URL.canParse(name) ? [resolve(decodeURIComponent(new URL(name).pathname))] : [],
+  );
+  return expandLocations(args).every((path) => paths.includes(resolve(path))) ? volumes : args;
+}
+
+async function isPartOfPool(args: readonly string[]): Promise<boolean> {
+  // A malformed range is reported in the words of the server.
+  const report = await inspectFormats(args).catch(() => undefined);
+  return (
+    report !== undefined && report.missing.length > 0 && report.drives.every(({ condition }) => condition === 'ok')
+  );
+}
+
+function fsPool({ path, format: { deploymentId } }: FsDrive): VerifiedPool {
+  return {
+    commandLine: path,
+    setCount: 1,
+    drivesPerSet: 1,
+    isNew: false,
+    deploymentId,
+    drives: [{ path, condition: 'ok', remark: 'no erasure coding (FS mode): would be served read-only' }],
+  };
+}
+
+async function verifyPool(pool: PoolLayout, { seen, environment }: VerifyOptions): Promise<VerifiedPool> {
+  const unchecked = new Set<string>();
+  const answers = await Promise.all(
+    pool.drives.map(async ({ name, path, node }): Promise<FormatResponse> => {
+      if (node === undefined || node.isThisNode) return localAnswer(path);
+      const observation = seen.find((one) => locationKey(one.path) === locationKey(name));
+      if (observation !== undefined) return answerOf(observation);
+      unchecked.add(name);
+      return { kind: 'offline', reason: `the drive is on ${node.name}, which was not queried` };
+    }),
+  );
+  const named = { ...pool, drives: pool.drives.map(({ name }) => name) };
+  const allowRootDrive = ['on', 'true', '1'].includes((environment['MINIO_CI_CD'] ?? '').toLowerCase());
+  const shape = {
+    commandLine: pool.commandLine,
+    drivesPerSet: pool.setSize,
+    setCount: pool.drives.length / pool.setSize,
+  };
+  try {
+    const plan = planPool(named, answers, { allowRootDrive });
+    const deploymentId = plan.kind === 'start' ? plan.format.deploymentId : '';
+    return { ...shape, isNew: plan.kind === 'format-new', deploymentId, drives: drivesOf(plan, named.drives) };
+  } catch (error) {
+    // The quorum is not missing if every drive that was checked is valid.
+    const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer] : []));
+    const [first] = formats;
+    const areValid =
+      first !== undefined &&
+      formats.length + unchecked.size === answers.length &&
+      formats.every(({ format }) => sameFormat(format, first.format)) &&
+      new Set(formats.map(({ driveId }) => driveId)).size === formats.length;
+    if (!(error instanceof DrivesMissingError) || !areValid) throw error;
+    const drives = named.drives.map((path) => ({
+      path,
+      condition: unchecked.has(path) ? 'unchecked' : 'ok',
+      remark: '',
+    }));
+    return { ...shape, isNew: false, deploymentId: first.format.deploymentId, drives };
+  }
+}
+
+function drivesOf(plan: PoolPlan, names: readonly string[]): VerifiedPool['drives'] {
+  if (plan.kind === 'format-new')
+    return names.map((path) => ({ path, condition: 'new', remark: 'would be formatted' }));
+  return plan.drives.map(({ path, condition, remark }) => ({ path, condition, remark }));
+}
+
+/** Queries a local drive as the server does. */
+async function localAnswer(path: string): Promise<FormatResponse> {
+  const drive = new LocalDrive(path, { isReadOnly: true });
+  try {
+    const answer = await requestFormat(drive);
+    return answer.kind === 'formatted' ? { ...answer, isEmpty: await isEmptyDrive(drive) } : answer;
+  } finally {
+    await drive.close();
+  }
+}
+
+function answerOf({ bytes, failure }: FormatObservation): FormatResponse {
+  if (bytes !== undefined) return formatResponseOf(bytes, false);
+  switch (failure?.condition) {
+    case 'unformatted':
+      return { kind: 'unformatted', isRootDevice: false };
+    case 'missing':
+      return { kind: 'missing' };
+    default:
+      return { kind: 'offline', reason: failure?.remark ?? 'the drive was not inspected' };
+  }
+}
+
+function refuseMixture(pools: readonly VerifiedPool[]): void {
+  const known = pools.filter(({ isNew }) => !isNew);
+  const [first] = known;
+  const other = known.find(({ deploymentId }) => deploymentId !== first?.deploymentId);
+  if (first === undefined || other === undefined) return;
+  throw new UsageError(
+    `"${first.commandLine}" belongs to deployment ${first.deploymentId}, but "${other.commandLine}" belongs to ` +
+      `deployment ${other.deploymentId}; all pools of a server must belong to one deployment`,
+    'specify the pools of one deployment only, and start a separate server for the other',
+  );
+}

@@ -1,0 +1,69 @@
+/**
+ * Derives a lost drive's identity from its peers: a pure function. If the result is not certain, it throws a UsageError
+ * that names the drives and says what to do.
+ */
+import { encodeXl1, OFFLINE_DRIVE_ID, withDriveId, type FormatJson } from '../../../shared/format/index.js';
+import { tableKey, type FormatObservation } from '../format/observation.js';
+import { assign } from './assign.js';
+import { fail } from './fail.js';
+import { optionsOf } from './options.js';
+import { claimsOf, hasErasedIds, slotsByLocation, peerTables, poolsOf } from './peers.js';
+import { slotsOf, slotText } from './slots.js';
+import type { OpenSlot, RebuildPlan, RebuildRequest, RebuiltDrive } from './types.js';
+
+/** Returns an OpenSlot if the operator must choose a drive's slot. Throws a UsageError for any other uncertainty. */
+export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
+  const { lost, peers } = request;
+  const tables = peerTables(peers);
+  const pools = poolsOf(request, tables);
+  const claims = claimsOf(request, tables);
+  const free = tables.flatMap((table, index) =>
+    slotsOf(table, pools[index] ?? fail()).filter(
+      ({ driveId }) => driveId !== OFFLINE_DRIVE_ID && !claims.has(driveId),
+    ),
+  );
+  const locations = slotsByLocation(request, tables, pools);
+  const silent = peers.flatMap(({ path, failure }) =>
+    failure === undefined ? [] : [{ path, remark: failure.remark }],
+  );
+  const options = lost.map((drive) => optionsOf(drive, { tables, pools, free, claims, locations, silent }));
+  const names = new Map([...locations].map(([location, { driveId }]) => [driveId, location]));
+  const chosen = assign(lost, options, names, silent);
+  if ('candidates' in chosen) return chosen;
+  const [reference] = tables;
+  const drives = lost.map(({ observation }, index): RebuiltDrive => {
+    const { slot, because } = chosen[index] ?? fail();
+    const table = tables[pools.indexOf(slot.pool)] ?? fail();
+    const bytes = bytesFor(table, peers, slot.driveId);
+    const isDone =
+      observation.format?.driveId === slot.driveId &&
+      observation.bytes !== undefined &&
+      Buffer.compare(observation.bytes, bytes) === 0;
+    const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '';
+    return { path: observation.path, ...slot, bytes, replaces: observation.bytes, because, hasTracker, isDone };
+  });
+  // If the lost drives fill all free slots, none of those belongs to a drive that was not seen.
+  const warnings = chosen.flatMap(({ slot, isUnverified }, index) => {
+    if (isUnverified !== true || free.length <= lost.length) return [];
+    const name = names.get(slot.driveId);
+    return [
+      `Slot ${slotText(slot)} for ${drives[index]?.path} is not verified: ${free.length} drives of the deployment ` +
+        `were not seen, and ${name === undefined ? 'it may belong to a healthy one' : `the layout assigns it to ${name}`}. ` +
+        'Two drives must not have the same identity. To verify it, add --layout, or the other nodes with --from.',
+    ];
+  });
+  return {
+    deploymentId: reference?.deploymentId ?? '',
+    generation: reference === undefined ? '' : hasErasedIds(reference) ? 'xl 1' : reference.generation,
+    drives,
+    warnings,
+    silent,
+  };
+}
+
+function bytesFor(table: FormatJson, peers: readonly FormatObservation[], driveId: string): Uint8Array {
+  // No release can use a 2017 format as rewritten by a 2025 release, so the original 2017 format is restored.
+  if (hasErasedIds(table)) return encodeXl1(driveId, table.sets.flat());
+  const witness = peers.find(({ format }) => format !== undefined && tableKey(format) === tableKey(table));
+  return withDriveId(witness?.bytes ?? fail(), driveId);
+}

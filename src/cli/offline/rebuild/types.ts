@@ -1,0 +1,73 @@
+/** Requests and plans for rebuilding the identity of lost drives. */
+import type { SlotEvidence } from '../../../engine/cluster/index.js';
+import type { FormatObservation } from '../format/observation.js';
+
+/** A slot in a deployment; all from 0. */
+export interface DriveSlot {
+  readonly pool: number;
+  readonly set: number;
+  readonly slot: number;
+}
+
+export interface LostDrive {
+  readonly observation: FormatObservation;
+  /** The slot that the operator specified. */
+  readonly wanted?: DriveSlot | undefined;
+  /** The slot derived from the drive's objects, per pool in the order of `peerTables`. */
+  readonly evidence?: readonly (SlotEvidence | undefined)[];
+  /** The drive's URL or path in the layout. */
+  readonly layoutName?: string | undefined;
+}
+
+export interface RebuildRequest {
+  readonly lost: readonly LostDrive[];
+  readonly peers: readonly FormatObservation[];
+  /** Slots of peers that lost their ids, from the objects on them. */
+  readonly peerEvidence?: ReadonlyMap<FormatObservation, SlotEvidence>;
+  /** Drives of each pool in the order of the layout; empty where it is not known. */
+  readonly layout: readonly (readonly string[])[];
+}
+
+export interface RebuiltDrive extends DriveSlot {
+  readonly path: string;
+  readonly driveId: string;
+  /** The new format.json. */
+  readonly bytes: Uint8Array;
+  /** The previous content; undefined if there was no file. */
+  readonly replaces: Uint8Array | undefined;
+  /** How the slot is known, as a clause. */
+  readonly because: string;
+  /** Real MinIO and mts look for a healing tracker on drives of this format. */
+  readonly hasTracker: boolean;
+  /** It has this identity already: nothing to do. */
+  readonly isDone: boolean;
+}
+
+export interface RebuildPlan {
+  readonly deploymentId: string;
+  readonly generation: string;
+  readonly drives: readonly RebuiltDrive[];
+  /** Risks that the operator should check before the plan is applied. */
+  readonly warnings: readonly string[];
+  /** Peers that could not be read, with the reason. */
+  readonly silent: readonly { readonly path: string; readonly remark: string }[];
+}
+
+export interface FreeSlot extends DriveSlot {
+  readonly driveId: string;
+}
+
+/** A slot that a lost drive may have had. */
+export interface SlotCandidate extends FreeSlot {
+  /** Host and directory in the layout, if known. */
+  readonly location: string | undefined;
+}
+
+/** A lost drive with several candidate slots, among which the operator must choose. */
+export interface OpenSlot {
+  /** Index into `lost`. */
+  readonly index: number;
+  readonly path: string;
+  readonly candidates: readonly SlotCandidate[];
+  readonly silent: RebuildPlan['silent'];
+}

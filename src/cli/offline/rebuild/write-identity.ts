@@ -1,0 +1,158 @@
+/** Writes a drive's identity atomically, and only if nothing has changed since it was inspected. */
+import { randomBytes } from 'node:crypto';
+import { chown, mkdir, open, readdir, readFile, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { silentLog, UsageError } from '../../../shared/base/index.js';
+import { DriveClaims, LocalDrive, requirePosix } from '../../../engine/drive/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { syncPath } from '../../../shared/platform/index.js';
+import { expandLocations, lookAt } from '../format/observation.js';
+import type { RebuiltDrive } from './types.js';
+
+export interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
+  /** A healing tracker to be written too, before the identity. */
+  readonly tracker?: Uint8Array | undefined;
+}
+
+export interface WrittenIdentity {
+  readonly path: string;
+  /** The path of the replaced file's backup. */
+  readonly backup: string | undefined;
+}
+
+/** Writes the identities that are not done, and none if a drive has changed since it was inspected. */
+export async function writeIdentities(drives: readonly NewIdentity[], nowMs: number): Promise<WrittenIdentity[]> {
+  const unwritten = drives.filter(({ isDone }) => !isDone);
+  for (const drive of unwritten) await refuseIfChanged(drive);
+  const written: WrittenIdentity[] = [];
+  for (const drive of unwritten) written.push({ path: drive.path, backup: await writeIdentity(drive, nowMs) });
+  return written;
+}
+
+/**
+ * Locks the drive while writing. Returns the backup path of the replaced file. Throws a UsageError if a server is using
+ * the drive.
+ */
+export async function writeIdentity(identity: NewIdentity, nowMs: number): Promise<string | undefined> {
+  requirePosix('rebuild format.json');
+  const drive = new LocalDrive(identity.path);
+  const claims = new DriveClaims(silentLog);
+  try {
+    await claims.acquire(drive);
+    return await writeClaimed(identity, nowMs);
+  } finally {
+    await claims.release([drive]);
+    await drive.close();
+  }
+}
+
+async function writeClaimed(
+  { path, driveId, bytes, replaces, tracker }: NewIdentity,
+  nowMs: number,
+): Promise<string | undefined> {
+  const system = join(path, SYSTEM_VOLUME);
+  const { uid, gid } = await stat(path);
+  // Run as root, it must not leave files that the server's user cannot write.
+  const owner = { uid, gid };
+  await makeFolder(system, owner);
+  const backup =
+    replaces === undefined
+      ? undefined
+      : join(system, `format.json.mts-${new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '')}`);
+  if (backup !== undefined && replaces !== undefined) await writeAtomically(backup, replaces, owner);
+  if (tracker !== undefined) {
+    // The tracker is written first: a drive with an identity but no tracker would appear healthy.
+    await makeFolder(join(system, 'buckets'), owner);
+    await writeAtomically(join(system, 'buckets', '.healing.bin'), tracker, owner);
+  }
+  await writeAtomically(join(system, 'format.json'), bytes, owner);
+  const written = await lookAt(path);
+  if (written.format?.driveId !== driveId)
+    throw new Error(
+      `${path} was written but failed read-back verification: ` +
+        `${written.failure?.remark ?? 'the drive ID differs'}`,
+    );
+  return backup;
+}
+
+interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+async function makeFolder(path: string, { uid, gid }: Owner): Promise<void> {
+  if ((await mkdir(path, { recursive: true })) === undefined) return;
+  if (process.getuid?.() === 0) await chown(path, uid, gid);
+  await syncPath(dirname(path));
+}
+
+/** Writes and syncs a temporary file, renames it over the old one, and syncs the directory. */
+async function writeAtomically(path: string, bytes: Uint8Array, { uid, gid }: Owner): Promise<void> {
+  const fresh = `${path}.${randomBytes(6).toString('hex')}.new`;
+  try {
+    const file = await open(fresh, 'wx', 0o644);
+    try {
+      await file.writeFile(bytes);
+      if (process.getuid?.() === 0) await file.chown(uid, gid);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(fresh, path);
+  } catch (error) {
+    await rm(fresh, { force: true }).catch(() => undefined);
+    throw error;
+  }
+  await syncPath(dirname(path));
+}
+
+/** Throws a UsageError if format.json has changed. */
+async function refuseIfChanged({ path, replaces }: Pick<NewIdentity, 'path' | 'replaces'>): Promise<void> {
+  const now = await lookAt(path);
+  if (now.failure?.condition === 'unreadable' && now.bytes === undefined)
+    throw new UsageError(
+      `${path} cannot be read: ${now.failure.remark}`,
+      "run the command as the server's user or as root",
+    );
+  const isSame =
+    replaces === undefined
+      ? now.bytes === undefined && now.failure?.condition === 'unformatted'
+      : now.bytes !== undefined && Buffer.compare(now.bytes, replaces) === 0;
+  if (!isSame)
+    throw new UsageError(
+      `${path} has changed since it was inspected`,
+      'a server may be using the drive: check with `mts format inspect`, then retry; nothing was written',
+    );
+}
+
+/** A running server formats and heals the drives in its arguments itself, so they must not be changed under it. */
+export async function refuseRunningServer(path: string): Promise<void> {
+  const pids = (await readdir('/proc').catch((): string[] => [])).filter((name) => /^\d+$/.test(name));
+  for (const pid of pids) {
+    const words = (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => ''))
+      .split('\0')
+      .filter((word) => word !== '');
+    const at = words.indexOf('server');
+    if (at < 0 || !words.slice(0, at).some((word) => /(?:^|\/)(?:minio|mts|run\.js|minio\.js)$/.test(word))) continue;
+    const cwd = await readlink(`/proc/${pid}/cwd`).catch(() => '/');
+    const drives = foldersIn(words.slice(at + 1));
+    const real = await Promise.all(
+      drives.map(async (drive) => realpath(drive.startsWith('/') ? drive : join(cwd, drive)).catch(() => '')),
+    );
+    if (real.includes(path))
+      throw new UsageError(
+        `${path} is in use by a running server (process ${pid})`,
+        'the server formats and heals an empty drive automatically (see `mts cluster status`); to rebuild it ' +
+          'manually, stop the server first',
+      );
+  }
+}
+
+/** The drives in a server's arguments; empty if the arguments are invalid. */
+function foldersIn(words: readonly string[]): readonly string[] {
+  try {
+    return expandLocations(words.filter((word) => !word.startsWith('-') && !word.includes('://')));
+  } catch {
+    return [];
+  }
+}

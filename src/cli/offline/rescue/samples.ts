@@ -1,0 +1,102 @@
+/**
+ * Samples the first objects on a drive. Their shard indexes and distributions give the drive's slot; versions shared
+ * with other drives show which drives form a set.
+ */
+import { StorageError, unlessStorageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../../engine/drive/index.js';
+import {
+  decodeVersion,
+  encodeObjectPath,
+  entryShardIndex,
+  parseXlMetaIndex,
+  SYSTEM_VOLUME,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+
+/** One version that a drive has a shard of. */
+export interface Sample {
+  readonly volume: string;
+  /** The object's folder in the volume. */
+  readonly path: string;
+  readonly setSize: number;
+  /** From 0, by the shard that the record names. */
+  readonly slot: number;
+  /**
+   * The slot if MinIO updated the object's metadata in place: such a record holds the slot instead of the shard index.
+   */
+  readonly slotInPlace: number;
+  /** True for a record of before 2021. */
+  readonly isLegacy: boolean;
+}
+
+/** By fingerprint: equal on all drives of the set that have the version, and on no others. */
+export type Samples = ReadonlyMap<string, Sample>;
+
+/** Enough to outvote objects that were copied to the wrong drive; a second of reading. */
+const SAMPLES_MAX = 512;
+const SYSTEM_SAMPLES_MAX = 64;
+
+/** Rejects for bugs only: after a read error, it returns the samples collected so far. */
+export async function sampleDrive(drive: Drive): Promise<Samples> {
+  const samples = new Map<string, Sample>();
+  try {
+    for (const prefix of ['config/', 'buckets/'])
+      await sampleVolume(drive, SYSTEM_VOLUME, prefix, SYSTEM_SAMPLES_MAX, samples);
+    for (const { name } of await drive.listVolumes()) {
+      if (samples.size >= SAMPLES_MAX) break;
+      await sampleVolume(drive, name, '', SAMPLES_MAX, samples);
+    }
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+  }
+  return samples;
+}
+
+async function sampleVolume(
+  drive: Drive,
+  volume: string,
+  prefix: string,
+  most: number,
+  samples: Map<string, Sample>,
+): Promise<void> {
+  try {
+    for await (const batch of drive.walk(volume, { prefix, from: '', recursive: true, detail: 'records' })) {
+      for (const { key, meta } of batch) {
+        if (meta === undefined || meta.length === 0) continue;
+        for (const [fingerprint, sample] of samplesOf(volume, encodeObjectPath(key), meta))
+          samples.set(fingerprint, sample);
+        if (samples.size >= most) return;
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+  }
+}
+
+/** Returns the versions in an xl.meta that indicate a slot. */
+export function samplesOf(volume: string, path: string, meta: Uint8Array): Map<string, Sample> {
+  const found = new Map<string, Sample>();
+  unlessStorageError(() => {
+    for (const entry of parseXlMetaIndex(meta).versions) addSample(found, volume, path, entry);
+  }, 'metadata-corrupt');
+  return found;
+}
+
+function addSample(found: Map<string, Sample>, volume: string, path: string, entry: XlVersionEntry): void {
+  const { type } = entry.header;
+  if (type === 'delete-marker') return;
+  const version = decodeVersion(entry);
+  if (version.kind !== 'object') return;
+  const { distribution } = version.erasure;
+  const shardIndex = entryShardIndex(entry);
+  const slot = distribution.indexOf(shardIndex);
+  if (slot < 0) return;
+  found.set(`${volume}/${path} ${version.versionId} ${version.modTimeNs} ${version.dataDir}`, {
+    volume,
+    path,
+    setSize: distribution.length,
+    slot,
+    slotInPlace: shardIndex - 1,
+    isLegacy: type === 'legacy',
+  });
+}

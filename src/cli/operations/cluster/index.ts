@@ -1,0 +1,24 @@
+/** What the admin commands and the dashboard compute from admin API responses. */
+export type { Capacity } from './capacity.js';
+export { clusterState, setView, summarize } from '../../../shared/health/status/cluster-state.js';
+export type {
+  ClusterState,
+  DriveState,
+  DriveView,
+  NodeView,
+  SetHealth,
+  SetView,
+} from '../../../shared/health/status/cluster-views.js';
+export {
+  DashboardFeed,
+  seenRequest,
+  type BucketSize,
+  type DashboardValue,
+  type SeenRequest,
+} from './dashboard-feed.js';
+export { detailSignal } from './detail-signal.js';
+export { runHeal, type HealRun } from './heal-run.js';
+export { parseMetrics, type MetricFamily, type TrafficRates } from '../../../shared/health/status/prometheus.js';
+export { restartPlan, rollingRestart, type RestartEvent } from './rolling-restart.js';
+export type { StopDecision } from '../../../shared/health/index.js';
+export { isWanted } from './trace-filter.js';

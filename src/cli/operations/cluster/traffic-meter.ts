@@ -1,0 +1,34 @@
+/** Traffic from one poll of a server's counters to the next. */
+import {
+  trafficRates,
+  trafficSample,
+  type TrafficRates,
+  type TrafficSample,
+} from '../../../shared/health/status/prometheus.js';
+
+/** MinIO caches its counters for ten seconds. */
+export const MINIO_COUNTS_EVERY_MS = 10_000;
+
+export class TrafficMeter {
+  #last: TrafficSample | undefined;
+  #rates: TrafficRates | undefined;
+
+  /**
+   * Takes the current `cluster` metrics and returns the rates since they last changed, or undefined on the first call.
+   * Counters unchanged for less than `countsEveryMs` may be cached, so the previous rates are returned.
+   */
+  add(metrics: string, atMs: number, countsEveryMs: number): TrafficRates | undefined {
+    const now = trafficSample(metrics, atMs);
+    const last = this.#last;
+    if (last !== undefined && atMs - last.atMs <= countsEveryMs && isSame(last, now)) return this.#rates;
+    this.#last = now;
+    // The earlier counters may already have been cached for a while.
+    if (last !== undefined)
+      this.#rates = trafficRates({ ...last, atMs: Math.min(last.atMs, atMs - countsEveryMs) }, now);
+    return this.#rates;
+  }
+}
+
+function isSame(a: TrafficSample, b: TrafficSample): boolean {
+  return a.requests === b.requests && a.receivedBytes === b.receivedBytes && a.sentBytes === b.sentBytes;
+}

@@ -1,0 +1,47 @@
+/** `--files-from`: selects the listed names. It only narrows a walk, so no name can lead out of the walked tree. */
+import { withSlashes } from '../../../shared/platform/index.js';
+import type { Selection } from './name-filter.js';
+
+const NAMES_MAX = 5_000_000;
+
+export class NameList implements Selection {
+  /** The value says whether the walk has met the name. */
+  readonly #names = new Map<string, boolean>();
+  readonly #directories = new Set<string>();
+
+  /** Throws SyntaxError. */
+  add(text: string): void {
+    if (this.#names.size + this.#directories.size >= NAMES_MAX)
+      throw new SyntaxError('there are more than 5,000,000 names');
+    const name = withSlashes(text).replace(/^(?:\.?\/)+/, '');
+    if (name === '' || name === '.') return;
+    this.#names.set(name, false);
+    for (let end = name.lastIndexOf('/'); end > 0; end = name.lastIndexOf('/', end - 1)) {
+      const directory = name.slice(0, end + 1);
+      if (this.#directories.has(directory)) break;
+      this.#directories.add(directory);
+    }
+  }
+
+  selects(name: string): boolean {
+    const isMet = this.#names.get(name);
+    if (isMet === false) this.#names.set(name, true);
+    return isMet !== undefined;
+  }
+
+  skipsDirectory(directory: string): boolean {
+    return !this.#directories.has(directory);
+  }
+
+  get hasMatch(): boolean {
+    for (const isMet of this.#names.values()) if (isMet) return true;
+    return false;
+  }
+
+  /** The names that the walk has not met, other than the parents of listed names, which `find` prints too. */
+  unmatched(): string[] {
+    const names: string[] = [];
+    for (const [name, isMet] of this.#names) if (!isMet && !this.#directories.has(`${name}/`)) names.push(name);
+    return names;
+  }
+}

@@ -1,0 +1,88 @@
+/** Reads filter rules and lists of names from flags, files and standard input. */
+import { decodeText, UsageError } from '../../../shared/base/index.js';
+import { readInputFile, sourceName } from '../input/input-file.js';
+import { NameList } from './name-list.js';
+import { FilterRules } from './rules.js';
+
+const FILE_MIB_MAX = { filter: 4, list: 256 };
+const LINE_LENGTH_MAX = 4096;
+
+/** `text` has comments, and its lines are trimmed. */
+type Format = 'text' | 'raw' | 'nul';
+
+/** Receives the content of the files that cannot be read twice. */
+type PipedInput = Map<string, Uint8Array>;
+
+type Values<Flag extends string> = Readonly<Partial<Record<Flag, readonly string[] | undefined>>>;
+
+/** The rules apply in rclone's order of the flags, wherever they are on the command line. Throws UsageError. */
+export async function readRules(
+  flags: Values<'exclude-from' | 'filter' | 'filter-from'>,
+  piped?: PipedInput,
+): Promise<FilterRules> {
+  const rules = new FilterRules();
+  const add = (rule: string): void => rules.add(rule);
+  const exclude = (pattern: string): void => {
+    // rsync accepts rules in such a file. As patterns they would exclude nothing.
+    if (/^[+-] /.test(pattern)) throw new SyntaxError('it is a rule; use --filter-from, or put \\ before a name');
+    add(`- ${pattern}`);
+  };
+  for (const file of flags['exclude-from'] ?? []) await readLines(file, piped, 'filter', 'text', exclude);
+  for (const rule of flags.filter ?? []) take(rule, add, () => '--filter');
+  for (const file of flags['filter-from'] ?? []) await readLines(file, piped, 'filter', 'text', add);
+  return rules;
+}
+
+/** Throws UsageError. */
+export async function readNames(
+  flags: Values<'files-from' | 'files-from-raw' | 'files-from0'>,
+  piped?: PipedInput,
+): Promise<NameList> {
+  const names = new NameList();
+  const add = (name: string): void => names.add(name);
+  for (const file of flags['files-from'] ?? []) await readLines(file, piped, 'list', 'text', add);
+  for (const file of flags['files-from-raw'] ?? []) await readLines(file, piped, 'list', 'raw', add);
+  for (const file of flags['files-from0'] ?? []) await readLines(file, piped, 'list', 'nul', add);
+  return names;
+}
+
+async function readLines(
+  file: string,
+  piped: PipedInput | undefined,
+  kind: keyof typeof FILE_MIB_MAX,
+  format: Format,
+  add: (line: string) => void,
+): Promise<void> {
+  const bytes = await readInputFile(file, kind, FILE_MIB_MAX[kind]);
+  if (file === '-' || /^\/(?:dev|proc\/self)\/(?:stdin$|fd\/)/.test(file)) piped?.set(file, bytes);
+  const invalid = (reason: string, hint?: string): Error =>
+    new UsageError(`Invalid ${kind} in ${sourceName(file)}: ${reason}.`, hint);
+  let text: string;
+  try {
+    // Without a byte-order mark, UTF-16 is indistinguishable from NUL-separated names.
+    const isMarked = bytes[0] === 0xff || bytes[0] === 0xfe;
+    text = isMarked ? decodeText(bytes, { fatal: true }) : new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw invalid('it is not UTF-8 text');
+  }
+  if (format !== 'nul' && text.includes('\0'))
+    throw invalid('it contains NUL characters', 'Save it as UTF-8, or use --files-from0 for NUL-separated names.');
+  const lines = { text: /([^\r\n]*)\r?\n?/g, raw: /([^\n]*)\n?/g, nul: /([^\0]*)\0?/g }[format];
+  let number = 0;
+  const where = (): string => `line ${number} of ${sourceName(file)}`;
+  for (const [, whole = ''] of text.matchAll(lines)) {
+    number += 1;
+    const line = format === 'text' ? whole.trim() : format === 'raw' ? whole.replace(/\r$/, '') : whole;
+    if (line !== '' && !(format === 'text' && /^[#;]/.test(line))) take(line, add, where);
+  }
+}
+
+function take(line: string, add: (line: string) => void, where: () => string): void {
+  try {
+    if (line.length > LINE_LENGTH_MAX) throw new SyntaxError('it is longer than 4,096 characters');
+    add(line);
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new UsageError(`Invalid ${where()} (\`${line.replace(/(?<=^.{80}).+/su, '…')}\`): ${error.message}.`);
+  }
+}

@@ -1,0 +1,41 @@
+/** Reads and writes a bucket's lifecycle configuration on the server. */
+import { lifecycleDocument, parseLifecycle, type Lifecycle } from '../../../shared/bucket/index.js';
+import { isS3Error, md5Header, readText, type S3 } from '../../../shared/client/index.js';
+
+export interface BucketRules extends Lifecycle {
+  /** Reported by mts and MinIO. */
+  readonly updatedAt: string | undefined;
+}
+
+/** Returns no rules if the bucket has no lifecycle configuration. */
+export async function getLifecycle(s3: S3, bucket: string): Promise<BucketRules> {
+  try {
+    const query = { lifecycle: '', withUpdatedAt: 'true' };
+    const { body, headers } = await s3.request({ method: 'GET', bucket, query });
+    const updatedAt = String(headers['x-minio-lifecycleconfig-updatedat'] ?? '').replace(
+      /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/,
+      '$1-$2-$3:$4:$5',
+    );
+    return { ...parseLifecycle(Buffer.from(await readText(body))), updatedAt: updatedAt || undefined };
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchLifecycleConfiguration')) return { rules: [], updatedAt: undefined };
+    throw error;
+  }
+}
+
+/** Without rules the document is removed. */
+export async function putLifecycle(s3: S3, bucket: string, lifecycle: Lifecycle): Promise<void> {
+  const query = { lifecycle: '' };
+  const document = Buffer.from(lifecycleDocument(lifecycle));
+  await s3.request(
+    lifecycle.rules.length === 0
+      ? { method: 'DELETE', bucket, query }
+      : {
+          method: 'PUT',
+          bucket,
+          query,
+          body: document,
+          headers: md5Header(document),
+        },
+  );
+}

@@ -1,0 +1,106 @@
+/**
+ * Caches the pairs that earlier runs copied or found equal, so that their files are not read again. Each entry is an
+ * 8-byte digest of the source and target states, stored in `<config directory>/mirrors/`.
+ */
+import { hash } from 'node:crypto';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join, rename } from '../../../shared/platform/index.js';
+import { sourceName, type Location } from '../transfer/location.js';
+
+export class KnownPairs {
+  #before = new DigestSet();
+  #now = new DigestSet();
+  #hasAdded = false;
+
+  private constructor(private readonly path: string | undefined) {}
+
+  static inMemory(): KnownPairs {
+    return new KnownPairs(undefined);
+  }
+
+  /** Opens the cache for one source and target. Without `folder`, it is not persisted. */
+  static async open(folder: string | undefined, source: Location, target: Location): Promise<KnownPairs> {
+    if (folder === undefined) return KnownPairs.inMemory();
+    const name = hash('sha256', `${sourceName(source)}\0${sourceName(target)}`).slice(0, 32);
+    const known = new KnownPairs(join(folder, 'mirrors', name));
+    const bytes = await readFile(known.path ?? '').catch(() => Buffer.alloc(0));
+    for (let at = 0; at + 8 <= bytes.length; at += 8) known.#before.add(bytes.readBigUInt64LE(at));
+    return known;
+  }
+
+  has(name: string, sourceState: string, targetState: string): boolean {
+    const digest = digestOf(name, sourceState, targetState);
+    if (!this.#before.has(digest) && !this.#now.has(digest)) return false;
+    this.#now.add(digest);
+    return true;
+  }
+
+  add(name: string, sourceState: string, targetState: string): void {
+    if (sourceState === '' || targetState === '') return;
+    this.#now.add(digestOf(name, sourceState, targetState));
+    this.#hasAdded = true;
+  }
+
+  /** After a complete run, drops the entries that were not seen. A failed write only slows the next run. */
+  async save(isWhole: boolean): Promise<void> {
+    if (!isWhole) for (const digest of this.#before.values()) this.#now.add(digest);
+    const [earlier, kept] = [this.#before, this.#now];
+    [this.#before, this.#now] = [kept, new DigestSet()];
+    if (this.path === undefined || (!this.#hasAdded && kept.size === earlier.size)) return;
+    this.#hasAdded = false;
+    const bytes = Buffer.alloc(kept.size * 8);
+    let at = 0;
+    for (const digest of kept.values()) at = bytes.writeBigUInt64LE(digest, at);
+    try {
+      await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
+      await writeFile(`${this.path}.${process.pid}`, bytes, { mode: 0o600 });
+      await rename(`${this.path}.${process.pid}`, this.path);
+    } catch {
+      // The cache is optional.
+    }
+  }
+}
+
+const digestBytes = Buffer.alloc(8);
+
+function digestOf(...parts: readonly string[]): bigint {
+  // A new buffer for each digest would cost more than the hash.
+  digestBytes.write(hash('sha256', parts.join('\0'), 'binary'), 'binary');
+  // Zero marks an empty slot in the set.
+  return digestBytes.readBigUInt64LE() || 1n;
+}
+
+/**
+ * A hash set of uniformly distributed numbers at 16 bytes each. A Set needs five times that, too much for millions of
+ * files.
+ */
+class DigestSet {
+  size = 0;
+  #slots = new BigUint64Array(1024);
+
+  has(digest: bigint): boolean {
+    return this.#slots[this.#offsetOf(digest)] === digest;
+  }
+
+  add(digest: bigint): void {
+    const location = this.#offsetOf(digest);
+    if (this.#slots[location] === digest) return;
+    this.#slots[location] = digest;
+    this.size += 1;
+    if (this.size * 2 <= this.#slots.length) return;
+    const old = this.#slots;
+    this.#slots = new BigUint64Array(old.length * 2);
+    for (const each of old) if (each !== 0n) this.#slots[this.#offsetOf(each)] = each;
+  }
+
+  *values(): Generator<bigint> {
+    for (const digest of this.#slots) if (digest !== 0n) yield digest;
+  }
+
+  #offsetOf(digest: bigint): number {
+    const mask = this.#slots.length - 1;
+    let location = Number(digest & 0xffff_ffffn) & mask;
+    while (this.#slots[location] !== 0n && this.#slots[location] !== digest) location = (location + 1) & mask;
+    return location;
+  }
+}

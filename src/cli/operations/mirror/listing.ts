@@ -1,0 +1,165 @@
+/** Lists a mirrored directory, bucket or server in a common format and order. */
+import { stat } from 'node:fs/promises';
+import { resolve } from '../../../shared/platform/index.js';
+import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
+import { isS3Error, type ObjectEntry } from '../../../shared/client/index.js';
+import { refusalOf } from '../transfer/copy-plan.js';
+import { childLocation, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
+import { walkObjectsInOrder, walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
+
+const LOOKUP_PARALLEL = 8;
+
+/** One file, folder or object of either side. */
+export interface MirrorEntry {
+  /** Relative to the mirrored folder, with slashes. A folder's ends with one. */
+  readonly name: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  /** Objects: ETag without quotes. Files: empty. */
+  readonly etag: string;
+  /** Objects: as listed. Files: empty. */
+  readonly storageClass: string;
+  /** Changes when the content may have changed: the ETag, or the file's stat fields. */
+  readonly state: string;
+  /** A non-empty local directory. On a server, its contents imply it. */
+  readonly isImplied?: boolean;
+  /** A file reached through a link. */
+  readonly isLink?: boolean;
+  /** Why the entry cannot be read or written. If the name ends with a slash, its contents are unknown. */
+  readonly obstacle?: Error;
+}
+
+export const isFolder = (entry: MirrorEntry): boolean => entry.name.endsWith('/') && entry.sizeBytes === 0;
+
+/**
+ * Everything under a folder, sorted by name. A folder or prefix that does not exist is empty; a missing bucket is not.
+ * Entries in directories that `filter` skips may be omitted.
+ */
+export function listFolder(
+  folder: Location,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
+  if (folder.kind === 'local') return listLocal(folder.text, signal, filter);
+  return folder.bucket === '' ? listServer(folder, signal, filter) : listPrefix(folder, '', signal, filter);
+}
+
+async function* listServer(
+  server: RemoteLocation,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
+  // Sorted with their slash, as the names below them are.
+  const buckets = (await server.s3.listBuckets(signal)).map((bucket) => `${bucket.name}/`).sort();
+  for (const name of buckets) {
+    if (filter?.skipsDirectory(name) === true) continue;
+    yield { ...BARE, name };
+    yield* listPrefix(remoteAt(server, name.slice(0, -1), ''), name, signal, filter);
+  }
+}
+
+/** The part of `listFolder` that is at or below `names`, each of which may be a file, a directory or missing. */
+export async function* listNames(
+  folder: Location,
+  names: readonly string[],
+  signal: AbortSignal,
+  filter: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
+  function* roots(): Generator<string> {
+    let directory: string | undefined;
+    for (const name of [...new Set(names.flatMap((each) => [each, `${each}/`]))].sort(compareKeys)) {
+      if (directory !== undefined && name.startsWith(directory)) continue;
+      if (name.endsWith('/')) directory = name;
+      if (name !== directory || !filter.skipsDirectory(name)) yield name;
+    }
+  }
+  const started = mapInOrder(roots(), LOOKUP_PARALLEL, async (name) => {
+    const rest = listAt(folder, name, signal, filter);
+    return { first: await rest.next(), rest };
+  });
+  let last: string | undefined;
+  for await (const { first, rest } of started) {
+    // Several names can be below the same obstacle.
+    if (first.done === true || first.value.name === last) continue;
+    last = first.value.name;
+    yield first.value;
+    yield* rest;
+  }
+}
+
+/** One file or object, or, if `name` ends with a slash, one directory and its contents. */
+async function* listAt(
+  folder: Location,
+  name: string,
+  signal: AbortSignal,
+  filter: DirectoryFilter,
+): AsyncGenerator<MirrorEntry, void> {
+  if (folder.kind === 'local') {
+    if (refusalOf(name, 0) !== undefined) return;
+    for await (const entry of walkPath(resolve(folder.text), name, signal, filter)) yield localEntry(entry);
+    return;
+  }
+  const location = childLocation(folder, name) as RemoteLocation;
+  if (name.endsWith('/')) {
+    yield* listPrefix(location, name, signal, filter);
+    return;
+  }
+  const { s3, bucket, key } = location;
+  try {
+    const { sizeBytes, modifiedAt, etag, storageClass } = await s3.head(bucket, key, { signal });
+    if (sizeBytes !== undefined && modifiedAt !== undefined && etag !== '') {
+      yield objectEntry(name, { sizeBytes, modifiedAt, etag, storageClass: storageClass || 'STANDARD' });
+      return;
+    }
+  } catch (error) {
+    if (!isS3Error(error)) throw error;
+    // HEAD returns 405 for a delete marker.
+    if (error.status === 404 || error.status === 405) return;
+    // A user who may only list and write cannot use HEAD.
+    if (error.status !== 403) throw error;
+  }
+  const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
+  if (entry?.key === key) yield objectEntry(name, entry);
+}
+
+const BARE = { sizeBytes: 0, modifiedMs: 0, etag: '', storageClass: '', state: '' } as const;
+
+async function* listLocal(folder: string, signal: AbortSignal, filter?: DirectoryFilter): AsyncGenerator<MirrorEntry> {
+  const present = await stat(folder).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return undefined;
+    throw error;
+  });
+  if (!present) return;
+  for await (const entry of walkTree(resolve(folder), signal, filter)) yield localEntry(entry);
+}
+
+function localEntry(entry: WalkEntry): MirrorEntry {
+  const { name } = entry;
+  if (entry.kind === 'obstacle') return { ...BARE, name, obstacle: entry.reason };
+  if (entry.kind === 'folder') return { ...BARE, name, modifiedMs: entry.modifiedMs, isImplied: !entry.isEmpty };
+  const { sizeBytes, modifiedMs, state, isLink } = entry;
+  return { name, sizeBytes, modifiedMs, etag: '', storageClass: '', state, isLink };
+}
+
+async function* listPrefix(
+  folder: RemoteLocation,
+  leading: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<MirrorEntry> {
+  const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
+  const nameOf = (key: string): string => leading + key.slice(prefix.length);
+  const byKey = filter && { skipsDirectory: (key: string) => filter.skipsDirectory(nameOf(key)) };
+  for await (const entry of walkObjectsInOrder(folder.s3, folder.bucket, prefix, signal, byKey)) {
+    const name = nameOf(entry.key);
+    if (name !== '') yield objectEntry(name, entry);
+  }
+}
+
+function objectEntry(
+  name: string,
+  entry: Pick<ObjectEntry, 'sizeBytes' | 'etag' | 'storageClass' | 'modifiedAt'>,
+): MirrorEntry {
+  const { sizeBytes, etag, storageClass, modifiedAt } = entry;
+  return { name, sizeBytes, modifiedMs: modifiedAt.getTime(), etag, storageClass, state: etag };
+}

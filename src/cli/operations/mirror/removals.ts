@@ -1,0 +1,167 @@
+/**
+ * Removes target entries that the source lacks, but only after both listings are complete and a lookup by name confirms
+ * that the entry is missing. An incomplete listing removes nothing.
+ */
+import { lstat, rmdir, stat, unlink } from 'node:fs/promises';
+import { ExactNames, join, resolve } from '../../../shared/platform/index.js';
+import { forEachParallel, isErrno, LIST_KEYS_MAX } from '../../../shared/base/index.js';
+import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
+import { refusalOf } from '../transfer/copy-plan.js';
+import type { DryRun } from '../transfer/dry-run.js';
+import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
+import { LOST_AND_FOUND } from '../transfer/walk.js';
+import type { Backup } from './backup.js';
+import { listFolder } from './listing.js';
+import type { CompleteListing } from './plan.js';
+
+const ASK_PARALLEL = 16;
+
+interface RemovalOptions {
+  readonly dryRun: DryRun | undefined;
+  readonly backup: Backup | undefined;
+  readonly signal: AbortSignal;
+}
+
+interface RemovalListener {
+  onRemove(target: Location): void;
+  onRemoveFailed(target: Location, error: unknown): void;
+}
+
+/** What `--watch` knows about the source. */
+export interface RemovalScope {
+  /** Set if only changed names were listed. These may have been created again since. */
+  readonly names: readonly string[] | undefined;
+  /** True if the source is known to have been emptied, as opposed to being unavailable. */
+  mayBeEmpty(): boolean;
+  /** Throws if the source has been replaced. */
+  confirmSource(): Promise<void>;
+}
+
+/**
+ * Removes the extras from the target, or only reports them in a dry run. Stops and rejects if the source is empty, is
+ * unreachable or contains one of the names.
+ */
+export async function removeExtras(
+  { extras: names }: CompleteListing,
+  source: Location,
+  target: Location,
+  options: RemovalOptions,
+  listener: RemovalListener,
+  scope?: RemovalScope,
+): Promise<void> {
+  const { signal, backup } = options;
+  if (scope?.mayBeEmpty() !== true) await refuseEmpty(source, signal);
+  // In reverse order, so that directories come after their contents.
+  for (let end = names.length; end > 0; end -= LIST_KEYS_MAX) {
+    const batch = names.slice(Math.max(0, end - LIST_KEYS_MAX), end).reverse();
+    const present = new Set<string>();
+    await forEachParallel(batch, ASK_PARALLEL, async (name) => {
+      signal.throwIfAborted();
+      if (!(await isThere(source, name, signal))) return;
+      if (source.kind === 'local' && new ExactNames(source.text).conflictIn(name) !== undefined) return;
+      if (scope?.names !== undefined) return void present.add(name);
+      throw new Error(
+        `\`${locationName(childLocation(source, name))}\` exists but was not listed, so the listing is incomplete. ` +
+          'No more entries are removed.',
+      );
+    });
+    await scope?.confirmSource();
+    const missing = new Set(batch.filter((name) => !present.has(name)));
+    if (backup !== undefined)
+      await forEachParallel([...missing], ASK_PARALLEL, async (name) => {
+        try {
+          if (await backup.keep(name, 'move')) listener.onRemove(childLocation(target, name));
+          // Only directories are removed without a backup.
+          else if (name.endsWith('/')) return;
+        } catch (error) {
+          if (signal.aborted || error instanceof ConnectionError) throw error;
+          listener.onRemoveFailed(childLocation(target, name), error);
+        }
+        missing.delete(name);
+      });
+    const locations = [...missing].map((name) => childLocation(target, name));
+    await removeLocations(locations, options, listener);
+  }
+}
+
+/** An unmounted source looks empty. */
+async function refuseEmpty(source: Location, signal: AbortSignal): Promise<void> {
+  for await (const entry of listFolder(source, signal)) if (entry.name !== LOST_AND_FOUND) return;
+  throw new Error(
+    `\`${locationName(source)}\` is empty but the target is not, so nothing is removed. Check that the source is ` +
+      `${source.kind === 'local' ? 'mounted' : 'the intended one'}. To empty the target, use \`mts rm\`.`,
+  );
+}
+
+/** Checks whether one name exists. A directory does not count for a file's name. Throws if that cannot be determined. */
+async function isThere(folder: Location, name: string, signal: AbortSignal): Promise<boolean> {
+  if (folder.kind === 'local') {
+    if (refusalOf(name, 0) !== undefined) return false;
+    const path = join(resolve(folder.text), name);
+    return lstat(path).then(
+      async () => name.endsWith('/') || (await stat(path).catch(() => undefined))?.isDirectory() !== true,
+      (error: NodeJS.ErrnoException) => {
+        if (['ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(error.code ?? '')) return false;
+        throw error;
+      },
+    );
+  }
+  const { s3, bucket, key } = childLocation(folder, name) as RemoteLocation;
+  if (key === '') return false;
+  try {
+    await s3.head(bucket, key, { signal });
+    return true;
+  } catch (error) {
+    // HEAD returns 405 for a delete marker.
+    if (isS3Error(error) && (error.status === 404 || error.status === 405)) return false;
+    throw error;
+  }
+}
+
+/** Removes files, empty directories and objects. Missing entries are not an error. */
+async function removeLocations(
+  locations: readonly Location[],
+  { dryRun, signal }: RemovalOptions,
+  listener: RemovalListener,
+): Promise<void> {
+  const buckets = new Map<string, RemoteLocation[]>();
+  for (const location of locations) {
+    if (location.kind === 'local') await removeFile(location, dryRun, listener);
+    else if (dryRun !== undefined) listener.onRemove(location);
+    else buckets.set(location.bucket, [...(buckets.get(location.bucket) ?? []), location]);
+  }
+  for (const objects of buckets.values()) await removeObjects(objects, signal, listener);
+}
+
+async function removeFile(location: Location, dryRun: DryRun | undefined, listener: RemovalListener): Promise<void> {
+  try {
+    if (dryRun !== undefined) dryRun.remove(location.text);
+    // A directory that still contains excluded entries is kept.
+    else if (location.text.endsWith('/')) await rmdir(location.text);
+    else await unlink(location.text);
+    listener.onRemove(location);
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ENOTEMPTY', 'EEXIST')) listener.onRemoveFailed(location, error);
+  }
+}
+
+async function removeObjects(
+  locations: readonly RemoteLocation[],
+  signal: AbortSignal,
+  listener: RemovalListener,
+): Promise<void> {
+  const { s3, bucket } = locations[0] as RemoteLocation;
+  const byKey = new Map(locations.map((location) => [location.key, location]));
+  const items = locations.map(({ key }) => ({ key }));
+  try {
+    for (const { key, error } of await s3.deleteMany(bucket, items, { signal })) {
+      const location = byKey.get(key);
+      if (location === undefined) continue;
+      if (error === undefined || error.code === 'NoSuchKey') listener.onRemove(location);
+      else listener.onRemoveFailed(location, new Error(error.message || error.code));
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    for (const location of locations) listener.onRemoveFailed(location, error);
+  }
+}

@@ -1,0 +1,139 @@
+/** The events of a watched source: file system events for a directory, notifications for a server that has them. */
+import type { Stats } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { monotonicMs } from '../../../shared/base/index.js';
+import { resolve } from '../../../shared/platform/index.js';
+import { isS3Error, isTransient } from '../../../shared/client/index.js';
+import { EventStream } from '../events/listen.js';
+import type { LocalLocation, RemoteLocation } from '../transfer/location.js';
+import type { DirectoryFilter } from '../transfer/walk.js';
+import type { Changes } from './changes.js';
+import { FolderWatch } from './watch-local.js';
+
+const EVENTS = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'];
+/** A server that has not opened the notification stream by then is polled. */
+const OPEN_MS_MAX = 4_000;
+/** How long a server without notifications is polled before they are requested again. */
+const RESUBSCRIBE_MS = 300_000;
+
+export interface WatchedSource {
+  /** True if changes may happen without an event. */
+  readonly needsPolling: boolean;
+  /** True if events have shown removals. Only then is an empty source known to have been emptied. */
+  hasRemovals: boolean;
+  /** Replaces the subscription, which may have failed unnoticed. */
+  subscribe(): Promise<void>;
+  /** Throws if the source is not the one that was first subscribed to. */
+  confirm(): Promise<void>;
+  close(): void;
+}
+
+/** Mirroring another directory could empty the target, so the watch ends. */
+export class SourceReplaced extends Error {
+  override readonly name = 'SourceReplaced';
+}
+
+export class WatchedDirectory implements WatchedSource {
+  needsPolling = false;
+  hasRemovals = false;
+  #root: Stats | undefined;
+  #watch: FolderWatch | undefined;
+
+  constructor(
+    private readonly source: LocalLocation,
+    private readonly filter: DirectoryFilter,
+    private readonly changes: Changes,
+    private readonly warn: (reason: Error) => void,
+  ) {}
+
+  async subscribe(): Promise<void> {
+    await this.confirm();
+    const earlier = this.#watch;
+    this.#watch = await FolderWatch.open(resolve(this.source.text), this.filter, {
+      onChange: (name) => {
+        // File system events do not distinguish removals. `confirm` detects an unmounted source.
+        this.hasRemovals = true;
+        this.changes.add(name, monotonicMs());
+      },
+      onShortage: () => {
+        if (this.needsPolling) return;
+        this.needsPolling = true;
+        this.warn(new Error(SHORTAGE));
+        this.changes.addGap();
+      },
+    });
+    earlier?.close();
+  }
+
+  async confirm(): Promise<void> {
+    const now = await stat(this.source.text);
+    this.#root ??= now;
+    if (now.ino === this.#root.ino && now.dev === this.#root.dev) return;
+    throw new SourceReplaced(
+      `\`${this.source.text}\` was unmounted or replaced by another directory. Restart the mirror when the source is ` +
+        'available again.',
+    );
+  }
+
+  close(): void {
+    this.#watch?.close();
+  }
+}
+
+const SHORTAGE =
+  'The inotify watch limit was reached, so directories are rescanned periodically instead. To raise the limit, ' +
+  'run `sysctl fs.inotify.max_user_watches=1048576`.';
+
+export class WatchedServer implements WatchedSource {
+  needsPolling = false;
+  hasRemovals = false;
+  #stream: EventStream | undefined;
+  #nextAttemptMs = 0;
+
+  constructor(
+    private readonly source: RemoteLocation,
+    private readonly changes: Changes,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  async subscribe(): Promise<void> {
+    if (monotonicMs() < this.#nextAttemptMs) return;
+    const { s3, bucket, key } = this.source;
+    const prefix = key === '' || key.endsWith('/') ? key : `${key}/`;
+    let stream: EventStream | undefined;
+    try {
+      const options = { bucket, prefix, suffix: '', events: EVENTS };
+      stream = await EventStream.open(s3, options, { signal: this.signal, timeoutMs: OPEN_MS_MAX });
+      if (stream === undefined) this.#nextAttemptMs = monotonicMs() + RESUBSCRIBE_MS;
+    } catch (error) {
+      // The comparison that follows reports the error if it is not specific to notifications.
+      if (!isS3Error(error) && !isTransient(error)) throw error;
+    }
+    this.close();
+    this.#stream = stream;
+    this.needsPolling = stream === undefined;
+    void stream
+      ?.run((event) => {
+        if (!event.key.startsWith(prefix)) return;
+        this.hasRemovals ||= event.name.includes('ObjectRemoved');
+        const name = bucket === '' ? `${event.bucket}/${event.key}` : event.key.slice(prefix.length);
+        this.changes.add(name.replace(/\/$/, ''), monotonicMs());
+      })
+      .catch(() => undefined)
+      .then(() => {
+        if (this.#stream !== stream) return;
+        this.hasRemovals = false;
+        this.changes.addGap();
+      });
+  }
+
+  /** A listing fails if the bucket is gone. */
+  confirm(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  close(): void {
+    this.#stream?.close();
+    this.#stream = undefined;
+  }
+}

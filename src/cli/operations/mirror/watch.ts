@@ -1,0 +1,229 @@
+/**
+ * `mirror --watch`: compares source and target completely at the start, periodically, and after every failure or gap in
+ * the events. An event only causes the same comparison to run sooner, for the names that it concerns.
+ */
+import { backoffMs, isErrno, monotonicMs } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import type { TransferContext } from '../transfer/context.js';
+import { SourceChanged } from '../transfer/errors.js';
+import { locationName, type Location } from '../transfer/location.js';
+import type { Planned } from '../transfer/run.js';
+import { inodeOf } from '../transfer/source/file-source.js';
+import { TransferTotals } from '../transfer/totals.js';
+import { Changes } from './changes.js';
+import { KnownPairs } from './known-pairs.js';
+import { directoryFilter, hidesEntries } from './plan.js';
+import { runMirror, type MirrorListener, type MirrorRunOptions } from './run.js';
+import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from './watch-source.js';
+
+/** The time between complete comparisons: the minimum, or a multiple of their duration for a large source. */
+const INTERVAL = { minMs: 30_000, factor: 20 };
+const POLLING_INTERVAL = { minMs: 5_000, factor: 2 };
+/** The delay after consecutive comparisons that could not list a side. */
+const OUTAGE_BACKOFF = { firstMs: 1_000, maxMs: 10_000 };
+
+interface WatchListener extends MirrorListener {
+  /** Called before each complete comparison but the first, to create missing buckets. */
+  prepare?(): Promise<void>;
+  /** A comparison failed and will be retried. */
+  onInterrupted(error: unknown): void;
+}
+
+/** Runs until the signal fires. Rejects if the first comparison does, or if the source directory is replaced. */
+export async function watchMirror(
+  source: Location,
+  target: Location,
+  options: MirrorRunOptions,
+  context: TransferContext,
+  listener: WatchListener,
+  totals = new TransferTotals(),
+): Promise<void> {
+  const known = await KnownPairs.open(options.memoryDir, source, target);
+  await new Watch(source, target, options, context, listener, totals, known).run();
+}
+
+class Watch {
+  readonly #changes = new Changes(() => this.#wake());
+  readonly #events: WatchedSource;
+  /** What was reported about entries that stay as they are, so that it is not repeated by every comparison. */
+  readonly #reported = KnownPairs.inMemory();
+  /** Buckets for which a complete comparison has been started, if a side is an entire server. */
+  readonly #buckets = new Set<string>();
+  #wake = (): void => {};
+  /** When the next complete comparison is due, and the earliest time for one that follows a gap. */
+  #dueMs = 0;
+  #earliestMs = 0;
+  /** The duration of the last complete comparison that copied nothing. */
+  #durationMs = 0;
+  /** Both count from the last complete comparison without a failure. */
+  #failureCount = 0;
+  #removedCount = 0;
+  #hasSucceeded = false;
+  #isFirstComparison = true;
+
+  constructor(
+    private readonly source: Location,
+    private readonly target: Location,
+    private readonly options: MirrorRunOptions,
+    private readonly context: TransferContext,
+    private readonly listener: WatchListener,
+    private readonly totals: TransferTotals,
+    private readonly known: KnownPairs,
+  ) {
+    this.#events =
+      source.kind === 'remote'
+        ? new WatchedServer(source, this.#changes, options.signal)
+        : new WatchedDirectory(source, directoryFilter(source, target, options), this.#changes, (reason) =>
+            listener.onObstacle(source, reason),
+          );
+  }
+
+  async run(): Promise<void> {
+    const { signal } = this.options;
+    const wake = (): void => this.#wake();
+    signal.addEventListener('abort', wake);
+    try {
+      await this.#compareAll();
+      this.#isFirstComparison = false;
+      while (!signal.aborted) {
+        await this.#wait();
+        await this.#step().catch((error: unknown) => {
+          signal.throwIfAborted();
+          if (error instanceof SourceReplaced) throw error;
+          this.listener.onInterrupted(error);
+          this.#failureCount += 1;
+          this.#dueMs = this.#earliestMs = monotonicMs() + backoffMs(this.#failureCount, OUTAGE_BACKOFF);
+        });
+      }
+    } finally {
+      signal.removeEventListener('abort', wake);
+      this.#events.close();
+    }
+  }
+
+  async #wait(): Promise<void> {
+    const waitMs = Math.min(this.#changes.waitMs, this.#dueMs - monotonicMs());
+    let timer: NodeJS.Timeout | undefined;
+    await new Promise<void>((resume) => {
+      this.#wake = resume;
+      timer = setTimeout(resume, Math.max(0, waitMs));
+    });
+    clearTimeout(timer);
+  }
+
+  async #step(): Promise<void> {
+    this.options.signal.throwIfAborted();
+    const changed = this.#changes.take(monotonicMs());
+    const names = changed.filter((name) => name !== '' && !this.#mayNeedBucket(name));
+    if (this.#changes.takeGap() || names.length < changed.length) this.#dueMs = Math.min(this.#dueMs, this.#earliestMs);
+    if (monotonicMs() >= this.#dueMs) {
+      await this.listener.prepare?.();
+      await this.#compareAll();
+    } else if (names.length > 0) {
+      await this.#events.confirm();
+      const { hasFailed } = await this.#compare(names);
+      if (hasFailed) this.#changes.addGap();
+    }
+  }
+
+  #mayNeedBucket(name: string): boolean {
+    if (![this.source, this.target].some((side) => side.kind === 'remote' && side.bucket === '')) return false;
+    const [bucket = ''] = name.split('/');
+    const isNew = bucket === name || !this.#buckets.has(bucket);
+    this.#buckets.add(bucket);
+    return isNew;
+  }
+
+  async #compareAll(): Promise<void> {
+    // Subscribe first, so that no change is missed.
+    await this.#events.subscribe();
+    const startMs = monotonicMs();
+    const hadRemovals = this.#events.hasRemovals;
+    const { hasFailed, doneCount } = await this.#compare(undefined);
+    await this.#reported.save(true);
+    const endMs = monotonicMs();
+    if (doneCount === 0) this.#durationMs = endMs - startMs;
+    // Directories behind links are not watched.
+    const isPolling = this.#events.needsPolling || (this.options.followsLinks === true && this.source.kind === 'local');
+    const { minMs, factor } = isPolling ? POLLING_INTERVAL : INTERVAL;
+    const maxMs = Math.max(minMs, this.#durationMs * factor);
+    const { firstMs } = OUTAGE_BACKOFF;
+    this.#failureCount = hasFailed ? this.#failureCount + 1 : 0;
+    this.#dueMs = endMs + (hasFailed ? backoffMs(this.#failureCount, { firstMs, maxMs }) : maxMs);
+    this.#earliestMs = endMs + Math.max(firstMs, this.#durationMs * POLLING_INTERVAL.factor);
+    if (hasFailed) return;
+    this.#hasSucceeded = true;
+    this.#removedCount = 0;
+    if (hadRemovals && this.#changes.waitMs === Infinity) this.#events.hasRemovals = false;
+  }
+
+  /** Mirrors `names` and everything below them, or everything if undefined. */
+  async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
+    const { source, target, options, listener, totals } = this;
+    const isDryRun = options.transfer.dryRun !== undefined;
+    const { itemCount, sizeBytes, doneCount } = totals;
+    // The totals cover the whole watch, and a reported change has those of its comparison.
+    const planned = (): Planned => ({
+      itemCount: totals.itemCount - itemCount,
+      sizeBytes: totals.sizeBytes - sizeBytes,
+    });
+    if (names === undefined) totals.skippedCount = totals.conflictCount = 0;
+    const tracksCopies = source.kind === 'local' && !options.isOverwriting;
+    let hasFailed = false;
+    const isNews = (location: Location, message: string): boolean => {
+      const isKnown = this.#reported.has(locationName(location), 'reported', message);
+      this.#reported.add(locationName(location), 'reported', message);
+      return !isKnown || names !== undefined;
+    };
+    const filtered: MirrorListener = {
+      onStart: (item) => {
+        if (!isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`)) listener.onStart(item, planned());
+      },
+      onFailed: (item, error) => {
+        if (error === item.refusal) {
+          if (isNews(item.target, String(error))) listener.onFailed(item, error);
+          return;
+        }
+        hasFailed = true;
+        if (this.#failureCount > 0 || !isOutdated(error)) listener.onFailed(item, error);
+      },
+      onRemove: (location) => {
+        if (!isDryRun || isNews(location, 'removal')) listener.onRemove(location, planned());
+      },
+      onRemoveFailed: (location, error) => {
+        hasFailed = true;
+        listener.onRemoveFailed(location, error);
+      },
+      onConflict: (location, reason) => {
+        if (isNews(location, reason)) listener.onConflict(location, reason);
+      },
+      onObstacle: (location, reason) => {
+        hasFailed ||= hidesEntries(reason);
+        if (isNews(location, String(reason))) listener.onObstacle(location, reason);
+      },
+    };
+    await runMirror(source, target, options, this.context, filtered, totals, {
+      names,
+      known: this.known,
+      removedCount: this.#removedCount,
+      // A source that has been empty from the start may never have been mounted.
+      mayBeEmpty: () => this.#events.hasRemovals && (this.#hasSucceeded || names !== undefined),
+      confirmSource: () => this.#events.confirm(),
+      isOwnCopy: (from, to) => tracksCopies && this.known.has(from.name, ownCopy(from.state), to.state),
+      onCopied: (name, { source: { state }, targetState }) => {
+        // A pause of the writer cannot be told from its end, so any file that was written during the watch may continue.
+        if (tracksCopies && (!this.#isFirstComparison || this.#changes.isBusy(name)))
+          this.known.add(name, ownCopy(state), targetState);
+      },
+      onRemoved: () => (this.#removedCount += isDryRun ? 0 : 1),
+    });
+    return { hasFailed, doneCount: totals.doneCount - doneCount };
+  }
+}
+
+/** Stands for every state of one file in the cache of pairs. */
+const ownCopy = (state: string): string => `copy of inode ${inodeOf(state)}`;
+
+/** The source entry was removed or replaced after it was listed, which is routine. */
+const isOutdated = (error: unknown): boolean =>
+  error instanceof SourceChanged || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT');

@@ -1,0 +1,272 @@
+/**
+ * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
+ * directory or prefix, so views need not know where an entry came from.
+ */
+// `fs.promises` loads on first use, which a listing of S3 saves.
+import fs from 'node:fs';
+import { basename, dirname, join, resolve } from '../../../shared/platform/index.js';
+import { isErrno } from '../../../shared/base/index.js';
+import { isS3Error, type Marker, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
+import type { Selection } from '../filter/name-filter.js';
+import type { Location, RemoteLocation } from '../transfer/location.js';
+import { pagesAhead } from './pages-ahead.js';
+
+export interface Listed {
+  readonly type: 'file' | 'folder';
+  /** Relative to the location's folder; a folder's ends with `/`. */
+  readonly name: string;
+  /** Full key in its bucket, or the path of a local file. */
+  readonly key: string;
+  /** Empty for local files. */
+  readonly bucket: string;
+  readonly sizeBytes: number;
+  /** Undefined where none is known: prefixes have none. */
+  readonly modifiedAt: Date | undefined;
+  readonly etag: string;
+  readonly storageClass: string;
+  readonly versionId?: string | undefined;
+  readonly isDeleteMarker?: boolean;
+  readonly isLatest?: boolean;
+  /** Counts the versions of a key from 1, the oldest. */
+  readonly versionOrdinal: number;
+}
+
+export interface ListingOptions {
+  /** All levels; without it folders are entries of their own. */
+  readonly isRecursive?: boolean;
+  /** All versions and delete markers, newest first. */
+  readonly withVersions?: boolean;
+  /** The state at that time. With versions: those created up to that time. */
+  readonly rewindTo?: Date | undefined;
+  /** With `isRecursive`: also buckets and local directories, each before its contents. */
+  readonly withFolders?: boolean;
+  /** With `isRecursive`: descend into symbolic links to local directories. Defaults to true. */
+  readonly followsLinks?: boolean;
+  /** Unfinished multipart uploads instead of objects. */
+  readonly incomplete?: boolean;
+  /** Selects files and objects by `name`. A recursive listing then has no folders. */
+  readonly filter?: Selection | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Lists everything at or below a location. A missing path yields nothing, except that a missing bucket (S3Error
+ * NoSuchBucket) or local directory (ENOENT) throws.
+ */
+export function list(location: Location, options: ListingOptions = {}): AsyncGenerator<Listed> {
+  const entries =
+    location.kind === 'local'
+      ? listLocal(location.text, options)
+      : location.bucket === ''
+        ? listBuckets(location, options)
+        : listBucket(location.s3, location.bucket, location.key, options, '');
+  return options.filter === undefined ? entries : selected(entries, options.filter, options.isRecursive !== true);
+}
+
+async function* selected(
+  entries: AsyncIterable<Listed>,
+  filter: Selection,
+  withFolders: boolean,
+): AsyncGenerator<Listed> {
+  for await (const entry of entries)
+    if (entry.type === 'file' ? filter.selects(entry.name) : withFolders && !filter.skipsDirectory(entry.name))
+      yield entry;
+}
+
+async function* listBuckets(location: RemoteLocation, options: ListingOptions): AsyncGenerator<Listed> {
+  for (const { name, createdAt } of await location.s3.listBuckets(options.signal)) {
+    if (options.filter?.skipsDirectory(`${name}/`) === true) continue;
+    const isRecursive = options.isRecursive === true;
+    if (!isRecursive || options.withFolders === true) yield { ...folder(name, '', `${name}/`), modifiedAt: createdAt };
+    if (isRecursive) yield* listBucket(location.s3, name, '', options, `${name}/`);
+  }
+}
+
+async function* listBucket(
+  s3: S3,
+  bucket: string,
+  prefix: string,
+  options: ListingOptions,
+  above: string,
+): AsyncGenerator<Listed> {
+  const { isRecursive = false, withVersions = false, rewindTo, incomplete = false, signal } = options;
+  const common = { prefix, delimiter: isRecursive ? undefined : '/', signal };
+  const baseLength = prefix.lastIndexOf('/') + 1;
+  const nameOf = (key: string): string => above + key.slice(baseLength);
+  const folders = (page: Page<unknown>): Listed[] => page.prefixes.map((key) => folder(bucket, key, nameOf(key)));
+  if (incomplete) {
+    for await (const page of pages((marker) => s3.listUploads(bucket, { ...common, marker }))) {
+      for (const { key, startedAt } of page.entries) {
+        yield { ...folder(bucket, key, nameOf(key)), type: 'file', modifiedAt: startedAt };
+      }
+      yield* folders(page);
+    }
+  } else if (withVersions || rewindTo !== undefined) {
+    const rows = new VersionRows(withVersions, rewindTo);
+    const named = (row: VersionRow): Listed => ({ ...row, bucket, type: 'file', name: nameOf(row.key) });
+    for await (const page of pages((marker) => s3.listVersions(bucket, { ...common, marker }))) {
+      for (const version of page.entries) yield* rows.take(version).map(named);
+      if (page.next === undefined) yield* rows.rest().map(named);
+      yield* folders(page);
+    }
+  } else {
+    for await (const page of pagesAhead((marker) => s3.listObjects(bucket, { ...common, marker }))) {
+      for (const object of page.entries) {
+        const type = !isRecursive && object.key.endsWith('/') && object.sizeBytes === 0 ? 'folder' : 'file';
+        yield { ...object, bucket, name: nameOf(object.key), type, versionOrdinal: 1 };
+      }
+      yield* folders(page);
+    }
+  }
+}
+
+/** All pages of a listing. */
+export async function* pages<T>(fetch: (marker: Marker | undefined) => Promise<Page<T>>): AsyncGenerator<Page<T>> {
+  let marker: Marker | undefined;
+  do {
+    const page = await fetch(marker);
+    yield page;
+    marker = page.next;
+  } while (marker !== undefined);
+}
+
+const folder = (bucket: string, key: string, name: string): Listed => ({
+  type: 'folder',
+  name,
+  key,
+  bucket,
+  sizeBytes: 0,
+  modifiedAt: undefined,
+  etag: '',
+  storageClass: '',
+  versionOrdinal: 1,
+});
+
+type VersionRow = VersionEntry & { readonly versionOrdinal: number };
+
+/** Gathers the versions of one key, because the oldest is number 1 and comes last. */
+class VersionRows {
+  #held: VersionEntry[] = [];
+
+  constructor(
+    readonly withVersions: boolean,
+    readonly rewindTo: Date | undefined,
+  ) {}
+
+  /** The rows that are complete when `version` arrives: those of the key before it. */
+  take(version: VersionEntry): VersionRow[] {
+    const done = this.#held[0] !== undefined && this.#held[0].key !== version.key ? this.rest() : [];
+    if (this.rewindTo === undefined || version.modifiedAt <= this.rewindTo) this.#held.push(version);
+    return done;
+  }
+
+  rest(): VersionRow[] {
+    const all = this.#held.map((version, index) => ({ ...version, versionOrdinal: this.#held.length - index }));
+    this.#held = [];
+    if (this.withVersions) return all;
+    return all.slice(0, 1).filter(({ isDeleteMarker }) => !isDeleteMarker);
+  }
+}
+
+/** A folder's entries, a file itself, or every name that starts with the path's last element. */
+async function* listLocal(text: string, options: ListingOptions): AsyncGenerator<Listed> {
+  if (options.withVersions === true || options.rewindTo !== undefined || options.incomplete === true) return;
+  const stats = await fs.promises.stat(text).catch(() => undefined);
+  if (stats?.isDirectory() === true) yield* listFolder(resolve(text), '', options);
+  else if (stats !== undefined) yield localEntry(resolve(text), basename(text), stats);
+  else if (text.endsWith('/')) yield* listFolder(resolve(text), '', options);
+  else yield* listFolder(resolve(dirname(text)), '', options, basename(text));
+}
+
+async function* listFolder(
+  path: string,
+  above: string,
+  options: ListingOptions,
+  startsWith = '',
+  enclosing: readonly string[] = [],
+): AsyncGenerator<Listed> {
+  // A symbolic link may lead back to an enclosing directory.
+  const real = await fs.promises.realpath(path).catch(() => path);
+  if (enclosing.includes(real)) return;
+  // A subdirectory may have been deleted since its parent was read.
+  const names = await namesIn(path).catch((error: unknown) => {
+    if (above !== '' && isErrno(error, 'ENOENT')) return [];
+    throw error;
+  });
+  for (const name of names) {
+    options.signal?.throwIfAborted();
+    if (!name.startsWith(startsWith)) continue;
+    if (name.endsWith('/') && options.filter?.skipsDirectory(above + name) === true) continue;
+    const full = join(path, name.replace(/\/$/, ''));
+    const stats = await fs.promises.stat(full).catch(() => undefined);
+    if (stats === undefined) continue;
+    const isWalked = name.endsWith('/') && options.isRecursive === true;
+    if (!isWalked || options.withFolders === true) yield localEntry(full, above + name, stats);
+    if (isWalked && (options.followsLinks !== false || (await isRealDirectory(full))))
+      yield* listFolder(full, above + name, options, '', [...enclosing, real]);
+  }
+}
+
+const isRealDirectory = async (path: string): Promise<boolean> =>
+  (await fs.promises.lstat(path).catch(() => undefined))?.isDirectory() === true;
+
+/** Sorted as keys are: a folder sorts with its slash. */
+async function namesIn(path: string): Promise<string[]> {
+  const names: string[] = [];
+  for await (const entry of await fs.promises.opendir(path)) {
+    const isFolder =
+      entry.isDirectory() ||
+      (entry.isSymbolicLink() &&
+        ((await fs.promises.stat(join(path, entry.name)).catch(() => undefined))?.isDirectory() ?? false));
+    names.push(isFolder ? `${entry.name}/` : entry.name);
+  }
+  return names.sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+}
+
+function localEntry(path: string, name: string, stats: fs.Stats): Listed {
+  const { size, mtime } = stats;
+  const type = stats.isDirectory() ? 'folder' : 'file';
+  return {
+    type,
+    name,
+    key: path,
+    bucket: '',
+    sizeBytes: size,
+    modifiedAt: mtime,
+    etag: '',
+    storageClass: '',
+    versionOrdinal: 1,
+  };
+}
+
+/**
+ * Classifies a location as a folder (non-empty prefix, bucket, alias or directory), a file (or object), or nothing.
+ * A missing bucket throws S3Error NoSuchBucket.
+ */
+export async function kindOf(location: Location, signal?: AbortSignal): Promise<'file' | 'folder' | 'nothing'> {
+  if (location.kind === 'local') {
+    const stats = await fs.promises.stat(location.text).catch(() => undefined);
+    return stats === undefined ? 'nothing' : stats.isDirectory() ? 'folder' : 'file';
+  }
+  if (location.bucket === '') return 'folder';
+  if (location.key === '') {
+    await location.s3.headBucket(location.bucket, signal);
+    return 'folder';
+  }
+  let denial: Error | undefined;
+  if (!location.key.endsWith('/')) {
+    try {
+      await location.s3.head(location.bucket, location.key, { signal });
+      return 'file';
+    } catch (error) {
+      if (!isS3Error(error) || (error.status !== 404 && error.status !== 403)) throw error;
+      // A policy for `home/ada/*` does not cover the key `home/ada`.
+      if (error.status === 403) denial = error;
+    }
+  }
+  const prefix = location.key.endsWith('/') ? location.key : `${location.key}/`;
+  const page = await location.s3.listObjects(location.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
+  if (page.entries.length + page.prefixes.length > 0) return 'folder';
+  if (denial !== undefined) throw denial;
+  return 'nothing';
+}

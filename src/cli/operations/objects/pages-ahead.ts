@@ -1,0 +1,20 @@
+import { setImmediate } from 'node:timers/promises';
+import type { Marker, Page } from '../../../shared/client/index.js';
+
+/** All pages of a listing, each requested while the one before is being used. For readers that usually need all. */
+export async function* pagesAhead<T>(fetch: (marker: Marker | undefined) => Promise<Page<T>>): AsyncGenerator<Page<T>> {
+  let next: Promise<Page<T>> | undefined = fetch(undefined);
+  let settled: Promise<unknown> | undefined;
+  try {
+    while (next !== undefined) {
+      const page: Page<T> = await next;
+      next = page.next && fetch(page.next);
+      settled = next?.catch(() => undefined);
+      // The reader may keep the event loop busy, so the request must be sent first.
+      if (next !== undefined) await setImmediate();
+      yield page;
+    }
+  } finally {
+    await settled;
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * Rejects paths that are clearly mistakes before a command changes anything. In scripts, an empty variable turns
+ * `S/$B/site` into `S//site` and `$DIR/` into `/`; a mistyped alias would create a local directory.
+ */
+import { existsSync } from 'node:fs';
+import { belowRoot, fileNameProblem, IS_WINDOWS, resolve } from '../../../shared/platform/index.js';
+import { UsageError } from '../../../shared/base/index.js';
+import type { LocalLocation, Location, RemoteLocation } from '../transfer/location.js';
+
+/**
+ * How a command uses a location: only reads it (`look`), copies from it (`source`), writes to it (`target`), removes one
+ * item (`remove`), or removes all its contents (`clear`).
+ */
+export type LocationUse = 'look' | 'source' | 'target' | 'remove' | 'clear';
+
+/**
+ * Throws a UsageError that explains the problem and the fix.
+ * @param isDangerous allows clearing a whole server
+ */
+export function refuseUnsafeTarget(location: Location, use: LocationUse, isDangerous = false): void {
+  if (location.text === '') throw new UsageError('An argument is empty.', EMPTY_VARIABLE);
+  if (location.kind === 'local') refuseLocal(location, use);
+  else if (use !== 'look') refuseRemote(location, use, isDangerous);
+}
+
+/** Rejects the remote paths of other tools, and `-`, which would otherwise become local names. */
+export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (name: string) => boolean): void {
+  if (use === 'look') return;
+  const forLocal = `For a local path, use \`./${text}\`.`;
+  if (text === '-' && use === 'target')
+    throw new UsageError('`-` is not a valid target.', `To write to standard output, use \`mts cat\`. ${forLocal}`);
+  const [first = ''] = text.split('/');
+  const colonAt = first.indexOf(':');
+  if (colonAt <= 0 || first.includes('\\') || (IS_WINDOWS && colonAt === 1)) return;
+  const isUrl = /^[a-z][a-z0-9+.-]*:\/\//i.test(text);
+  const hasTime = /(?<![\d.])\d\d:\d\d(?!\d)/.test(first);
+  const looksRemote =
+    (first !== text && !hasTime) || first.endsWith(':') || first.includes('@') || isAlias(first.slice(0, colonAt));
+  if (isUrl || (looksRemote && !existsSync(first)))
+    throw new UsageError(
+      `\`${text}\` is not a valid path: objects are addressed as ALIAS/BUCKET/KEY.`,
+      `To see the aliases, run \`mts alias list\`. ${forLocal}`,
+    );
+}
+
+const EMPTY_VARIABLE = 'Check for an unset shell variable.';
+
+function refuseRemote({ text, alias, bucket, key }: RemoteLocation, use: LocationUse, isDangerous: boolean): void {
+  // Servers other than MinIO allow empty path elements in a key. Such a key is looked up before it is used.
+  const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
+  if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {
+    throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
+  }
+  if (bucket === '' && (use === 'remove' || use === 'clear') && !isDangerous) {
+    throw new UsageError(
+      `\`${text}\` is an entire server: this operation results in site-wide removal.`,
+      'If you are really sure, retry this command with ‘--dangerous’ (rm and rb also require ‘--force’).',
+    );
+  }
+}
+
+function refuseLocal({ text }: LocalLocation, use: LocationUse): void {
+  const first = /^([\w-]+)\//.exec(text)?.[1];
+  if (first !== undefined && !existsSync(first)) {
+    throw new UsageError(
+      `\`${first}\` is neither an alias nor a local directory.`,
+      `To create the alias, run \`mts alias set ${first} URL\`; for a local path, use \`./${text}\`.`,
+    );
+  }
+  if (use === 'look') return;
+  const path = belowRoot(resolve(text));
+  const problem = use === 'target' || use === 'clear' ? fileNameProblem(path) : undefined;
+  if (problem !== undefined) throw new UsageError(`\`${text}\` is not a valid path: ${problem}.`);
+  const isRoot = path === '';
+  if (isRoot && (use === 'remove' || use === 'clear')) {
+    throw new UsageError(`\`${text}\` is the root directory, which mts refuses to remove.`, EMPTY_VARIABLE);
+  }
+  if (isRoot && /^[/\\]+$/.test(text)) {
+    throw new UsageError(
+      `\`${text}\` is the root directory.`,
+      `${EMPTY_VARIABLE} To use the root directory, specify \`/.\`.`,
+    );
+  }
+  // A UNC path starts with two slashes.
+  if (use === 'clear' && /[/\\]{2}/.test(IS_WINDOWS ? text.slice(1) : text)) {
+    throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
+  }
+}

@@ -1,0 +1,61 @@
+/** One run of a command: its aliases, one connection pool, and the S3 clients made so far. */
+import { getOrInsert } from '../../../shared/base/index.js';
+import { S3, Transport, type Alias, type S3Options } from '../../../shared/client/index.js';
+import { typedPath, withSlashes } from '../../../shared/platform/index.js';
+import { AliasConfig, settingsFolders } from './alias-config.js';
+import { refuseForeignSyntax, refuseUnsafeTarget, type LocationUse } from './location-guard.js';
+import type { Location } from '../transfer/location.js';
+
+export interface SessionOptions extends S3Options {
+  readonly configDir: string;
+}
+
+export class Session {
+  readonly aliases: AliasConfig;
+  readonly #options: SessionOptions;
+  readonly #transport: Transport;
+  readonly #clients = new Map<string, S3>();
+
+  constructor(options: SessionOptions) {
+    this.#options = { ...options, settingsFolders: settingsFolders(options.configDir) };
+    this.aliases = new AliasConfig(options.configDir);
+    this.#transport = new Transport(this.#options);
+  }
+
+  /** The client of an alias; the same one for the same alias. */
+  s3(alias: Alias): S3 {
+    return getOrInsert(this.#clients, alias.name, () => new S3(alias, this.#options, this.#transport));
+  }
+
+  /** A client for credentials that are not stored as an alias. */
+  s3Of(alias: Alias): S3 {
+    return new S3(alias, this.#options, this.#transport);
+  }
+
+  /**
+   * `ALIAS/BUCKET/PREFIX` when the first element is a known alias, a local path otherwise. On Windows `\` is a slash too.
+   * Throws UsageError if the path is unsafe for `use`.
+   */
+  location(text: string, use: LocationUse, isDangerous = false): Location {
+    const location = this.#parse(text, use);
+    if (location.kind === 'local') refuseForeignSyntax(text, use, (name) => this.aliases.find(name) !== undefined);
+    refuseUnsafeTarget(location, use, isDangerous);
+    return location;
+  }
+
+  #parse(text: string, use: LocationUse): Location {
+    const slashed = withSlashes(text);
+    const [name = '', ...rest] = slashed.split('/');
+    const alias = this.aliases.find(name);
+    if (alias === undefined) return { kind: 'local', text: typedPath(text) };
+    // mc treats `S//b` (from S=s/) as `s/b`. Do the same for read-only commands.
+    if (use === 'look' && rest[0] === '' && rest.length > 1)
+      return this.#parse([name, ...rest.slice(1)].join('/'), use);
+    const [bucket = '', ...key] = rest;
+    return { kind: 'remote', text: slashed, alias: name, s3: this.s3(alias), bucket, key: key.join('/') };
+  }
+
+  close(): void {
+    this.#transport.close();
+  }
+}

@@ -1,0 +1,53 @@
+/** What all transfers of one command share. */
+import { join } from '../../../shared/platform/index.js';
+import { parseSize, Slots } from '../../../shared/base/index.js';
+import { RETRY_DEFAULT, type RetryPolicy } from '../../../shared/client/index.js';
+import type { Checksum } from './checksum.js';
+import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT } from './parts.js';
+import type { RateLimit } from './rate-limit.js';
+import { SessionStore } from './sink/sessions.js';
+
+/** Concurrent requests with large bodies, across all objects. Bounds memory and sockets. */
+export const SLOT_COUNT = 16;
+/** Concurrent uploads that hold their parts in memory. */
+const BUFFERED_UPLOADS_MAX = 4;
+
+/** What reading a source takes. */
+export interface ReadContext {
+  readonly signal: AbortSignal;
+  readonly retry: RetryPolicy;
+  readonly downloadLimit?: RateLimit | undefined;
+}
+
+export interface TransferContext extends ReadContext {
+  readonly sessions: SessionStore;
+  /** Ranges in flight over all objects. */
+  readonly slots: Slots;
+  readonly bufferedUploads: Slots;
+  readonly partSizeBytes: number;
+  readonly partParallel: number;
+  readonly isMultipartDisabled: boolean;
+  readonly uploadLimit?: RateLimit | undefined;
+  readonly checksum?: Checksum | undefined;
+}
+
+/** Part size and count come from the environment, as in mc, unless `own` has them. */
+export function transferContext(
+  configDir: string,
+  signal: AbortSignal,
+  own: Partial<Omit<TransferContext, 'signal' | 'sessions' | 'slots' | 'bufferedUploads'>> = {},
+): TransferContext {
+  const size = process.env['MC_UPLOAD_MULTIPART_SIZE'];
+  const threads = Number(process.env['MC_UPLOAD_MULTIPART_THREADS']);
+  return {
+    signal,
+    sessions: new SessionStore(join(configDir, 'transfers')),
+    slots: new Slots(SLOT_COUNT),
+    bufferedUploads: new Slots(BUFFERED_UPLOADS_MAX),
+    partSizeBytes: size === undefined || size === '' ? PART_SIZE_DEFAULT : parseSize(size, 'MC_UPLOAD_MULTIPART_SIZE'),
+    partParallel: Number.isInteger(threads) && threads > 0 ? threads : PART_PARALLEL_DEFAULT,
+    isMultipartDisabled: false,
+    retry: RETRY_DEFAULT,
+    ...own,
+  };
+}

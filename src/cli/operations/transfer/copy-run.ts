@@ -1,0 +1,95 @@
+/** One run of `cp`, `mv`, `get` or `put`, and what it leaves to do. */
+import { join } from '../../../shared/platform/index.js';
+import type { TransferContext } from './context.js';
+import { planCopies, type CopyItem, type CopyPlanOptions } from './copy-plan.js';
+import { relativeName, sourceName, type Location } from './location.js';
+import { runTransfers, type RunOptions, type TransferListener } from './run.js';
+import type { TransferTotals } from './totals.js';
+import { untilUnreachable } from './unreachable.js';
+import { NoFile } from './walk.js';
+
+/** Bounds the memory for failed items. */
+const FAILURES_MAX = 10_000;
+
+export class CopyRun {
+  /** The items that are planned but not done, each with the index of its source. */
+  readonly #open = new Map<CopyItem, number>();
+  /** The sources before this one are planned completely. */
+  #planningIndex = 0;
+  /** The sources with failed items that `#open` no longer has. */
+  readonly #overflowed = new Set<number | undefined>();
+
+  constructor(
+    private readonly sources: readonly Location[],
+    readonly target: Location,
+    private readonly plan: CopyPlanOptions,
+  ) {}
+
+  get isBulk(): boolean {
+    return this.plan.isRecursive || this.sources.length > 1;
+  }
+
+  /** The sources that are not copied completely. */
+  get remainingSources(): readonly Location[] {
+    const open = new Set([...this.#open.values(), ...this.#overflowed]);
+    return this.sources.filter((_, index) => index >= this.#planningIndex || open.has(index));
+  }
+
+  /** The files that are not copied, as filters name them. Undefined unless they are all known and below one source. */
+  get remainingNames(): readonly string[] | undefined {
+    const [root, ...others] = this.remainingSources;
+    if (root === undefined || others.length > 0 || !this.plan.isRecursive) return undefined;
+    if (this.#planningIndex < this.sources.length || this.#overflowed.size > 0) return undefined;
+    const names = [...this.#open.keys()].map(({ source }) =>
+      root.kind === 'remote' && source.kind === 'remote'
+        ? relativeName(root, source.bucket, source.key)
+        : source === root
+          ? ''
+          : source.text.slice(join(sourceName(root), '/').length),
+    );
+    // A list cannot name the contents of an unreadable directory, or a key that begins like a path.
+    return names.some((name) => /^\.?(?:\/|$)|\/$|\\/.test(name)) ? undefined : names;
+  }
+
+  /** Throws ServerUnreachable, and the errors of the plan. */
+  async run(
+    options: RunOptions,
+    context: TransferContext,
+    listener: TransferListener,
+    totals: TransferTotals,
+  ): Promise<void> {
+    const observer = {
+      onItem: (item: CopyItem) => void this.#open.set(item, this.#planningIndex),
+      onSourceEnd: () => void (this.#planningIndex += 1),
+    };
+    const isObserved = options.dryRun === undefined;
+    await runTransfers(
+      planCopies(this.sources, this.target, this.plan, isObserved ? observer : undefined),
+      { ...options, planAfter: (last, signal) => this.#planAfter(last, signal) },
+      context,
+      untilUnreachable({
+        ...listener,
+        onDone: (item) => this.#open.delete(item),
+        onSkipped: (item) => this.#open.delete(item),
+        onFailed: (item, error) => {
+          const isOverflow = totals.failedCount > FAILURES_MAX;
+          if (isOverflow) this.#overflowed.add(this.#open.get(item));
+          if (isOverflow || error instanceof NoFile) this.#open.delete(item);
+          listener.onFailed(item, error);
+        },
+      }),
+      totals,
+    );
+  }
+
+  async *#planAfter(last: CopyItem, signal: AbortSignal): AsyncGenerator<CopyItem> {
+    let isAfter = false;
+    for (const source of this.sources.slice(this.#open.get(last))) {
+      for await (const item of planCopies([source], this.target, { ...this.plan, signal })) {
+        if (isAfter) yield item;
+        else isAfter = item.source.text === last.source.text;
+      }
+    }
+    if (!isAfter) throw new Error('The source has changed.');
+  }
+}

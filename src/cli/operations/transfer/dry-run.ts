@@ -1,0 +1,81 @@
+/**
+ * Predicts the failures of copies and removals without changing anything. Whether a server permits a write, and whether
+ * there is enough space, shows only in a real run.
+ */
+import { accessSync, constants, readdirSync, statSync } from 'node:fs';
+import { getOrInsert, isErrno } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import { dirname, join, resolve } from '../../../shared/platform/index.js';
+import { objectAt } from './copy-item.js';
+import type { CopyItem } from './copy-plan.js';
+import type { Location, RemoteLocation } from './location.js';
+import { refuseMoveOntoItself } from './move.js';
+import { FileSource } from './source/file-source.js';
+
+const failure = (code: string, message: string): Error => Object.assign(new Error(message), { code });
+
+export class DryRun {
+  readonly #buckets = new Map<string, Promise<void>>();
+  /** The local paths that would be gone by now. */
+  readonly #removed = new Set<string>();
+
+  constructor(private readonly signal: AbortSignal) {}
+
+  /** Records a bucket that the real run would create. */
+  addBucket(alias: string, bucket: string): void {
+    this.#buckets.set(`${alias}/${bucket}`, Promise.resolve());
+  }
+
+  /** Rejects as the copy would. */
+  async checkCopy(item: CopyItem, isMove: boolean): Promise<void> {
+    const { source, target } = item;
+    const isFile = source.kind === 'local' && !source.text.endsWith('/');
+    const file = isFile ? await FileSource.open(resolve(source.text), false) : undefined;
+    await file?.close();
+    if (isMove) await refuseMoveOntoItself(item, file);
+    await this.checkTarget(target);
+    if (isMove && file !== undefined) accessSync(dirname(file.name), constants.W_OK);
+  }
+
+  async checkTarget(target: Location): Promise<void> {
+    if (target.kind === 'local') return this.#checkPath(resolve(target.text), target.text.endsWith('/'));
+    objectAt(target);
+    await getOrInsert(this.#buckets, `${target.alias}/${target.bucket}`, () => requireBucket(target, this.signal));
+  }
+
+  /** Throws as `unlink` would, or `rmdir` if the path ends with a slash. */
+  remove(text: string): void {
+    const path = resolve(text);
+    if (text.endsWith('/') && readdirSync(path).some((name) => !this.#removed.has(join(path, name))))
+      throw failure('ENOTEMPTY', `\`${path}\` is not empty.`);
+    accessSync(dirname(path), constants.W_OK);
+    this.#removed.add(path);
+  }
+
+  #checkPath(path: string, needsDirectory: boolean): void {
+    const kind = this.#kindOf(path);
+    if (kind === 'directory') {
+      if (needsDirectory) return accessSync(path, constants.W_OK);
+      throw failure('EISDIR', `\`${path}\` is a directory and cannot be overwritten with a file.`);
+    }
+    if (kind !== undefined && needsDirectory) throw failure('ENOTDIR', `\`${path}\` is not a directory.`);
+    if (kind !== 'stream' && dirname(path) !== path) this.#checkPath(dirname(path), true);
+  }
+
+  #kindOf(path: string): 'file' | 'directory' | 'stream' | undefined {
+    try {
+      const stats = this.#removed.has(path) ? undefined : statSync(path, { throwIfNoEntry: false });
+      return stats && (stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : 'stream');
+    } catch (error) {
+      if (isErrno(error, 'ENOTDIR')) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** Rejects if the bucket is missing or the credentials are wrong. A user who may only write cannot find that out. */
+export async function requireBucket({ s3, bucket }: RemoteLocation, signal: AbortSignal): Promise<void> {
+  await s3.listObjects(bucket, { maxKeys: 1, delimiter: '/', signal }).catch((error: unknown) => {
+    if (!isS3Error(error, 'AccessDenied')) throw error;
+  });
+}

@@ -1,0 +1,149 @@
+/**
+ * Both ends of a transfer as values: a local path, or a bucket and key on a server.
+ */
+import { lstat, stat } from 'node:fs/promises';
+import { join, normalize, resolve } from '../../../shared/platform/index.js';
+import { isErrno, UsageError } from '../../../shared/base/index.js';
+import { isS3Error, type S3 } from '../../../shared/client/index.js';
+
+export interface LocalLocation {
+  readonly kind: 'local';
+  /** As it was typed. */
+  readonly text: string;
+}
+
+export interface RemoteLocation {
+  readonly kind: 'remote';
+  readonly text: string;
+  readonly alias: string;
+  readonly s3: S3;
+  /** Empty for the alias alone. */
+  readonly bucket: string;
+  /** Empty for the bucket alone; may end with a slash. */
+  readonly key: string;
+}
+
+export type Location = LocalLocation | RemoteLocation;
+
+/** How a location is shown in results: `alias/bucket/key`; a local path without `./`. */
+export function locationName(location: Location): string {
+  if (location.kind === 'local') return normalize(location.text);
+  return [location.alias, location.bucket, location.key].filter((part) => part !== '').join('/');
+}
+
+/** Local sources are shown as absolute paths. */
+export function sourceName(location: Location): string {
+  return location.kind === 'local' ? resolve(location.text) : locationName(location);
+}
+
+/** The location called `name` inside a folder. `name` may contain slashes. */
+export function childLocation(folder: Location, name: string): Location {
+  if (folder.kind === 'local') return { kind: 'local', text: join(folder.text, name) };
+  if (folder.bucket === '') {
+    const at = name.indexOf('/');
+    const [bucket, key] = at < 0 ? [name, ''] : [name.slice(0, at), name.slice(at + 1)];
+    return remoteAt(folder, bucket, key);
+  }
+  const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
+  return remoteAt(folder, folder.bucket, prefix + name);
+}
+
+export function remoteAt(location: RemoteLocation, bucket: string, key: string): RemoteLocation {
+  return { ...location, bucket, key, text: `${location.alias}/${bucket}/${key}` };
+}
+
+/** The name that filters match: relative to the prefix that `argument` names, or else to its parent. */
+export function relativeName(argument: Pick<RemoteLocation, 'bucket' | 'key'>, bucket: string, key: string): string {
+  if (argument.bucket === '') return `${bucket}/${key}`;
+  const isInside = argument.key !== '' && !argument.key.endsWith('/') && key.startsWith(`${argument.key}/`);
+  return key.slice(isInside ? argument.key.length + 1 : argument.key.lastIndexOf('/') + 1);
+}
+
+/** True if a file, link or object has this name. */
+export async function exists(location: Location, signal: AbortSignal): Promise<boolean> {
+  try {
+    await (location.kind === 'local'
+      ? lstat(location.text)
+      : location.s3.head(location.bucket, location.key, { signal }));
+    return true;
+  } catch (error) {
+    if (isS3Error(error) ? error.status === 404 : isErrno(error, 'ENOENT')) return false;
+    // HEAD without the key of an SSE-C object fails with 400.
+    if (location.kind === 'remote' && isS3Error(error) && error.status === 400) return isObject(location, signal);
+    throw error;
+  }
+}
+
+/** The name after the last slash. */
+export function baseName(location: Location): string {
+  const path =
+    location.kind === 'local'
+      ? resolve(location.text)
+      : location.key === ''
+        ? location.bucket
+        : location.key.replace(/\/+$/, '');
+  return path.slice(path.lastIndexOf('/') + 1);
+}
+
+/**
+ * True if items copied to `location` keep their names: it has a trailing slash, or is a bucket, an alias, an existing
+ * directory or a non-empty prefix.
+ */
+export async function isFolder(location: Location, signal: AbortSignal): Promise<boolean> {
+  if (location.text.endsWith('/')) return true;
+  if (location.kind === 'local') return (await stat(location.text).catch(() => undefined))?.isDirectory() ?? false;
+  return location.key === '' || (await hasPrefix(location, `${location.key}/`, signal));
+}
+
+/**
+ * Returns the key filter for a recursive operation. `live-1` matches that object and everything under `live-1/`, never
+ * `live-10`. If neither exists, the name is a key prefix, as in mc, but a trailing number does not match a longer
+ * number.
+ */
+export async function namedKeys(
+  location: RemoteLocation,
+  signal: AbortSignal,
+  withVersions = false,
+): Promise<(key: string) => boolean> {
+  const { s3, bucket, key: name } = location;
+  const hasVersions = async (prefix: string, isIt: (key: string) => boolean): Promise<boolean> =>
+    (await s3.listVersions(bucket, { prefix, maxKeys: 1, signal })).entries.some(({ key }) => isIt(key));
+  if (name === '' || name.endsWith('/')) return () => true;
+  const isNamed = withVersions
+    ? (await hasVersions(name, (key) => key === name)) || (await hasVersions(`${name}/`, () => true))
+    : (await isObject(location, signal)) || (await hasPrefix(location, `${name}/`, signal));
+  if (isNamed) return (key) => key === name || key.startsWith(`${name}/`);
+  return (key) => !/\p{N}{2}/u.test(key.slice(name.length - 1, name.length + 1));
+}
+
+/** Throws UsageError for `/a` if no key starts with a slash, because MinIO would treat it as `a`. */
+export async function refuseOtherKey(location: RemoteLocation, signal: AbortSignal): Promise<void> {
+  if (location.key.startsWith('/') && !(await hasPrefix(location, '/', signal)))
+    throw new UsageError('Object does not exist.');
+}
+
+/** True when there is an object of exactly this key. */
+export async function isObject({ s3, bucket, key }: RemoteLocation, signal: AbortSignal): Promise<boolean> {
+  const page = await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal });
+  return page.entries[0]?.key === key;
+}
+
+/** The error for a name that does not exist but is a prefix of other keys. */
+export const prefixOnlyError = (location: RemoteLocation, example: string): UsageError =>
+  new UsageError(
+    `\`${locationName(location)}\` does not exist; longer names with the same prefix, such as \`${example}\`, do not ` +
+      'match.',
+    `To list them for --exec or \`rm --stdin\`, run \`mts find ${location.alias}/${location.bucket} --path ` +
+      `'${locationName(location)}*'\`.`,
+  );
+
+/** True when at least one key starts with `prefix`. A missing bucket has none. */
+export async function hasPrefix(location: RemoteLocation, prefix: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    const page = await location.s3.listObjects(location.bucket, { prefix, delimiter: '/', maxKeys: 1, signal });
+    return page.entries.length > 0 || page.prefixes.length > 0;
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchBucket', 'AccessDenied')) return false;
+    throw error;
+  }
+}

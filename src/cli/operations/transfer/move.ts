@@ -1,0 +1,111 @@
+/**
+ * The second half of a move. The source is removed only with the evidence of its copy, and only if that is a different
+ * file or object, is durable, and has all that the source has now.
+ */
+import { statSync, unlinkSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { dirname, resolve, syncPath } from '../../../shared/platform/index.js';
+import { assert, UsageError } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import type { CopyItem } from './copy-plan.js';
+import { SourceChanged } from './errors.js';
+import { exists, locationName, type RemoteLocation } from './location.js';
+import { FileSource } from './source/file-source.js';
+import { ObjectSource } from './source/object-source.js';
+import { currentState, isSameEtag } from './source/object-state.js';
+import type { Source } from './source/source.js';
+import type { Evidence } from './transfer.js';
+
+const ontoItself = ({ source, target }: CopyItem): UsageError =>
+  new UsageError(
+    `\`${locationName(source)}\` and \`${locationName(target)}\` are the same ${source.kind === 'local' ? 'file' : 'object'}.`,
+    'Nothing was removed.',
+  );
+
+const changed = (name: string): Error =>
+  new Error(`\`${name}\` changed while it was copied, so it was not removed. Move it again when it is complete.`);
+
+const haveSameName = (source: RemoteLocation, target: RemoteLocation): boolean =>
+  target.bucket === source.bucket && target.key === source.key;
+
+/** Call it before the copy. */
+export async function refuseMoveOntoItself(item: CopyItem, opened: Source | undefined): Promise<void> {
+  const { source, target } = item;
+  if (source.kind === 'remote' && target.kind === 'remote') {
+    if (haveSameName(source, target) && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);
+  } else if (opened instanceof FileSource && target.kind === 'local') {
+    const existing = await stat(target.text, { bigint: true }).catch(() => undefined);
+    if (existing?.ino === opened.stats.ino && existing.dev === opened.stats.dev) throw ontoItself(item);
+  }
+}
+
+/** The source of the evidence must still be open. */
+export async function removeSource(item: CopyItem, evidence: Evidence, signal: AbortSignal): Promise<void> {
+  const { source, target } = item;
+  if (target.kind === 'local') await syncParentDirectory(resolve(target.text));
+  // Different URLs can lead to the same server.
+  else if (source.kind === 'remote' && haveSameName(source, target))
+    if ((await listedState(source, signal)) === (await listedState(target, signal))) throw ontoItself(item);
+  signal.throwIfAborted();
+  const snapshot = evidence.source;
+  if (snapshot instanceof ObjectSource && source.kind === 'remote') return removeObject(snapshot, source, signal);
+  assert(snapshot instanceof FileSource, 'only files and objects are moved');
+  await snapshot.confirm(evidence.segments).catch((error: unknown) => {
+    throw error instanceof SourceChanged ? changed(snapshot.name) : error;
+  });
+  removeFile(snapshot);
+}
+
+/** Synchronous, so that nothing waits between the check and the removal. */
+function removeFile({ name, stats }: FileSource): void {
+  const now = statSync(name, { bigint: true, throwIfNoEntry: false });
+  if (now === undefined) return;
+  // The ctime is not compared, because moving another hard link to the file changes it.
+  if ((['dev', 'ino', 'size', 'mtimeNs'] as const).some((field) => now[field] !== stats[field])) throw changed(name);
+  unlinkSync(name);
+}
+
+/** Removes the object unless it was replaced. MinIO ignores the condition of a DELETE, so a HEAD checks it first. */
+async function removeObject(
+  { location, state, modifiedMs }: ObjectSource,
+  source: RemoteLocation,
+  signal: AbortSignal,
+): Promise<void> {
+  const { s3, bucket, key, versionId } = location;
+  const name = locationName(source);
+  try {
+    const now = await currentState(location, signal);
+    if (state === '' || now.etag === '')
+      throw new Error(
+        `\`${name}\` was copied but not removed, because without an ETag it is unknown whether it has changed. Check ` +
+          'that no proxy in front of the server removes that header.',
+      );
+    // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
+    if (!isSameEtag(now.etag, state) || (now.modifiedMs ?? 0) >= (modifiedMs ?? Infinity) + 1000) throw changed(name);
+    await s3
+      .delete(bucket, key, { versionId, headers: { 'if-match': `"${state}"` }, signal })
+      .catch((error: unknown) => {
+        if (!isS3Error(error) || error.status !== 501) throw error;
+        return s3.delete(bucket, key, { versionId, signal });
+      });
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchKey')) return;
+    if (!isS3Error(error) || error.status !== 412) throw error;
+    // If the response to the DELETE was lost, its repetition finds the delete marker.
+    if (await exists(source, signal)) throw changed(name);
+  }
+}
+
+/** From a listing, whose times are more precise than those of HEAD. */
+async function listedState({ s3, bucket, key }: RemoteLocation, signal: AbortSignal): Promise<string> {
+  const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
+  return `${entry?.etag} ${entry?.modifiedAt.getTime()}`;
+}
+
+/** Syncs the parent directory so that the only remaining copy survives a crash. Rejects devices and pipes. */
+export async function syncParentDirectory(path: string): Promise<void> {
+  const copy = await stat(path);
+  if (!copy.isFile() && !copy.isDirectory())
+    throw new UsageError(`\`${path}\` is not a regular file, so the source was not removed.`);
+  await syncPath(dirname(path));
+}

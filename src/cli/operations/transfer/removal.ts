@@ -1,0 +1,266 @@
+/**
+ * Implements `rm` for objects, prefixes, versions, incomplete uploads and local files. Listing and deletion form one
+ * stream of results, so a million keys need no more memory than one page.
+ */
+import { access, constants, lstat, rm, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from '../../../shared/platform/index.js';
+import { LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
+import { isS3Error, knownTime, type VersionEntry } from '../../../shared/client/index.js';
+import { pages } from '../objects/list.js';
+import { passesAge } from './copy-plan.js';
+import type { Selection } from '../filter/name-filter.js';
+import {
+  baseName,
+  hasPrefix,
+  refuseOtherKey,
+  namedKeys,
+  prefixOnlyError,
+  locationName,
+  relativeName,
+  remoteAt,
+  type LocalLocation,
+  type Location,
+  type RemoteLocation,
+} from './location.js';
+import { deleteVerified, idOf, type ListedRange, type SeenItem } from './verified-delete.js';
+import { walkFiles, walkObjects, walkObjectsAt, walkVersions } from './walk.js';
+
+export interface RemovalOptions {
+  readonly isRecursive: boolean;
+  /** All versions of what is named. */
+  readonly isVersions: boolean;
+  /** With `isVersions`: keep each key's latest version, unless that is a delete marker. */
+  readonly isNonCurrent: boolean;
+  readonly isIncomplete: boolean;
+  readonly isDryRun: boolean;
+  readonly isBypassing: boolean;
+  readonly filter?: Selection | undefined;
+  readonly versionId?: string | undefined;
+  readonly rewindMs?: number | undefined;
+  readonly beforeMs?: number | undefined;
+  readonly afterMs?: number | undefined;
+  readonly signal: AbortSignal;
+}
+
+interface RemoteRemoval extends RemovalOptions {
+  /** The result of `filter` for an object. */
+  readonly selects: (bucket: string, key: string) => boolean;
+}
+
+/** One thing removed, or that would be (`isDryRun`), or that could not be (`error`). */
+export interface RemovalResult {
+  /** alias/bucket/key, or a path. */
+  readonly name: string;
+  /** Undefined if unknown. */
+  readonly sizeBytes?: number | undefined;
+  readonly versionId: string;
+  /** True if a delete marker was created; `versionId` is then its ID. */
+  readonly isDeleteMarker: boolean;
+  /** Dry runs over versions: when the version was written. */
+  readonly modifiedAt?: Date | undefined;
+  readonly isDryRun: boolean;
+  readonly error?: Error | undefined;
+}
+
+/** An object or version to delete. */
+interface Victim extends SeenItem {
+  readonly sizeBytes: number | undefined;
+  readonly modifiedAt?: Date | undefined;
+}
+
+const hasAge = ({ beforeMs, afterMs }: RemovalOptions): boolean => beforeMs !== undefined || afterMs !== undefined;
+
+/** True if the removal selects among objects. A version ID other than `null` already identifies one state. */
+const isVerified = (options: RemovalOptions, versionId: string | undefined): boolean =>
+  (versionId === undefined || versionId === 'null') &&
+  (options.isNonCurrent ||
+    [options.beforeMs, options.afterMs, options.rewindMs, options.filter].some((each) => each !== undefined));
+
+/** Removes what `location` names. Failures of single keys are results; a listing that fails is thrown. */
+export async function* removeLocation(location: Location, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+  if (location.kind === 'local') {
+    yield* removeLocal(location, options);
+    return;
+  }
+  const selects = (bucket: string, key: string): boolean =>
+    options.filter?.selects(relativeName(location, bucket, key)) ?? true;
+  yield* removeRemote(location, { ...options, selects });
+}
+
+async function* removeRemote(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  if (location.bucket === '') {
+    for (const bucket of await location.s3.listBuckets(options.signal))
+      yield* (options.isIncomplete ? removeUploads : removeMany)(remoteAt(location, bucket.name, ''), options);
+  } else if (location.key === '' && !options.isRecursive) {
+    throw new UsageError(
+      `\`${locationName(location)}\` is a bucket, not an object.`,
+      'Use --recursive --force to remove its contents, or `mts rb` to remove the bucket.',
+    );
+  } else if (options.isIncomplete) yield* removeUploads(location, options);
+  else if (options.isRecursive || options.isVersions || options.rewindMs !== undefined)
+    yield* removeMany(location, options);
+  else yield* removeOne(location, options);
+}
+
+async function* removeOne(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  const { s3, bucket, key } = location;
+  const { versionId, signal } = options;
+  if (!options.selects(bucket, key)) return;
+  let seen: Victim['seen'];
+  let sizeBytes: number | undefined;
+  try {
+    await refuseOtherKey(location, signal);
+    const head = await s3.head(bucket, key, { versionId, signal });
+    if (hasAge(options) && !passesAge(knownTime(head).getTime(), options)) return;
+    if (isVerified(options, versionId)) seen = head;
+    ({ sizeBytes } = head);
+  } catch (error) {
+    if (isS3Error(error, 'NoSuchKey') && (await hasPrefix(location, `${key.replace(/\/$/, '')}/`, signal))) {
+      throw new UsageError(
+        `\`${locationName(location)}\` is a prefix with objects under it, not an object.`,
+        'Use --recursive --force to remove all objects under the prefix.',
+      );
+    }
+    // HEAD returns 405 for a delete marker and 400 for an SSE-C object. Both exist and can be removed.
+    const isThere = isS3Error(error) && (error.status === 405 || (error.status === 400 && versionId === undefined));
+    if (!isThere) throw error;
+    if (hasAge(options))
+      throw new UsageError(
+        `The age of \`${locationName(location)}\` is unknown, because it is a delete marker or encrypted with SSE-C.`,
+        'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
+      );
+  }
+  yield* removeBatch(location, [{ key, versionId, sizeBytes, seen }], undefined, options);
+}
+
+async function* removeMany(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  const { s3, bucket, key } = location;
+  const { signal, rewindMs } = options;
+  const withVersions = options.isVersions || rewindMs !== undefined;
+  const isNamed = options.isRecursive
+    ? await namedKeys(location, signal, withVersions)
+    : (candidate: string) => candidate === key;
+  let isThere = false;
+  let other: string | undefined;
+  let batch: Victim[] = [];
+  let startAfter: string | undefined;
+  let [lastKey, previousKey, listedCount] = [startAfter, startAfter, 0];
+  const walk = options.isVersions
+    ? walkVersions(s3, bucket, key, signal)
+    : rewindMs === undefined
+      ? walkObjects(s3, bucket, key, signal)
+      : walkObjectsAt(s3, bucket, key, rewindMs, signal);
+  for await (const entry of walk) {
+    // However few are selected, a batch spans one page, so that it is recent and can be listed again.
+    if (listedCount === LIST_KEYS_MAX) {
+      yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
+      [batch, listedCount] = [[], 0];
+    }
+    if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
+    if (batch.length === 0) [startAfter, listedCount] = [previousKey, 0];
+    listedCount += 1;
+    if (!isNamed(entry.key)) {
+      other ??= entry.key;
+      continue;
+    }
+    isThere = true;
+    if (!options.selects(bucket, entry.key) || !passesAge(entry.modifiedAt.getTime(), options)) continue;
+    if (options.isVersions) {
+      const version = entry as VersionEntry;
+      if (options.isNonCurrent && version.isLatest && !version.isDeleteMarker) continue;
+      if (rewindMs !== undefined && version.modifiedAt.getTime() > rewindMs) continue;
+    }
+    const versionId = 'versionId' in entry ? (entry.versionId as string) : undefined;
+    const seen = isVerified(options, versionId) ? entry : undefined;
+    batch.push({ key: entry.key, versionId, sizeBytes: entry.sizeBytes, modifiedAt: entry.modifiedAt, seen });
+  }
+  yield* removeBatch(location, batch, { startAfter, hasVersions: withVersions }, options);
+  if (options.isRecursive && !isThere && other !== undefined) throw prefixOnlyError(location, other);
+}
+
+async function* removeBatch(
+  location: RemoteLocation,
+  batch: readonly Victim[],
+  range: ListedRange | undefined,
+  options: RemovalOptions,
+): AsyncGenerator<RemovalResult> {
+  if (batch.length === 0) return;
+  const nameOf = (key: string): string => locationName(remoteAt(location, location.bucket, key));
+  if (options.isDryRun) {
+    for (const { key, versionId = '', sizeBytes, modifiedAt } of batch) {
+      yield { name: nameOf(key), sizeBytes, versionId, isDeleteMarker: false, modifiedAt, isDryRun: true };
+    }
+    return;
+  }
+  const headers = options.isBypassing ? { 'x-amz-bypass-governance-retention': 'true' } : {};
+  const sizes = new Map(batch.map((victim) => [idOf(victim), victim.sizeBytes]));
+  for (const outcome of await deleteVerified(location, batch, range, { headers, signal: options.signal })) {
+    const { key, versionId, isDeleteMarker, deleteMarkerVersionId, error } = outcome;
+    // Deleting a delete marker by version ID does not create one.
+    const isMade = isDeleteMarker && versionId === undefined;
+    yield {
+      name: nameOf(key),
+      sizeBytes: sizes.get(idOf(outcome)),
+      versionId: (isMade ? deleteMarkerVersionId : versionId) ?? '',
+      isDeleteMarker: isMade,
+      isDryRun: false,
+      error: error === undefined ? undefined : new Error(error.message || error.code),
+    };
+  }
+}
+
+async function* removeUploads(location: RemoteLocation, options: RemoteRemoval): AsyncGenerator<RemovalResult> {
+  const { s3, bucket, key } = location;
+  const { signal } = options;
+  const isNamed = options.isRecursive ? await namedKeys(location, signal) : (candidate: string) => candidate === key;
+  for await (const page of pages((marker) => s3.listUploads(bucket, { prefix: key, marker, signal }))) {
+    for (const upload of page.entries) {
+      if (!isNamed(upload.key) || !options.selects(bucket, upload.key)) continue;
+      if (!passesAge(upload.startedAt.getTime(), options)) continue;
+      if (!options.isDryRun) await s3.abortUpload(bucket, upload.key, upload.uploadId, signal);
+      yield {
+        name: locationName(remoteAt(location, bucket, upload.key)),
+        versionId: '',
+        isDeleteMarker: false,
+        isDryRun: options.isDryRun,
+      };
+    }
+  }
+}
+
+async function* removeLocal(location: LocalLocation, options: RemovalOptions): AsyncGenerator<RemovalResult> {
+  if (options.isIncomplete || options.isNonCurrent || options.versionId !== undefined || options.rewindMs !== undefined)
+    throw new UsageError('--incomplete, --non-current, --version-id and --rewind do not apply to a local path.');
+  const path = resolve(location.text);
+  const stats = await lstat(path).catch(() => undefined);
+  if (!stats) throw new UsageError(`Requested path \`${path}\` not found`);
+  const remove = async (
+    file: string,
+    name: string,
+    sizeBytes: number,
+    modifiedMs: number,
+  ): Promise<RemovalResult | undefined> => {
+    if (!passesAge(modifiedMs, options)) return undefined;
+    // The walk may have seen the file long ago.
+    if (hasAge(options) && file !== path && !passesAge((await stat(file)).mtimeMs, options)) return undefined;
+    await (options.isDryRun ? access(dirname(file), constants.W_OK) : rm(file));
+    return { name, sizeBytes, versionId: '', isDeleteMarker: false, isDryRun: options.isDryRun };
+  };
+  if (!stats.isDirectory()) {
+    if (options.filter?.selects(baseName(location)) === false) return;
+    const result = await remove(path, locationName(location), stats.size, stats.mtimeMs);
+    if (result) yield result;
+    return;
+  }
+  if (!options.isRecursive) {
+    throw new UsageError(`\`${location.text}\` is a directory.`, 'Use --recursive --force to remove its contents.');
+  }
+  for await (const file of walkFiles(path, options.signal, options.filter)) {
+    if (options.filter?.selects(file.name) === false) continue;
+    const result = await remove(file.path, join(locationName(location), file.name), file.sizeBytes, file.modifiedMs);
+    if (result) yield result;
+  }
+  const isWhole =
+    !options.isDryRun && [options.beforeMs, options.afterMs, options.filter].every((each) => each === undefined);
+  if (isWhole) await rm(path, { recursive: true, force: true });
+}

@@ -1,0 +1,32 @@
+/** Keeps two keys that differ only in letter case from being saved to one file, as they would be on macOS and Windows. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, resolve } from '../../../../shared/platform/index.js';
+import { UsageError } from '../../../../shared/base/index.js';
+
+/** The files of this process on case-insensitive volumes, by their path in lower case. */
+const saved = new Map<string, { readonly path: string; readonly temporary: string }>();
+/** The last one found. Files arrive directory by directory. */
+let caseSensitiveDirectory: string | undefined;
+
+/**
+ * Call it before `temporary`, whose name has lower-case letters, is renamed to `target`. Throws UsageError if that would
+ * replace a file that this process saved under another spelling.
+ */
+export function refuseCaseCollision(temporary: string, target: string): void {
+  const directory = dirname(temporary);
+  if (directory === caseSensitiveDirectory) return;
+  if (!existsSync(join(directory, basename(temporary).toUpperCase()))) {
+    caseSensitiveDirectory = directory;
+    return;
+  }
+  const path = resolve(target);
+  const folded = path.normalize('NFC').toLowerCase();
+  const other = saved.get(folded);
+  // In this order, so that a rename between the two calls is not missed.
+  if (other !== undefined && other.path !== path && (existsSync(other.temporary) || existsSync(other.path)))
+    throw new UsageError(
+      `\`${path}\` would overwrite \`${other.path}\`, because this file system ignores letter case.`,
+      'Copy the object separately under another name, or use a case-sensitive volume.',
+    );
+  saved.set(folded, { path, temporary });
+}

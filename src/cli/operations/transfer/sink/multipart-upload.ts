@@ -1,0 +1,149 @@
+/** A multipart upload with its session, which lets the next run resume or abort it. */
+import {
+  compositeEtag,
+  isS3Error,
+  withRetry,
+  type CompletedPart,
+  type PartEntry,
+} from '../../../../shared/client/index.js';
+import type { Segment } from '../body-digest.js';
+import type { TransferContext } from '../context.js';
+import { Repeatable } from '../errors.js';
+import { partSize } from '../parts.js';
+import type { ObjectLocation } from '../source/object-state.js';
+import type { Session } from './sessions.js';
+import type { Send, Sent } from './verified-request.js';
+
+type Headers = Readonly<Record<string, string | undefined>>;
+
+const urlOf = ({ s3, bucket, key }: ObjectLocation): string => s3.plainUrl(bucket, key);
+
+/** Aborts the uploads to `target` that earlier runs left, except one with this stamp, whose session it returns. */
+export async function clearUploads(
+  target: ObjectLocation,
+  stamp: string,
+  { sessions }: TransferContext,
+): Promise<Session | undefined> {
+  const { resumable, obsolete } = sessions.takeOver(urlOf(target), stamp);
+  for (const session of obsolete) await drop(target, session.handle, session);
+  return resumable;
+}
+
+/** If the server cannot be reached, the next run aborts the upload. */
+async function drop({ s3, bucket, key }: ObjectLocation, id: string, session: Session | undefined): Promise<void> {
+  if (await s3.dropUpload(bucket, key, id)) session?.remove();
+  else session?.release();
+}
+
+/** An upload that has been aborted can begin again. */
+function rethrow(error: unknown): never {
+  throw isS3Error(error, 'NoSuchUpload') ? new Repeatable(error.message) : error;
+}
+
+export class MultipartUpload {
+  /** The parts of an earlier run that the server has exactly as they were sent. */
+  readonly resumed = new Map<number, Segment>();
+  readonly #parts = new Map<number, CompletedPart>();
+
+  private constructor(
+    private readonly target: ObjectLocation,
+    readonly id: string,
+    private readonly session: Session | undefined,
+    private readonly isResumable: boolean,
+    private readonly context: TransferContext,
+  ) {}
+
+  /** Resumes the upload with this stamp if the server still has it, or creates one. */
+  static async open(
+    target: ObjectLocation,
+    headers: Headers,
+    stamp: string,
+    context: TransferContext,
+  ): Promise<MultipartUpload> {
+    const { s3, bucket, key } = target;
+    const { signal, retry, sessions } = context;
+    const kept = await clearUploads(target, stamp, context);
+    if (kept !== undefined) {
+      const upload = new MultipartUpload(target, kept.handle, kept, true, context);
+      if (await upload.#resume(kept)) return upload;
+      await upload.abort(false);
+    }
+    const id = await withRetry(() => s3.createUpload(bucket, key, { headers, signal }), signal, retry);
+    const session = sessions.create(urlOf(target), { stamp, handle: id });
+    return new MultipartUpload(target, id, session, stamp !== '', context);
+  }
+
+  sender(partNumber: number): Send {
+    const { s3, bucket, key } = this.target;
+    const { signal } = this.context;
+    return (body, headers) => s3.uploadPart(bucket, key, this.id, partNumber, body, { headers, signal }).catch(rethrow);
+  }
+
+  /** Records a stored part. Without `segment`, a later run sends it again. */
+  add(partNumber: number, { etag, checksum }: Sent, segment?: Segment): void {
+    this.#parts.set(partNumber, { partNumber, etag, checksum });
+    if (segment !== undefined) this.session?.add({ number: partNumber, segment, etag, checksum });
+  }
+
+  /** Resolves to the object's ETag. */
+  async complete(sizeBytes: number, headers: Headers): Promise<string> {
+    const { s3, bucket, key } = this.target;
+    const { signal, retry } = this.context;
+    const parts = await this.#completedParts();
+    const options = { headers, sizeBytes, startedMs: Date.now(), signal };
+    const { etag, versionId } = await withRetry(
+      () => s3.completeUpload(bucket, key, this.id, parts, options),
+      signal,
+      retry,
+    ).catch(rethrow);
+    this.session?.remove();
+    if (etag === compositeEtag(parts.map((part) => part.etag))) return etag;
+    // The multipart ETag algorithm varies by server, so verify the length instead, if the user may read it.
+    const head = await s3.head(bucket, key, { versionId, signal }).catch((error: unknown) => {
+      if (!isS3Error(error) || error.status !== 403) throw error;
+    });
+    if ((head?.sizeBytes ?? sizeBytes) === sizeBytes) return etag;
+    throw new Error(`${urlOf(this.target)} has ${head?.sizeBytes} bytes instead of the ${sizeBytes} that were sent.`);
+  }
+
+  async abort(mayResume: boolean): Promise<void> {
+    const { target, session } = this;
+    if (mayResume && this.isResumable && this.#parts.size > 0 && session !== undefined) return session.release();
+    await drop(target, this.id, session);
+  }
+
+  /** False if the upload cannot be resumed. */
+  async #resume(session: Session): Promise<boolean> {
+    let stored: ReadonlyMap<number, PartEntry>;
+    try {
+      stored = await this.#storedParts();
+    } catch (error) {
+      // Uploading does not require s3:ListMultipartUploadParts.
+      if (isS3Error(error, 'NoSuchUpload', 'AccessDenied')) return false;
+      session.release();
+      throw error;
+    }
+    for (const { number, segment, etag, checksum } of session.parts.values()) {
+      const part = stored.get(number);
+      if (part === undefined || part.etag !== etag || part.sizeBytes !== partSize(segment)) continue;
+      this.#parts.set(number, { partNumber: number, etag, checksum });
+      this.resumed.set(number, segment);
+    }
+    return true;
+  }
+
+  async #storedParts(): Promise<ReadonlyMap<number, PartEntry>> {
+    const { s3, bucket, key } = this.target;
+    const { signal, retry } = this.context;
+    const parts = await withRetry(() => s3.listParts(bucket, key, this.id, signal), signal, retry);
+    return new Map(parts.map((part) => [part.partNumber, part]));
+  }
+
+  /** In order. ETags that a proxy has removed from the responses come from a listing. */
+  async #completedParts(): Promise<CompletedPart[]> {
+    const parts = [...this.#parts.values()].sort((a, b) => a.partNumber - b.partNumber);
+    if (parts.every(({ etag }) => etag !== '')) return parts;
+    const stored = await this.#storedParts();
+    return parts.map((part) => ({ ...part, etag: part.etag || (stored.get(part.partNumber)?.etag ?? '') }));
+  }
+}

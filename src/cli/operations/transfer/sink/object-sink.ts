@@ -1,0 +1,160 @@
+/**
+ * Uploads an object: with one PUT, as a multipart upload of ranges that a later run can resume, or, if the source must be
+ * read in order, as a multipart upload of parts in memory.
+ */
+import { assert, forEachParallel, OBJECT_SIZE_MAX, PUT_SIZE_MAX, UsageError } from '../../../../shared/base/index.js';
+import { isS3Error } from '../../../../shared/client/index.js';
+import type { Segment } from '../body-digest.js';
+import type { TransferContext } from '../context.js';
+import { TargetExists } from '../errors.js';
+import { ATTRIBUTES_HEADER } from '../metadata.js';
+import { choosePartSize, PART_SIZE_MIN, partSize, type PartRange } from '../parts.js';
+import type { RangeReader } from '../range-reader.js';
+import type { ObjectLocation } from '../source/object-state.js';
+import type { Source } from '../source/source.js';
+import { bufferedParts, bufferedPartSize } from './buffered-parts.js';
+import { clearUploads, MultipartUpload } from './multipart-upload.js';
+import { sessionStamp } from './sessions.js';
+import type { Sink } from './sink.js';
+import { sendBytes, sendRange, type Send } from './verified-request.js';
+
+/** One part is filled while another is sent. */
+const BUFFER_COUNT_DEFAULT = 2;
+/** Cloudflare R2 refuses to complete an upload whose parts differ in size. */
+const EQUAL_PARTS_ONLY = /\.r2\.cloudflarestorage\.com(?::\d+)?\/?$/;
+
+export interface ObjectSinkOptions {
+  readonly headers: Readonly<Record<string, string>>;
+  /** Throw TargetExists instead of replacing an object. */
+  readonly keepsExisting?: boolean | undefined;
+  /** The parts in memory at once, for a source that is read in order. */
+  readonly bufferCount?: number;
+  /** The user has chosen the part size, so it does not grow with a source of unknown size. */
+  readonly hasFixedParts?: boolean;
+}
+
+/** The header that makes a write fail if the object exists. */
+export const writeCondition = (keepsExisting: boolean | undefined): Record<string, string> =>
+  keepsExisting === true ? { 'if-none-match': '*' } : {};
+
+export class ObjectSink implements Sink {
+  readonly isRemote = true;
+  readonly takesRanges = true;
+  #upload: MultipartUpload | undefined;
+  #isBuffered = false;
+  #sizeBytes = 0;
+  #etag = '';
+
+  constructor(
+    private readonly target: ObjectLocation,
+    private readonly options: ObjectSinkOptions,
+    private readonly context: TransferContext,
+  ) {}
+
+  get needsMd5(): boolean {
+    return !this.#isBuffered && !this.target.s3.hasVerifiedChunks;
+  }
+
+  takesParts(parts: readonly PartRange[]): boolean {
+    const [first = 0, ...others] = parts.map(partSize);
+    const last = others.pop() ?? Infinity;
+    return first >= PART_SIZE_MIN && last <= first && others.every((size) => size === first);
+  }
+
+  async store(bytes: Uint8Array): Promise<string> {
+    await clearUploads(this.target, '', this.context);
+    return (await sendBytes(bytes, this.#put, this.context)).etag;
+  }
+
+  async begin(source: Source, ranges: readonly PartRange[]): Promise<ReadonlyMap<number, Segment>> {
+    const { target, context } = this;
+    const { sizeBytes } = source;
+    this.#refuseSize(source);
+    const fitsRequest = context.isMultipartDisabled || (sizeBytes ?? Infinity) <= context.partSizeBytes;
+    if (ranges.length === 1 && fitsRequest) {
+      await clearUploads(target, '', context);
+      return new Map();
+    }
+    this.#isBuffered = ranges.length === 1;
+    this.#sizeBytes = sizeBytes ?? 0;
+    const headers = { ...this.options.headers, ...context.checksum?.uploadHeaders };
+    // Reading the file changes its access time.
+    const stable = { ...headers, [ATTRIBUTES_HEADER]: headers[ATTRIBUTES_HEADER]?.replace(/^atime:[^/]*/, '') };
+    const settings = [stable, context.checksum?.name, target.s3.encryptionStamp(target.bucket, target.key)];
+    this.#upload = await MultipartUpload.open(target, headers, sessionStamp(source, ranges, settings), context);
+    return this.#upload.resumed;
+  }
+
+  async write({ number }: PartRange, reader: RangeReader): Promise<void> {
+    const { target, context } = this;
+    const upload = this.#upload;
+    if (upload === undefined) this.#etag = (await sendRange(target.s3, reader, this.#put, context)).etag;
+    else if (this.#isBuffered) await context.bufferedUploads.run(() => this.#sendBuffered(upload, reader));
+    else {
+      const sent = await sendRange(target.s3, reader, upload.sender(number), context);
+      const [segment] = await reader.segments();
+      assert(segment, 'a range has a digest');
+      upload.add(number, sent, segment);
+    }
+  }
+
+  async commit(): Promise<string> {
+    if (this.#upload === undefined) return this.#etag;
+    const headers = writeCondition(this.options.keepsExisting);
+    return this.#upload.complete(this.#sizeBytes, headers).catch(this.#explain);
+  }
+
+  async abort(mayResume: boolean): Promise<void> {
+    await this.#upload?.abort(mayResume);
+  }
+
+  readonly #put: Send = (body, own, isRepair) => {
+    const { s3, bucket, key } = this.target;
+    const headers = { ...this.options.headers, ...own, ...writeCondition(this.options.keepsExisting && !isRepair) };
+    return s3.put(bucket, key, body, { headers, signal: this.context.signal }).catch(this.#explain);
+  };
+
+  readonly #explain = (error: unknown): never => {
+    const { s3, bucket, key } = this.target;
+    const isThere = this.options.keepsExisting === true && isS3Error(error, 'PreconditionFailed');
+    throw isThere ? new TargetExists(s3.plainUrl(bucket, key)) : error;
+  };
+
+  #refuseSize({ name, sizeBytes }: Source): void {
+    if ((sizeBytes ?? 0) > OBJECT_SIZE_MAX)
+      throw new UsageError(`${name} exceeds the maximum S3 object size of 5 TiB.`);
+    if (!this.context.isMultipartDisabled || (sizeBytes ?? Infinity) <= PUT_SIZE_MAX) return;
+    throw new UsageError(
+      sizeBytes === undefined
+        ? `The size of ${name} is unknown, but a single PUT request must state it.`
+        : `${name} exceeds the 5 GiB limit for a single PUT request.`,
+      'Omit --disable-multipart.',
+    );
+  }
+
+  async #sendBuffered(upload: MultipartUpload, reader: RangeReader): Promise<void> {
+    const { target, options, context } = this;
+    const firstBytes = choosePartSize(this.#sizeBytes, context.partSizeBytes);
+    const isOpenEnded = reader.range.last === Infinity;
+    const mayGrow = isOpenEnded && options.hasFixedParts !== true && !EQUAL_PARTS_ONLY.test(target.s3.alias.url);
+    const parts = bufferedParts(reader.chunks(), (number) => bufferedPartSize(number, firstBytes, mayGrow));
+    this.#sizeBytes = 0;
+    // An idle source must not delay the report of a failed part.
+    let fail: (error: unknown) => void;
+    const failure = new Promise<never>((_, reject) => (fail = reject));
+    failure.catch(() => undefined);
+    const untilFailure = { [Symbol.asyncIterator]: () => ({ next: () => Promise.race([failure, parts.next()]) }) };
+    try {
+      await forEachParallel(untilFailure, options.bufferCount ?? BUFFER_COUNT_DEFAULT, async (part) => {
+        const sending = sendBytes(part.bytes, upload.sender(part.number), context);
+        sending.catch(fail);
+        upload.add(part.number, await sending);
+        this.#sizeBytes += part.bytes.length;
+        part.release();
+      });
+    } finally {
+      // Takes effect when a pending read ends.
+      parts.return().catch(() => undefined);
+    }
+  }
+}

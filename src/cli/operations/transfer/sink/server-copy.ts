@@ -1,0 +1,113 @@
+/** Server-side copies: one request up to 5 GiB, a multipart copy of source ranges above that. */
+import { assert, forEachParallel, PUT_SIZE_MAX } from '../../../../shared/base/index.js';
+import { isS3Error, withRetry, type Written } from '../../../../shared/client/index.js';
+import type { TransferContext } from '../context.js';
+import { SourceChanged, TargetExists } from '../errors.js';
+import { copyHeaders, metadataOf, type CopyChanges } from '../metadata.js';
+import { choosePartSize, partSize, planParts } from '../parts.js';
+import type { ObjectSource } from '../source/object-source.js';
+import { currentState, isSameEtag, type ObjectLocation } from '../source/object-state.js';
+import { clearUploads, MultipartUpload } from './multipart-upload.js';
+import { writeCondition } from './object-sink.js';
+import type { CopyingSink } from './sink.js';
+
+/** Large copies go in parts of this size: few requests, yet several at a time. */
+const COPY_PART_SIZE = 512 * 1024 * 1024;
+
+type Headers = Readonly<Record<string, string>>;
+
+export class ServerCopy implements CopyingSink {
+  constructor(
+    private readonly source: ObjectSource,
+    private readonly target: ObjectLocation,
+    private readonly options: CopyChanges & { readonly keepsExisting?: boolean | undefined },
+    private readonly context: TransferContext,
+  ) {}
+
+  async copy(onBytes: (count: number) => void): Promise<string> {
+    const { source, target, options } = this;
+    const { sizeBytes } = source;
+    assert(sizeBytes !== undefined, 'a server copies only objects of known size');
+    try {
+      if (sizeBytes > PUT_SIZE_MAX) return await this.#copyParts(sizeBytes, onBytes);
+      const etag = await this.#copyWhole();
+      onBytes(sizeBytes);
+      return etag;
+    } catch (error) {
+      const isThere = options.keepsExisting === true && isS3Error(error, 'PreconditionFailed');
+      throw isThere ? new TargetExists(target.s3.plainUrl(target.bucket, target.key)) : error;
+    }
+  }
+
+  get #isSameKey(): boolean {
+    return this.source.location.bucket === this.target.bucket && this.source.location.key === this.target.key;
+  }
+
+  async #copyWhole(): Promise<string> {
+    const { source, target, context } = this;
+    await clearUploads(target, '', context);
+    const headers = { ...(await this.#directives()), ...writeCondition(this.options.keepsExisting) };
+    const copy = (condition: Headers): Promise<Written> =>
+      target.s3.copy(source.location, target.bucket, target.key, {
+        headers: { ...headers, ...condition },
+        signal: context.signal,
+      });
+    return (await context.slots.run(() => this.#copySnapshot(copy))).etag;
+  }
+
+  /** S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. */
+  async #directives(): Promise<Headers> {
+    const { metadata, tags, storageClass } = this.options;
+    const replaces = this.#isSameKey || Object.keys(metadata).length > 0;
+    return {
+      ...(replaces && { ...metadataOf(await this.source.head()), ...metadata, 'x-amz-metadata-directive': 'REPLACE' }),
+      ...(tags !== undefined && { 'x-amz-tagging': tags, 'x-amz-tagging-directive': 'REPLACE' }),
+      ...(storageClass !== undefined && { 'x-amz-storage-class': storageClass }),
+    };
+  }
+
+  async #copyParts(sizeBytes: number, onBytes: (count: number) => void): Promise<string> {
+    const { source, target, options, context } = this;
+    const { signal } = context;
+    const headers = await copyHeaders(source.location, await source.head(), options);
+    const upload = await MultipartUpload.open(target, headers, '', context);
+    try {
+      const ranges = planParts(sizeBytes, choosePartSize(sizeBytes, COPY_PART_SIZE));
+      await forEachParallel(ranges, context.partParallel, async (range) => {
+        const part = { bucket: target.bucket, key: target.key, uploadId: upload.id, partNumber: range.number };
+        const copy = (condition: Headers): Promise<Written> =>
+          target.s3.uploadPartCopy({ ...source.location, range }, part, { headers: condition, signal });
+        const { etag } = await context.slots.run(() => this.#copySnapshot(copy));
+        upload.add(range.number, { etag, checksum: undefined });
+        onBytes(partSize(range));
+      });
+      return await upload.complete(sizeBytes, writeCondition(options.keepsExisting));
+    } catch (error) {
+      await upload.abort(false);
+      throw error;
+    }
+  }
+
+  /**
+   * Some servers, such as SeaweedFS, compare the condition with another ETag than they report for a multipart object.
+   * There, the source is checked before and after an unconditional copy.
+   */
+  async #copySnapshot(copy: (condition: Headers) => Promise<Written>): Promise<Written> {
+    const { source } = this;
+    const { signal, retry } = this.context;
+    const confirm = async (): Promise<void> => {
+      if (!isSameEtag((await currentState(source.location, signal)).etag, source.state))
+        throw new SourceChanged(source.name);
+    };
+    try {
+      return await withRetry(() => copy({ 'x-amz-copy-source-if-match': `"${source.state}"` }), signal, retry);
+    } catch (error) {
+      if (!isS3Error(error, 'PreconditionFailed')) throw error;
+      await confirm();
+      const written = await withRetry(() => copy({}), signal, retry);
+      // A copy onto itself can change the ETag.
+      if (!this.#isSameKey) await confirm();
+      return written;
+    }
+  }
+}

@@ -1,0 +1,72 @@
+/** Sends an object or a part so that the server cannot store other bytes unnoticed. */
+import { hash } from 'node:crypto';
+import {
+  isS3Error,
+  md5OfEtag,
+  withRetry,
+  type S3,
+  type S3Body,
+  type Written,
+} from '../../../../shared/client/index.js';
+import { digestOf } from '../digests.js';
+import type { TransferContext } from '../context.js';
+import { Repeatable } from '../errors.js';
+import { partSize } from '../parts.js';
+import type { RangeReader } from '../range-reader.js';
+
+/** PutObject or UploadPart. `isRepair` says that the request replaces what the one before it stored. */
+export type Send = (body: S3Body, headers: Readonly<Record<string, string>>, isRepair: boolean) => Promise<Written>;
+
+export interface Sent {
+  /** Empty if the response has none. */
+  readonly etag: string;
+  /** The element that names the additional checksum when a multipart upload is completed. */
+  readonly checksum: Readonly<Record<string, string>> | undefined;
+}
+
+/** Servers that accepted a Content-MD5 but returned another ETag, or none. Ranges are read twice for them. */
+const WITH_OTHER_ETAGS = new WeakSet<S3>();
+
+const contentMd5 = (hex: string): Record<string, string> => ({
+  'content-md5': Buffer.from(hex, 'hex').toString('base64'),
+});
+
+/** The server rejects bytes that do not match their Content-MD5. */
+export async function sendBytes(bytes: Uint8Array, send: Send, context: TransferContext): Promise<Sent> {
+  const checksum = context.checksum && (await context.checksum.compute([bytes]));
+  const headers = { ...checksum?.headers, 'content-md5': hash('md5', bytes, 'base64') };
+  const { etag } = await withRetry(() => send(bytes, headers, false), context.signal, context.retry);
+  return { etag, checksum: checksum?.element };
+}
+
+/**
+ * The digest of a stream is known only afterwards, so it is compared with the ETag, unless the server checks the signature
+ * of each chunk.
+ */
+export function sendRange(s3: S3, reader: RangeReader, send: Send, context: TransferContext): Promise<Sent> {
+  const attempt = async (): Promise<Sent> => {
+    const checksum = await context.checksum?.compute(reader.preview());
+    const comparesEtag = !s3.hasVerifiedChunks && !WITH_OTHER_ETAGS.has(s3);
+    const needsProof = !s3.hasVerifiedChunks && !comparesEtag;
+    const body = {
+      sizeBytes: partSize(reader.range),
+      open: () => reader.chunks(comparesEtag),
+      read: () => reader.preview(),
+      isFast: reader.isFast,
+    };
+    const proof = needsProof ? contentMd5(await digestOf('md5', reader.preview())) : {};
+    let written = await send(body, { ...checksum?.headers, ...proof }, false);
+    const md5 = await reader.md5();
+    const stored = written.etag === '' ? '' : md5OfEtag(written.etag, written.headers);
+    if (md5 !== undefined && stored !== undefined && stored !== md5) {
+      // Either the data was corrupted in transit or the ETag is not an MD5.
+      written = await send(body, { ...checksum?.headers, ...contentMd5(md5) }, true);
+      if (written.etag !== md5) WITH_OTHER_ETAGS.add(s3);
+    }
+    return { etag: written.etag, checksum: checksum?.element };
+  };
+  return withRetry(attempt, context.signal, context.retry).catch((error: unknown) => {
+    // The read for the checksum and the read for the body have returned different bytes.
+    throw isS3Error(error, 'BadDigest', 'XAmzContentChecksumMismatch') ? new Repeatable(error.message) : error;
+  });
+}

@@ -1,0 +1,127 @@
+/** A snapshot of a local file: its descriptor and its `fstat`. Renaming or replacing the name does not affect it. */
+import { constants, type BigIntStats } from 'node:fs';
+import { UsageError } from '../../../../shared/base/index.js';
+import type { Segment } from '../body-digest.js';
+import { digestOf } from '../digests.js';
+import { SourceChanged } from '../errors.js';
+import type { ByteRange } from '../parts.js';
+import { close, fstat, open, readAt } from '../quick-files.js';
+import { fileChunks } from './file-chunks.js';
+import type { Source } from './source.js';
+
+/** A file modified this recently can change again with the same timestamps; for longer if they have 1 s resolution. */
+const TICK_MS = 20;
+const COARSE_TICK_MS = 2_000;
+/** The end of a file, which stays as it is if the file is only appended to. */
+const TAIL_BYTES = 4096;
+
+/** Changes whenever the file is modified, because ctime cannot be set. */
+export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string => `${size}-${mtimeNs}-${ctimeNs}-${ino}`;
+
+/** The inode number in a file's state. */
+export const inodeOf = (state: string): string => state.slice(state.lastIndexOf('-') + 1);
+
+/** False if a file could change again without changing its state. ETags are always settled. */
+export function isSettled(state: string): boolean {
+  const changedNs = /^\d+--?\d+-(\d+)-\d+$/.exec(state)?.[1];
+  if (changedNs === undefined) return state !== '';
+  const ageMs = Date.now() - Number(changedNs) / 1e6;
+  return ageMs > (changedNs.endsWith('000000000') ? COARSE_TICK_MS : TICK_MS);
+}
+
+export class FileSource implements Source {
+  readonly state: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  readonly isRemote = false;
+  readonly hasRanges = true;
+  readonly digests = [];
+  readonly #isSettled: boolean;
+  /** Set if the file may grow. */
+  #tail: Buffer | undefined;
+  #isClosed = false;
+
+  private constructor(
+    readonly name: string,
+    private readonly fd: number,
+    readonly stats: BigIntStats,
+  ) {
+    this.state = stateOf(stats);
+    this.sizeBytes = Number(stats.size);
+    this.modifiedMs = Number(stats.mtimeNs) / 1e6;
+    this.#isSettled = isSettled(this.state);
+  }
+
+  /**
+   * A file that grows may have been rewritten, so that counts as a change. With `mayGrow`, as for a log, it does not if
+   * the bytes of the snapshot are still there.
+   */
+  static async open(path: string, mayGrow = false): Promise<FileSource> {
+    // A named pipe that has replaced the file must not block.
+    const fd = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
+    try {
+      const stats = await fstat(fd);
+      if (!stats.isFile()) throw new UsageError(`\`${path}\` is not a regular file.`);
+      const source = new FileSource(path, fd, stats);
+      if (mayGrow) source.#tail = await source.#readTail();
+      return source;
+    } catch (error) {
+      await close(fd);
+      throw error;
+    }
+  }
+
+  parts(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
+  async *open(range: ByteRange): AsyncGenerator<Uint8Array> {
+    let position = range.first;
+    for await (const chunk of fileChunks(this.fd, range)) {
+      // The descriptor's number may belong to another file by now.
+      if (this.#isClosed) break;
+      // Ends a long transfer early. `confirm` decides.
+      if (position <= range.last - chunk.length) this.#checkSize(await fstat(this.fd));
+      position += chunk.length;
+      yield chunk;
+    }
+    if (position <= range.last) throw new SourceChanged(this.name);
+  }
+
+  async read(): Promise<Buffer> {
+    const bytes = await readAt(this.fd, 0, this.sizeBytes);
+    if (this.sizeBytes === 0 && (await readAt(this.fd, 0, 1)).length > 0 && (await fstat(this.fd)).size === 0n)
+      throw new UsageError(
+        `\`${this.name}\` has content but states a size of 0, as the files in /proc do.`,
+        'Pass it to the standard input of `mts pipe`.',
+      );
+    if (bytes.length < this.sizeBytes) throw new SourceChanged(this.name);
+    return bytes;
+  }
+
+  /** If the timestamps do not rule out a change, as after a rename, a second read must return the same bytes. */
+  async confirm(segments: readonly Segment[]): Promise<void> {
+    const now = await fstat(this.fd);
+    if (this.#isSettled && stateOf(now) === this.state) return;
+    this.#checkSize(now);
+    if (this.#tail?.equals(await this.#readTail()) === false) throw new SourceChanged(this.name);
+    for (const segment of segments)
+      if ((await digestOf(segment.name, this.open(segment))) !== segment.hex) throw new SourceChanged(this.name);
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    await close(this.fd);
+  }
+
+  #checkSize({ size }: BigIntStats): void {
+    if (size < this.stats.size || (size > this.stats.size && this.#tail === undefined))
+      throw new SourceChanged(this.name);
+  }
+
+  #readTail(): Promise<Buffer> {
+    const length = Math.min(this.sizeBytes, TAIL_BYTES);
+    return readAt(this.fd, this.sizeBytes - length, length);
+  }
+}

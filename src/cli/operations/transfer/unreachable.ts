@@ -1,0 +1,30 @@
+/** Ends a run when the server is down, instead of spending all retries on each remaining item. */
+import { ConnectionError } from '../../../shared/client/index.js';
+import type { TransferListener } from './run.js';
+
+/** Consecutive items that failed to connect, each after its own retries. */
+const FAILURES_MAX = 3;
+
+export class ServerUnreachable extends Error {
+  override readonly name = 'ServerUnreachable';
+}
+
+/** Wraps a listener so that the run throws ServerUnreachable. */
+export function untilUnreachable(listener: TransferListener): TransferListener {
+  let failures = 0;
+  return {
+    ...listener,
+    onDone: (item, evidence) => {
+      failures = 0;
+      listener.onDone?.(item, evidence);
+    },
+    onFailed: (item, error) => {
+      if (error instanceof ConnectionError) failures += 1;
+      listener.onFailed(item, error);
+      if (failures >= FAILURES_MAX)
+        throw new ServerUnreachable(
+          'The server is unreachable, so the remaining items were not tried. Run the command again when it is back.',
+        );
+    },
+  };
+}

@@ -1,0 +1,96 @@
+/**
+ * Deletes objects only in the state in which they were selected. The request names each ETag, but MinIO ignores that,
+ * and an upload of the same content keeps its ETag. A second listing therefore precedes it. Unlike HEAD, that takes one
+ * request for a batch and no permission to read objects.
+ */
+import { LIST_KEYS_MAX } from '../../../shared/base/index.js';
+import type {
+  DeleteItem,
+  DeleteOutcome,
+  ObjectEntry,
+  Stated,
+  VersionEntry,
+  WriteOptions,
+} from '../../../shared/client/index.js';
+import { pages } from '../objects/list.js';
+import type { RemoteLocation } from './location.js';
+
+export interface SeenItem extends DeleteItem {
+  /** If set, the item is deleted only in this state. */
+  readonly seen?: Pick<Stated<ObjectEntry>, 'etag' | 'sizeBytes' | 'modifiedAt'> | undefined;
+}
+
+/** The part of a listing that a batch came from. It has at most `LIST_KEYS_MAX` entries. */
+export interface ListedRange {
+  readonly startAfter: string | undefined;
+  readonly hasVersions: boolean;
+}
+
+const CHANGED = { code: 'PreconditionFailed', message: 'It changed after it was selected, so it was not removed' };
+/** Some services reject the condition, and Amazon S3 also requires s3:GetObject for it. */
+const CONDITION_REFUSED = ['NotImplemented', 'AccessDenied'];
+
+/** Without `range`, the items were just read with HEAD. An item that has changed gets an outcome with an error. */
+export async function deleteVerified(
+  location: RemoteLocation,
+  items: readonly SeenItem[],
+  range: ListedRange | undefined,
+  options: WriteOptions,
+): Promise<DeleteOutcome[]> {
+  const { s3, bucket } = location;
+  const changed =
+    range === undefined ? new Set<SeenItem>() : await changedItems(location, items, range, options.signal);
+  const requested = items
+    .filter((item) => !changed.has(item))
+    .map(({ key, versionId, seen }) => ({ key, versionId, etag: seen?.etag || undefined }));
+  const outcomes = await s3.deleteMany(bucket, requested, options);
+  const conditional = new Set(requested.filter(({ etag }) => etag !== undefined).map(idOf));
+  const isRefused = (outcome: DeleteOutcome): boolean =>
+    CONDITION_REFUSED.includes(outcome.error?.code ?? '') && conditional.has(idOf(outcome));
+  return [
+    ...outcomes
+      .filter((outcome) => !isRefused(outcome))
+      .map((outcome) => (outcome.error?.code === CHANGED.code ? { ...outcome, error: CHANGED } : outcome)),
+    ...(await s3.deleteMany(bucket, outcomes.filter(isRefused), options)),
+    ...[...changed].map(({ key, versionId }) => ({
+      key,
+      versionId,
+      isDeleteMarker: false,
+      deleteMarkerVersionId: undefined,
+      error: CHANGED,
+    })),
+  ];
+}
+
+export const idOf = ({ key, versionId = '' }: DeleteItem): string => `${versionId}/${key}`;
+
+async function changedItems(
+  { s3, bucket, key: prefix }: RemoteLocation,
+  items: readonly SeenItem[],
+  { startAfter, hasVersions }: ListedRange,
+  signal: AbortSignal | undefined,
+): Promise<Set<SeenItem>> {
+  const changed = new Set<SeenItem>();
+  const open = new Map(items.filter(({ seen }) => seen !== undefined).map((item) => [idOf(item), item]));
+  if (open.size === 0) return changed;
+  const options = { prefix, signal, ...(startAfter !== undefined && { startAfter }) };
+  const listing = pages<ObjectEntry | VersionEntry>((marker) => {
+    const page = marker === undefined ? options : { prefix, signal, marker };
+    return hasVersions ? s3.listVersions(bucket, page) : s3.listObjects(bucket, page);
+  });
+  let count = 0;
+  for await (const { entries } of listing) {
+    for (const entry of entries) {
+      const item = open.get(idOf(entry));
+      if (item?.seen === undefined) continue;
+      open.delete(idOf(entry));
+      const { etag, sizeBytes, modifiedAt } = item.seen;
+      if (entry.etag !== etag || entry.sizeBytes !== sizeBytes || entry.modifiedAt.getTime() !== modifiedAt?.getTime())
+        changed.add(item);
+    }
+    count += entries.length;
+    // Items that are no longer in the range are left to the condition.
+    if (open.size === 0 || count >= 2 * LIST_KEYS_MAX) break;
+  }
+  return changed;
+}

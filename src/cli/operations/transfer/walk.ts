@@ -1,0 +1,312 @@
+/**
+ * Lists a directory or prefix recursively and in order, one page or directory at a time.
+ */
+import { isUtf8 } from 'node:buffer';
+import type { BigIntStats } from 'node:fs';
+import { lstat, readdir, stat } from 'node:fs/promises';
+import { join, resolve } from '../../../shared/platform/index.js';
+import { compareKeys, UsageError } from '../../../shared/base/index.js';
+import { pages } from '../objects/list.js';
+import { pagesAhead } from '../objects/pages-ahead.js';
+import { isAscending, type ObjectEntry, type Page, type S3, type VersionEntry } from '../../../shared/client/index.js';
+import type { Selection } from '../filter/name-filter.js';
+import type { Location } from './location.js';
+import { lstatOf } from './quick-files.js';
+import { realDirectory } from './real-path.js';
+import { isTemporary } from './sink/temporary-files.js';
+import { stateOf } from './source/file-source.js';
+
+/** An entry under a local directory. Names are relative and slash-separated; directory names end with a slash. */
+export type WalkEntry = WalkedFile | WalkedFolder | Obstacle;
+
+interface WalkedFile {
+  readonly kind: 'file';
+  readonly path: string;
+  readonly name: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  /** Changes whenever the file is modified. */
+  readonly state: string;
+  readonly isLink: boolean;
+}
+
+interface WalkedFolder {
+  readonly kind: 'folder';
+  readonly name: string;
+  readonly modifiedMs: number;
+  readonly isEmpty: boolean;
+}
+
+/** An entry that is not a regular file or cannot be read. A name ending with a slash covers everything under it. */
+export interface Obstacle {
+  readonly kind: 'obstacle';
+  readonly name: string;
+  readonly reason: Error;
+}
+
+/** A pipe, socket, device, broken link or link to a directory. Not a failure, because these hold no user data. */
+export class NoFile extends Error {
+  override readonly name = 'NoFile';
+}
+
+/** The link's destination is missing. It may be a directory that is not mounted. */
+export class BrokenLink extends NoFile {}
+
+/** A file or directory whose name is not UTF-8. No object key can correspond to it. */
+export class InvalidName extends Error {
+  override readonly name = 'InvalidName';
+}
+
+/** Only root can read this directory, which fsck keeps at the top of a volume. */
+export const LOST_AND_FOUND = 'lost+found/';
+
+export interface DirectoryFilter {
+  readonly skipsDirectory: Selection['skipsDirectory'];
+  /** Receives the temporary files of downloads, which are never entries. */
+  readonly onTemporary?: ((path: string) => void) | undefined;
+  /** If set, links to directories are followed. */
+  readonly links?: LinkTrail | undefined;
+}
+
+/** The real paths of the directories that a walk is in, for one that follows links. */
+export class LinkTrail {
+  private constructor(
+    private readonly enclosing: readonly string[],
+    private readonly written: readonly string[],
+  ) {}
+
+  /** @param targets where the command writes. A walk that got there would copy its own copies. */
+  static async open(root: string, targets: readonly (Location | undefined)[] = []): Promise<LinkTrail> {
+    const start = await realDirectory(root);
+    const written = await Promise.all(
+      targets.flatMap((each) => (each?.kind === 'local' ? [realDirectory(each.text)] : [])),
+    );
+    return new LinkTrail(
+      [start],
+      written.filter((path) => !start.startsWith(path)),
+    );
+  }
+
+  /** Throws NoFile for a cycle. */
+  async enter(path: string): Promise<LinkTrail> {
+    const real = await realDirectory(path);
+    if (this.enclosing.includes(real))
+      throw new NoFile(`\`${path}\` leads back to \`${real}\` in a cycle of symbolic links.`);
+    const target = this.written.find((each) => real.startsWith(each));
+    if (target !== undefined) throw new Error(`\`${path}\` leads into the destination \`${target}\`. Exclude it.`);
+    return new LinkTrail([...this.enclosing, real], this.written);
+  }
+}
+
+/**
+ * Yields everything under `folder` in key order, with `prefix` before each name. Links to files count as files. Entries
+ * deleted meanwhile are skipped. Directories that `filter` skips are not read; the caller filters the other entries.
+ */
+export async function* walkTree(
+  folder: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+  prefix = '',
+): AsyncGenerator<WalkEntry> {
+  const entries = await readEntries(folder, filter);
+  if (prefix !== '') {
+    const { mtimeMs } = await stat(folder);
+    yield { kind: 'folder', name: prefix, modifiedMs: mtimeMs, isEmpty: entries.length === 0 };
+  }
+  const parent = join(folder, '/');
+  for (const { name, isFolder, isInvalid } of entries) {
+    signal.throwIfAborted();
+    if (name.endsWith('/') && filter?.skipsDirectory(prefix + name) === true) continue;
+    const path = parent + name;
+    try {
+      if (isInvalid) throw new InvalidName(`The name of \`${path}\` is not valid UTF-8. Rename it.`);
+      if (filter?.links !== undefined && name.endsWith('/'))
+        yield* walkTree(path, signal, { ...filter, links: await filter.links.enter(path) }, prefix + name);
+      else if (isFolder) yield* walkTree(path, signal, filter, prefix + name);
+      else yield await lookAt(path, prefix + name);
+    } catch (error) {
+      signal.throwIfAborted();
+      yield* obstacleAt(path, prefix + name, error);
+    }
+  }
+}
+
+interface DirectoryEntry {
+  /** Ends with a slash for a directory or a link to one, so that the whole walk is in key order. */
+  readonly name: string;
+  readonly isFolder: boolean;
+  readonly isInvalid: boolean;
+}
+
+async function readEntries(folder: string, filter?: DirectoryFilter): Promise<DirectoryEntry[]> {
+  const decoded = await readdir(folder, { withFileTypes: true });
+  // U+FFFD is either part of a name or replaces invalid bytes.
+  const isAmbiguous = decoded.some(({ name }) => name.includes('\uFFFD'));
+  const entries: DirectoryEntry[] = [];
+  for (const entry of isAmbiguous ? await readdir(folder, { withFileTypes: true, encoding: 'buffer' }) : decoded) {
+    const raw = entry.name;
+    const isInvalid = typeof raw !== 'string' && !isUtf8(raw);
+    const name = isInvalid ? escapeBytes(raw) : raw.toString();
+    if (isTemporary(name)) {
+      filter?.onTemporary?.(join(folder, name));
+      continue;
+    }
+    const isFolder = entry.isDirectory();
+    const leadsToFolder = entry.isSymbolicLink() && (await stat(join(folder, name)).catch(absent))?.isDirectory();
+    entries.push({ name: isFolder || leadsToFolder === true ? `${name}/` : name, isFolder, isInvalid });
+  }
+  return entries.sort((a, b) => compareKeys(a.name, b.name));
+}
+
+/** Writes each byte outside ASCII as U+FFFD and two hex digits, so that different names stay different. */
+const escapeBytes = (name: Buffer): string =>
+  name.toString('latin1').replace(/[\x80-\xff]/g, (byte) => `\uFFFD${byte.charCodeAt(0).toString(16)}`);
+
+/**
+ * The part of `walkTree` for one file, or for one directory if `name` ends with a slash. If a link that is not followed
+ * is on the path, yields only that.
+ */
+export async function* walkPath(
+  folder: string,
+  name: string,
+  signal: AbortSignal,
+  filter: DirectoryFilter,
+): AsyncGenerator<WalkEntry> {
+  let reached = '';
+  let { links } = filter;
+  try {
+    for (const component of name.split(/(?<=\/)/)) {
+      reached += component;
+      const path = resolve(folder, reached);
+      const link = await lstat(path);
+      const isFolder = (link.isSymbolicLink() ? await stat(path).catch(absent) : link)?.isDirectory() === true;
+      if (isFolder !== component.endsWith('/')) return;
+      if (isFolder) links = await links?.enter(path);
+      if (links === undefined ? link.isDirectory() : isFolder) continue;
+      yield await lookAt(path, reached);
+      return;
+    }
+    yield* walkTree(join(folder, name), signal, { ...filter, links }, name);
+  } catch (error) {
+    signal.throwIfAborted();
+    yield* obstacleAt(join(folder, reached), reached, error);
+  }
+}
+
+/** Yields nothing for an entry that was deleted or replaced during the walk. */
+function* obstacleAt(path: string, name: string, error: unknown): Generator<Obstacle> {
+  if (!(error instanceof Error)) throw error;
+  const { code } = error as NodeJS.ErrnoException;
+  if (code === 'ENOENT' || code === 'ENOTDIR') return;
+  const isReserved = `/${name}`.endsWith(`/${LOST_AND_FOUND}`) && code === 'EACCES';
+  yield {
+    kind: 'obstacle',
+    name,
+    reason: isReserved ? new NoFile(`\`${path}\` is reserved for the file system.`) : error,
+  };
+}
+
+async function lookAt(path: string, name: string): Promise<WalkEntry> {
+  const link = await lstatOf(path.replace(/\/$/, ''));
+  const isLink = link.isSymbolicLink();
+  const stats = isLink ? await stat(path, { bigint: true }).catch(absent) : link;
+  if (stats?.isFile() === true) {
+    const [sizeBytes, modifiedMs] = [Number(stats.size), Number(stats.mtimeNs) / 1e6];
+    return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
+  }
+  if (stats === undefined)
+    return { kind: 'obstacle', name, reason: new BrokenLink(`\`${path}\` is a broken symbolic link.`) };
+  const what = stats.isDirectory() ? 'a symbolic link to a directory' : kindOf(stats);
+  return { kind: 'obstacle', name, reason: new NoFile(`\`${path}\` is ${what}.`) };
+}
+
+const absent = (): undefined => undefined;
+
+const kindOf = (stats: BigIntStats): string =>
+  stats.isFIFO() ? 'a named pipe' : stats.isSocket() ? 'a socket' : 'a device';
+
+/** Yields the files under `folder` in key order. Throws if an entry cannot be read. */
+export async function* walkFiles(
+  folder: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<WalkedFile> {
+  for await (const entry of walkTree(folder, signal, filter)) {
+    if (entry.kind === 'file') yield entry;
+    else if (entry.kind === 'obstacle' && !(entry.reason instanceof NoFile)) throw entry.reason;
+  }
+}
+
+/** All objects whose keys start with `prefix`, in key order. */
+export async function* walkObjects(
+  s3: S3,
+  bucket: string,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<ObjectEntry> {
+  for await (const page of pages((marker) => s3.listObjects(bucket, { prefix, marker, signal }))) yield* page.entries;
+}
+
+/**
+ * Like `walkObjects`, for comparison with another listing. Throws if keys are not in the byte order that S3 documents,
+ * because existing objects would then appear to be missing. Omits most pages of the prefixes that `filter` skips.
+ */
+export async function* walkObjectsInOrder(
+  s3: S3,
+  bucket: string,
+  prefix: string,
+  signal: AbortSignal,
+  filter?: DirectoryFilter,
+): AsyncGenerator<ObjectEntry> {
+  let last: string[] = [];
+  const fetch = async (marker: Page<ObjectEntry>['next']): Promise<Page<ObjectEntry>> => {
+    const [key = ''] = last;
+    const directories = [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index + 1));
+    const skipped = directories.find((each) => each.length > prefix.length && filter?.skipsDirectory(each));
+    const startAfter = `${skipped}\u{10FFFF}`;
+    if (skipped !== undefined && compareKeys(key, startAfter) < 0) {
+      // Not every server supports `start-after`.
+      const page = await s3.listObjects(bucket, { prefix, startAfter, signal }).catch(absent);
+      if (page?.entries.every((entry) => compareKeys(entry.key, startAfter) > 0) === true) return page;
+    }
+    return s3.listObjects(bucket, { prefix, marker, signal });
+  };
+  const fetchInOrder: typeof fetch = async (marker) => {
+    const page = await fetch(marker);
+    const keys = page.entries.map(({ key }) => key);
+    if (!isAscending([...last, ...keys]))
+      throw new UsageError(
+        `${s3.alias.url} does not list \`${bucket}\` in key order, so the bucket cannot be compared.`,
+        'Use `mts cp --recursive` to copy the entire bucket.',
+      );
+    last = keys.length === 0 ? last : keys.slice(-1);
+    return page;
+  };
+  for await (const { entries } of pagesAhead(fetchInOrder)) for (const entry of entries) yield entry;
+}
+
+/** All versions and delete markers of those keys: keys in order, versions newest first. */
+export async function* walkVersions(
+  s3: S3,
+  bucket: string,
+  prefix: string,
+  signal: AbortSignal,
+): AsyncGenerator<VersionEntry> {
+  for await (const page of pages((marker) => s3.listVersions(bucket, { prefix, marker, signal }))) yield* page.entries;
+}
+
+/** The objects as of `atMs`: each key's newest version at that time, unless it is a delete marker. */
+export async function* walkObjectsAt(
+  s3: S3,
+  bucket: string,
+  prefix: string,
+  atMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<VersionEntry> {
+  let decidedKey: string | undefined;
+  for await (const version of walkVersions(s3, bucket, prefix, signal)) {
+    if (version.key === decidedKey || version.modifiedAt.getTime() > atMs) continue;
+    decidedKey = version.key;
+    if (!version.isDeleteMarker) yield version;
+  }
+}

@@ -1,0 +1,198 @@
+/**
+ * Parses the server's drive arguments into pools of drives and their nodes. Grammar and errors follow
+ * RELEASE.2025-10-15, including the key phrases that operators know. Unlike that release, it rejects layouts that
+ * cannot be intended (a drive inside another).
+ */
+import { sep } from 'node:path';
+
+import { expandRanges, hasRange, UsageError } from '../../../shared/base/index.js';
+import type { NamedLayout } from '../identity/pool-format.js';
+import { isUrl, parseDriveUrl, pathOf, type DriveUrl } from './drive-url.js';
+import { locateNodes, type NodeAddress, type NodeOptions } from './node-addresses.js';
+import { chooseSetSize } from './set-size.js';
+
+/** One drive of a pool: where it is, and on which node. */
+export interface DriveEndpoint {
+  /** Display name: the path on a single node, otherwise the URL. */
+  readonly name: string;
+  readonly path: string;
+  /** undefined on a single node. */
+  readonly node: NodeAddress | undefined;
+}
+
+/** Only the node that owns a drive creates its directory, formats it if it is empty, and notifies the other nodes. */
+export function isOwn(endpoint: DriveEndpoint | undefined): boolean {
+  return endpoint?.node?.isThisNode !== false;
+}
+
+export interface PoolLayout {
+  /** As typed; several arguments of one pool are joined by spaces. */
+  readonly commandLine: string;
+  /** In the order given: the slots of a new pool. */
+  readonly drives: readonly DriveEndpoint[];
+  /** Drives per erasure set; 1 only for a single drive. */
+  readonly setSize: number;
+}
+
+export interface ClusterLayout {
+  readonly pools: readonly PoolLayout[];
+  /** All nodes, including this one, in order of first appearance; empty on a single node. */
+  readonly nodes: readonly NodeAddress[];
+  /** undefined for paths. */
+  readonly scheme: 'http' | 'https' | undefined;
+}
+
+export interface EndpointOptions extends NodeOptions {
+  /** The raw value of MINIO_ERASURE_SET_DRIVE_COUNT. */
+  readonly setDriveCount?: string | undefined;
+}
+
+/** Reads the drive arguments. Rejects with a UsageError that says which argument is wrong, why, and what to write instead. */
+export async function parseDriveArguments(args: readonly string[], options: EndpointOptions): Promise<ClusterLayout> {
+  if (args.length === 0 || args.every((argument) => argument === '')) {
+    throw new UsageError(
+      'no drives specified',
+      'specify a directory to store objects in, for example: mts server ./data',
+    );
+  }
+  checkRanges(args);
+  const wanted = setDriveCount(options.setDriveCount);
+  const typed = args.some(hasRange) ? args.map((argument) => rangedPool(argument, wanted)) : [onePool(args, wanted)];
+  checkTwice(args);
+  if (commonStyle(typed.flatMap((pool) => pool.drives)) === 'url') return urlLayout(typed, options);
+  const pools = typed.map((pool) => ({ ...pool, drives: pool.drives.map((drive) => pathEndpoint(pathOf(drive))) }));
+  checkOverlap(pools.flatMap((pool) => pool.drives));
+  return { pools, nodes: [], scheme: undefined };
+}
+
+/** Builds the layout from URLs: their nodes, and whether this server is one of several. */
+async function urlLayout(typed: readonly NamedLayout[], options: EndpointOptions): Promise<ClusterLayout> {
+  const parsed = typed.map((pool) => pool.drives.map((drive) => ({ typed: drive, url: parseDriveUrl(drive) })));
+  const urls = parsed.flat().map(({ url }) => url);
+  const scheme = commonScheme(urls);
+  const { nodes, nodeOf } = await locateNodes(urls, options);
+  const isAlone = nodes.length === 1;
+  const pools = typed.map((pool, index): PoolLayout => {
+    const drives = (parsed[index] ?? []).map(({ typed: name, url }): DriveEndpoint =>
+      isAlone ? pathEndpoint(url.path) : { name, path: url.path, node: nodeOf(url) },
+    );
+    return { ...pool, drives };
+  });
+  checkOverlap(pools.flatMap((pool) => pool.drives));
+  return { pools, nodes: isAlone ? [] : nodes, scheme };
+}
+
+function pathEndpoint(path: string): DriveEndpoint {
+  return { name: path, path, node: undefined };
+}
+
+function checkRanges(args: readonly string[]): void {
+  const ranged = args.find(hasRange);
+  const plain = args.find((argument) => !hasRange(argument));
+  if (ranged === undefined || plain === undefined) return;
+  throw new UsageError(
+    `all args must have ellipses for pool expansion: "${ranged}" has a range and "${plain}" has none; with several pools, every argument is a pool and needs a range`,
+    `add a range to "${plain}", or list all drives of a single pool without ranges`,
+  );
+}
+
+function onePool(args: readonly string[], wanted: number | undefined): NamedLayout {
+  const commandLine = args.join(' ');
+  if (args.length === 1) {
+    if (isUrl(args[0] ?? ''))
+      throw new UsageError(
+        `use path style endpoint for single node setup: "${withoutUser(commandLine)}" is a URL, but a single ` +
+          'drive must be specified as a path',
+        'specify only the path, for example: mts server ./data',
+      );
+    return { commandLine, drives: args, setSize: 1 };
+  }
+  return { commandLine, drives: args, setSize: chooseSetSize({ commandLine, driveCount: args.length, wanted }) };
+}
+
+function rangedPool(argument: string, wanted: number | undefined): NamedLayout {
+  const { labels, leftmostLength } = expandRanges(argument);
+  if (labels.length < 2) {
+    throw new UsageError(
+      `incorrect number of endpoints provided: "${argument}" expands to one drive, but a pool requires at ` +
+        'least two',
+      'extend the range, or specify a single drive without braces',
+    );
+  }
+  return {
+    commandLine: argument,
+    drives: labels,
+    setSize: chooseSetSize({ commandLine: argument, driveCount: labels.length, leftmostLength, wanted }),
+  };
+}
+
+function setDriveCount(text: string | undefined): number | undefined {
+  if (text === undefined || text === '' || text === '0') return undefined;
+  if (/^\d{1,3}$/.test(text)) return Number(text);
+  throw new UsageError(
+    `MINIO_ERASURE_SET_DRIVE_COUNT is "${text}", which is not a valid drive count`,
+    'set it to a number from 2 to 16, or unset it',
+  );
+}
+
+function commonStyle(drives: readonly string[]): 'path' | 'url' {
+  const url = drives.find(isUrl);
+  const path = drives.find((drive) => !isUrl(drive));
+  if (url !== undefined && path !== undefined) {
+    throw new UsageError(
+      `mixed style endpoints are not supported: "${path}" is a path and "${withoutUser(url)}" is a URL`,
+      'specify all drives as paths or all as URLs',
+    );
+  }
+  return url === undefined ? 'path' : 'url';
+}
+
+function commonScheme(urls: readonly DriveUrl[]): 'http' | 'https' {
+  const schemes = new Set(urls.map((url) => url.scheme));
+  if (schemes.size > 1)
+    throw new UsageError(
+      'mixed scheme is not supported: some drives are http and others https',
+      'use one scheme for all drives',
+    );
+  return schemes.has('https') ? 'https' : 'http';
+}
+
+function checkTwice(args: readonly string[]): void {
+  const twice = args.find((argument, index) => args.indexOf(argument) !== index);
+  if (twice !== undefined)
+    throw new UsageError(
+      `the arguments have ${hasRange(twice) ? 'duplicate ellipses' : 'duplicate endpoints'}: "${twice}" is ` +
+        'specified twice',
+      'specify each drive only once',
+    );
+}
+
+function checkOverlap(drives: readonly DriveEndpoint[]): void {
+  const keyOf = (drive: DriveEndpoint, path: string): string => `${drive.node?.name ?? ''} ${path}`;
+  const seen = new Map<string, DriveEndpoint>();
+  for (const drive of drives) {
+    const key = keyOf(drive, drive.path);
+    if (seen.has(key))
+      throw new UsageError(
+        `duplicate endpoints found: drive ${drive.name} is specified twice`,
+        'specify each drive only once, in one pool',
+      );
+    seen.set(key, drive);
+  }
+  for (const drive of drives) {
+    const { path } = drive;
+    for (let end = path.lastIndexOf(sep); end > 0; end = path.lastIndexOf(sep, end - 1)) {
+      const parent = seen.get(keyOf(drive, path.slice(0, end)));
+      if (parent !== undefined)
+        throw new UsageError(
+          `drive ${drive.name} is inside drive ${parent.name}, where it would appear as a bucket`,
+          'specify drives that are not nested',
+        );
+    }
+  }
+}
+
+/** A password must not get into a message. */
+function withoutUser(text: string): string {
+  return text.replace(/:\/\/\S*@/g, '://');
+}

@@ -1,0 +1,109 @@
+/**
+ * Where an object goes: the set that its key hashes to, the order of its shards over the drives of that set, and the pool
+ * that takes a new object. Layout as real servers wrote it (test vectors in test/cluster/placement.test.ts).
+ */
+import { crc32 } from 'node:zlib';
+
+import type { DriveInfo } from '../drive/index.js';
+import type { FormatAlgorithm } from '../../shared/format/index.js';
+import { sipHash24 } from '../../shared/hash/index.js';
+import { setTolerance } from '../../shared/health/index.js';
+import { halfOf } from './quorum.js';
+
+/** Key (object name on the drive, without the bucket) -> set index. */
+export type SetChooser = (key: string) => number;
+
+/** How a pool finds the set of a key. `deploymentId` is the SipHash key of the SIPMOD algorithms. */
+export function setChooser(algorithm: FormatAlgorithm, deploymentId: string, setCount: number): SetChooser {
+  if (setCount === 1) return () => 0;
+  if (algorithm === 'CRCMOD') return (key) => crc32(key) % setCount;
+  const hashKey = Buffer.from(deploymentId.replaceAll('-', ''), 'hex');
+  const count = BigInt(setCount);
+  return (key) => Number(sipHash24(hashKey, Buffer.from(key)) % count);
+}
+
+/**
+ * `distribution[slot]`: the 1-based index of the shard that the drive in that slot holds. New objects are ordered by
+ * `bucket/key`; readers use what the object's metadata says.
+ */
+export function hashOrder(name: string, driveCount: number): number[] {
+  const start = crc32(name) % driveCount;
+  return Array.from({ length: driveCount }, (_, slot) => 1 + ((start + slot + 1) % driveCount));
+}
+
+/** The state of a pool that is used to place a new object. */
+export interface PoolSpace {
+  readonly index: number;
+  readonly setCount: number;
+  /** Drives of the set that the object's key hashes to; undefined for a drive that did not respond. */
+  readonly drives: readonly (DriveInfo | undefined)[];
+  /** Parity shards of the STANDARD storage class. */
+  readonly parity: number;
+  /** Being drained: accepts no new objects. */
+  readonly isSuspended: boolean;
+}
+
+const UNKNOWN_SIZE_BYTES = 1024 ** 3;
+const FREE_INODES_MIN = 1000;
+const USED_FRACTION_MAX = 0.99;
+/** A pool with a fuller drive is avoided while another pool has free space. */
+const USED_FRACTION_PREFERRED = 0.85;
+
+/**
+ * Index of the pool for a new object: random among those with write quorum, weighted by free space. undefined if none
+ * has space (storage-full).
+ * `size` is undefined if the client did not send it; `fraction` is a random number in [0, 1).
+ */
+export function choosePool(
+  pools: readonly PoolSpace[],
+  size: number | undefined,
+  fraction: number,
+): number | undefined {
+  const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? UNKNOWN_SIZE_BYTES));
+  // These are preferences, because a drive that did not respond may only be late.
+  const candidates = [
+    // Offline drives raise the parity of a new object, up to half of the set.
+    (pool: PoolSpace) => takesWrites(pool, Math.floor(pool.drives.length / 2)),
+    (pool: PoolSpace) => takesWrites(pool, pool.parity),
+    (pool: PoolSpace) => known(pool).every((drive) => usedFraction(drive, 0) <= USED_FRACTION_PREFERRED),
+  ].reduce((left, isPreferred) => (left.some(isPreferred) ? left.filter(isPreferred) : left), roomy);
+  const weights = candidates.map(
+    (pool) => known(pool).reduce((sum, drive) => sum + drive.freeBytes, 0) * pool.setCount,
+  );
+  let ticket = weights.reduce((sum, weight) => sum + weight, 0) * fraction;
+  const winner = candidates.find((_, index) => (ticket -= weights[index] ?? 0) < 0);
+  return (winner ?? candidates.at(-1))?.index;
+}
+
+/** True if the set has write quorum for an object with this parity. */
+function takesWrites(pool: PoolSpace, parity: number): boolean {
+  const drives = pool.drives.map((info) => ({
+    endpoint: '',
+    node: '',
+    isOnline: info !== undefined,
+    refusesWrites: info?.refusesWrites,
+  }));
+  return setTolerance({ parity, drives }).writeFailuresLeft >= 0;
+}
+
+/** Parity is at most half of the set, so a drive takes at most the size divided by half of the drives. */
+function hasSpace(pool: PoolSpace, size: number): boolean {
+  const drives = known(pool);
+  if (drives.length === 0 || drives.length < halfOf(pool.drives.length)) return false;
+  const perDrive = size / halfOf(pool.drives.length);
+  return drives.every(
+    (drive) =>
+      drive.freeBytes >= perDrive &&
+      usedFraction(drive, perDrive) <= USED_FRACTION_MAX &&
+      // Some file systems have no inode table and report none at all.
+      (drive.totalInodes === 0 || drive.freeInodes >= FREE_INODES_MIN),
+  );
+}
+
+function known(pool: PoolSpace): DriveInfo[] {
+  return pool.drives.filter((drive) => drive !== undefined);
+}
+
+function usedFraction(drive: DriveInfo, moreBytes: number): number {
+  return drive.totalBytes === 0 ? 0 : (drive.totalBytes - drive.freeBytes + moreBytes) / drive.totalBytes;
+}

@@ -1,0 +1,186 @@
+/** Opens a deployment from its drive arguments. All pools are validated before anything is written. */
+import { UsageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { checkPools, type PoolList } from '../identity/known-pools.js';
+import type { PoolLayout } from '../layout/endpoints.js';
+import { storageClasses, type StorageClassOptions } from '../parity.js';
+import type { Deployment, Pool } from '../topology.js';
+import { DriveMonitor, type MonitorOptions } from './drive-monitor.js';
+import type { PoolContext } from './pool-context.js';
+import { PoolDrives } from './pool-drives.js';
+import type { DriveStatus } from './pool-slots.js';
+import type { WaitingDrive } from './waiting-drives.js';
+
+export interface OpenDeploymentOptions extends PoolContext {
+  readonly layouts: readonly PoolLayout[];
+  /** `EC:n`, as in MINIO_STORAGE_CLASS_STANDARD and MINIO_STORAGE_CLASS_RRS. */
+  readonly standardClass?: string | undefined;
+  readonly reducedClass?: string | undefined;
+  readonly monitor: MonitorOptions;
+  /** Reads the pool list stored in an existing pool, without writing; undefined if there is no readable list. */
+  readonly readPoolList?: (pool: Pool) => Promise<PoolList | undefined>;
+  /** Permanently lost pools, as they were last specified. */
+  readonly withoutPools?: readonly string[] | undefined;
+  /** Set if the drives are on several nodes. */
+  readonly waiting?: WaitingOptions;
+}
+
+export interface WaitingOptions {
+  /** True for the node that formats new drives, its own and those of the others. */
+  readonly isFirst: boolean;
+  /** Resolves after a pause; rejects if the server must stop instead. */
+  readonly pause: (waitedMs: number) => Promise<void>;
+  /** User-facing text: which nodes are not responding, and why; empty if all respond. */
+  readonly missingNodes: () => string;
+  /** Called after each failed attempt to start, and with undefined when the wait is over. */
+  readonly onState?: (state: WaitingState | undefined) => void;
+}
+
+export interface WaitingState {
+  readonly waitedMs: number;
+  /** User-facing text: why each pool cannot start. */
+  readonly obstacles: readonly string[];
+  /** In the order of the arguments. */
+  readonly drives: readonly WaitingDrive[];
+  /** Of the STANDARD storage class, without the stored settings. */
+  readonly parity: number;
+}
+
+export interface OpenedDeployment {
+  readonly deployment: Deployment;
+  /** Every drive given, in the order of the arguments. */
+  readonly statuses: () => DriveStatus[];
+  /** Finds a drive by the name it has in the arguments. */
+  readonly findDrive: (name: string) => Drive | undefined;
+  /** Checks all drives now, as the monitor does periodically. */
+  readonly checkDrives: () => Promise<void>;
+  /** Sets `EC:n` for new objects. Throws a UsageError, with nothing changed, if it is too high for a set. */
+  readonly setClasses: (wanted: StorageClassOptions) => void;
+  readonly close: () => Promise<void>;
+}
+
+/**
+ * Opens the drives, formats new ones, assigns slots and starts monitoring. Throws a UsageError, with nothing written,
+ * if drives, counts or formats are inconsistent.
+ */
+export async function openDeployment(options: OpenDeploymentOptions): Promise<OpenedDeployment> {
+  const { layouts, random, log } = options;
+  const setSizes = layouts.map((layout) => layout.setSize);
+  const classes = storageClasses({ setSizes, standard: options.standardClass, reduced: options.reducedClass });
+  const pools = layouts.map((layout, index) => new PoolDrives(index, layout, options));
+  try {
+    await planAll(pools, options, classes.standard).finally(() => options.waiting?.onState?.(undefined));
+    const id = commonDeploymentId(pools) ?? random.uuid();
+    const started = [];
+    for (const pool of pools) started.push(await pool.start(id, classes));
+    const monitor = new DriveMonitor(pools, log, { claims: options.claims, ...options.monitor });
+    monitor.start();
+    return {
+      deployment: { id, pools: started },
+      statuses: () => pools.flatMap((pool) => pool.statuses()),
+      findDrive: (name) => pools.map((pool) => pool.find(name)).find((drive) => drive !== undefined),
+      checkDrives: () => monitor.check(),
+      setClasses: (wanted) => {
+        const parities = storageClasses({ setSizes, ...wanted });
+        for (const pool of pools) pool.setClasses(parities);
+      },
+      close: async () => {
+        await monitor.close();
+        await Promise.all(pools.map((pool) => pool.close()));
+      },
+    };
+  } catch (error) {
+    for (const pool of pools) await pool.abandon();
+    await Promise.all(pools.map((pool) => pool.close()));
+    throw error;
+  }
+}
+
+/** Nothing is logged if all nodes come up within this time. */
+const SILENT_MS = 3000;
+const CHANGED_MS = 2000;
+const REPEAT_MS = 30_000;
+/** Lets all nodes that start together see an error before the first of them exits. */
+const PAUSES_BEFORE_REFUSAL = 10;
+
+/** Plans every pool, retrying until the other nodes are ready, and logs what it is waiting for. */
+async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOptions, parity: number): Promise<void> {
+  const { waiting, clock, log } = options;
+  const startedMs = clock.monotonicMs();
+  let said = '';
+  let saidMs = startedMs;
+  for (;;) {
+    const obstacles = await withDelayedError(options, () => obstaclesOf(pools, options));
+    if (obstacles.length === 0) return;
+    if (waiting === undefined) throw new Error('assertion failed: only other nodes are waited for');
+    const nowMs = clock.monotonicMs();
+    const drives = pools.flatMap((pool) => pool.waitingDrives());
+    waiting.onState?.({ waitedMs: nowMs - startedMs, obstacles, drives, parity });
+    const what = [waiting.missingNodes(), ...obstacles].filter((text) => text !== '').join('; ');
+    if (nowMs - startedMs >= SILENT_MS && nowMs - saidMs >= (what === said ? REPEAT_MS : CHANGED_MS)) {
+      log.info(`waiting for the other nodes (${Math.round((nowMs - startedMs) / 1000)} s): ${what}`);
+      said = what;
+      saidMs = nowMs;
+    }
+    await waiting.pause(nowMs - startedMs);
+  }
+}
+
+/**
+ * In a cluster, delays a UsageError until all nodes have had time to see it, and drops it if it no longer applies: the
+ * first node may have been formatting. Nodes that have exited on the error in the meantime do not clear it.
+ */
+async function withDelayedError({ waiting }: OpenDeploymentOptions, look: () => Promise<string[]>): Promise<string[]> {
+  try {
+    return await look();
+  } catch (error) {
+    if (waiting === undefined || !(error instanceof UsageError)) throw error;
+    for (let pauses = 0; pauses < PAUSES_BEFORE_REFUSAL; pauses++) await waiting.pause(0);
+    const obstacles = await look();
+    if (obstacles.length > 0 && waiting.missingNodes() !== '') throw error;
+    return obstacles;
+  }
+}
+
+/** Returns the conditions to wait for. Throws a UsageError if the pools must not be started. */
+async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeploymentOptions): Promise<string[]> {
+  const obstacles: string[] = [];
+  for (const pool of pools) {
+    const obstacle = await pool.plan(options.waiting?.isFirst ?? true);
+    if (obstacle !== undefined) obstacles.push(obstacle);
+  }
+  if (pools.every((pool) => pool.isPlanned)) {
+    await checkKnownPools(pools, options);
+    for (const pool of pools) pool.checkMounts(pools);
+  }
+  return obstacles;
+}
+
+async function checkKnownPools(
+  pools: readonly PoolDrives[],
+  { readPoolList, withoutPools }: OpenDeploymentOptions,
+): Promise<void> {
+  commonDeploymentId(pools);
+  const existing = pools.flatMap((pool) => pool.existing() ?? []);
+  const lists = await Promise.all(existing.map(async (pool) => readPoolList?.(pool)));
+  checkPools(
+    pools.map(({ layout, format }) => ({ commandLine: layout.commandLine, format })),
+    lists.filter((list) => list !== undefined),
+    withoutPools,
+  );
+}
+
+function commonDeploymentId(pools: readonly PoolDrives[]): string | undefined {
+  const known = pools.filter((pool) => pool.format?.deploymentId !== undefined);
+  const [first] = known;
+  const other = known.find((pool) => pool.format?.deploymentId !== first?.format?.deploymentId);
+  if (first !== undefined && other !== undefined) {
+    throw new UsageError(
+      `"${first.layout.commandLine}" is deployment ${first.format?.deploymentId ?? ''} and ` +
+        `"${other.layout.commandLine}" is deployment ${other.format?.deploymentId ?? ''}; all pools of a server ` +
+        'must belong to the same deployment',
+      'specify the pools of only one deployment, and start a separate server for the other',
+    );
+  }
+  return first?.format?.deploymentId;
+}

@@ -1,0 +1,122 @@
+/** Opens the drives of one pool, reads their formats, and reopens a drive whose disk was replaced. */
+import { assert, errorMessage, type Log } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { requestFormat, isEmptyDrive } from '../identity/drive-format.js';
+import type { FormatResponse, PoolFormat } from '../identity/pool-format.js';
+import type { DriveEndpoint } from '../layout/endpoints.js';
+import type { NodeAddress } from '../layout/node-addresses.js';
+
+export interface DriveAccess {
+  /** Opens a drive without an identity. A guest is a temporary instance beside the one that serves requests. */
+  readonly openDrive: (endpoint: DriveEndpoint, options: { readonly isGuest: boolean }) => Drive;
+  /** In a cluster: false for a node that does not respond. */
+  readonly isReachable?: (node: NodeAddress) => boolean;
+  readonly log: Log;
+}
+
+/** Nothing is logged for a drive that responds within this time. */
+const SILENT_MS = 3000;
+
+export class OpenDrives {
+  readonly #drives: Drive[];
+
+  constructor(
+    private readonly endpoints: readonly DriveEndpoint[],
+    private readonly access: DriveAccess,
+  ) {
+    this.#drives = endpoints.map((endpoint) => access.openDrive(endpoint, { isGuest: false }));
+  }
+
+  /** By position in the arguments. */
+  get all(): readonly Drive[] {
+    return this.#drives;
+  }
+
+  /** Reads each drive's format, by position. Never rejects, and waits for slow drives. */
+  async readFormats(): Promise<FormatResponse[]> {
+    const answers = await Promise.all(
+      this.#drives.map(async (drive, position) => this.#unreachable(position) ?? this.#askPatiently(drive, position)),
+    );
+    if (!answers.some((answer) => answer.kind === 'unformatted')) return answers;
+    // Only drives without buckets can belong to an initial formatting that was interrupted or is in progress.
+    return Promise.all(
+      answers.map(async (answer, position) => {
+        const drive = this.#drives[position];
+        return answer.kind === 'formatted' && drive !== undefined
+          ? { ...answer, isEmpty: await isEmptyDrive(drive) }
+          : answer;
+      }),
+    );
+  }
+
+  /** Like `readFormats`, for a running pool: a healthy drive in its slot is not reopened. */
+  rereadFormats(format: PoolFormat): Promise<FormatResponse[]> {
+    return Promise.all(this.#drives.map((drive, position) => this.#askOneAgain(drive, position, format)));
+  }
+
+  /**
+   * Runs `work` on a newly opened drive, because a drive with an identity rejects any other disk mounted at its path.
+   */
+  async withFresh<T>(position: number, work: (drive: Drive) => Promise<T>): Promise<T> {
+    const drive = this.#open(position, true);
+    try {
+      return await work(drive);
+    } finally {
+      await drive.close();
+    }
+  }
+
+  /**
+   * Reopens a drive whose disk was replaced. The old instance is closed so that its users cannot read or change the new
+   * disk. Writes in progress on either disk end as in a crash.
+   */
+  async replace(position: number): Promise<Drive> {
+    await this.#drives[position]?.close();
+    return (this.#drives[position] = this.#open(position, false));
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#drives.map((drive) => drive.close()));
+  }
+
+  #open(position: number, isGuest: boolean): Drive {
+    const endpoint = this.endpoints[position];
+    assert(endpoint !== undefined, 'a drive position is within the layout');
+    return this.access.openDrive(endpoint, { isGuest });
+  }
+
+  /** Logs when a drive that hangs or is spinning up delays startup, since an operator may be watching. */
+  async #askPatiently(drive: Drive, position: number): Promise<FormatResponse> {
+    const timer = setTimeout(
+      () => this.access.log.info(`waiting for drive ${drive.endpoint} to respond`, { drive: drive.endpoint }),
+      SILENT_MS,
+    );
+    try {
+      return await (drive.id === undefined ? requestFormat(drive) : this.withFresh(position, requestFormat));
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #askOneAgain(drive: Drive, position: number, format: PoolFormat): Promise<FormatResponse> {
+    const unreachable = this.#unreachable(position);
+    if (unreachable !== undefined) return unreachable;
+    if (drive.id === undefined) return requestFormat(drive);
+    try {
+      const { isRootDevice } = await drive.info();
+      if (drive.state === 'online')
+        return { kind: 'formatted', format, driveId: drive.id, isEmpty: false, isRootDevice };
+    } catch (error) {
+      // The drive may be hung, and reopening it would hang too. It reports its own recovery.
+      if (drive.state === 'faulty') return { kind: 'offline', reason: errorMessage(error) };
+    }
+    return this.withFresh(position, requestFormat);
+  }
+
+  /** The response for a drive whose node is unreachable. */
+  #unreachable(position: number): FormatResponse | undefined {
+    const node = this.endpoints[position]?.node;
+    if (node === undefined || node.isThisNode || this.access.isReachable?.(node) !== false) return undefined;
+    return { kind: 'offline', reason: `node ${node.name} is not responding` };
+  }
+}

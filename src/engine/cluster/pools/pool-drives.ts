@@ -1,0 +1,285 @@
+/** Manages the drives of one pool: reads their formats, plans, starts the pool and rechecks unhealthy drives. */
+import { errorMessage, UsageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
+import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
+import { refuseVanishedMounts } from '../identity/root-device.js';
+import { positionOf, type DrivePlan } from '../identity/slot-plan.js';
+import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.js';
+import type { StorageClasses } from '../parity.js';
+import { setChooser } from '../placement.js';
+import { SlottedSet, type Pool } from '../topology.js';
+import { FormatWriter } from './format-writer.js';
+import { OpenDrives } from './open-drives.js';
+import type { PoolContext } from './pool-context.js';
+import { isUsable, PoolSlots, type DriveStatus } from './pool-slots.js';
+import { waitingDrives, type WaitingDrive } from './waiting-drives.js';
+
+/** How long the first node may take to format all drives of a new pool. */
+const FORMATTING_MS = 5000;
+
+export class PoolDrives {
+  readonly #drives: OpenDrives;
+  readonly #formats: FormatWriter;
+  readonly #slots: PoolSlots;
+  readonly #named: NamedLayout;
+  #plan: PoolPlan | undefined;
+  /** Those of the last attempt to plan the pool. */
+  #responses: readonly FormatResponse[] = [];
+  /** Directories created for new drives that are not formatted yet. */
+  #made: readonly DriveEndpoint[] = [];
+  /** When unformatted drives were first seen alongside empty formatted ones. */
+  #youngSinceMs: number | undefined;
+
+  constructor(
+    readonly index: number,
+    readonly layout: PoolLayout,
+    private readonly context: PoolContext,
+  ) {
+    this.#drives = new OpenDrives(layout.drives, context);
+    this.#formats = new FormatWriter(index, layout, this.#drives, context);
+    this.#slots = new PoolSlots(index, layout, this.#drives, this.#formats, context);
+    this.#named = { ...layout, drives: layout.drives.map(({ name }) => name) };
+  }
+
+  /** False until enough is known of the drives. */
+  get isPlanned(): boolean {
+    return this.#plan !== undefined;
+  }
+
+  /** What the formatted drives agree on; undefined for new ones. */
+  get format(): PoolFormat | undefined {
+    return this.#plan?.kind === 'start' ? this.#plan.format : undefined;
+  }
+
+  /** The pool as it is planned, to be read before it is started; undefined for a new one. */
+  existing(): Pool | undefined {
+    if (this.#plan?.kind !== 'start') return undefined;
+    const { format, drives } = this.#plan;
+    const sets = format.sets.map(
+      (set, setIndex) => new SlottedSet(this.index, setIndex, set.length, { standard: 0, reduced: 0 }),
+    );
+    drives.forEach(({ condition, slotPosition }, position) => {
+      if (condition === 'ok' && slotPosition !== undefined)
+        sets[slotPosition.setIndex]?.assign(slotPosition.slot, this.drives[position]);
+    });
+    return this.#poolOf(sets, format);
+  }
+
+  /** The drives before the pool is started. */
+  waitingDrives(): WaitingDrive[] {
+    return waitingDrives(this.index, this.layout, this.drives, this.#responses);
+  }
+
+  get drives(): readonly Drive[] {
+    return this.#drives.all;
+  }
+
+  /**
+   * Plans the pool. Writes nothing, but creates the directories of new drives. Returns the condition to wait for, which
+   * happens only if other nodes have drives of the pool, or undefined once the plan is final. `isFirst`: this node
+   * formats new pools. Throws a UsageError if the pool must not be started.
+   */
+  async plan(isFirst: boolean): Promise<string | undefined> {
+    const answers = await this.#drives.readFormats();
+    this.#responses = answers;
+    try {
+      await this.#planFrom(answers);
+    } catch (error) {
+      const isShared = this.layout.drives.some((endpoint) => !isOwn(endpoint));
+      if (!isShared || !(error instanceof UsageError)) throw error;
+      const isOpen = answers.some((answer) => answer.kind === 'offline') && !isCertain(this.#named, answers);
+      if (isOpen || error instanceof DrivesMissingError) return error.message;
+      throw error;
+    }
+    if (!isFirst && this.#isBeingFormatted(answers)) return 'the first node is formatting the drives';
+    if (this.#plan?.kind !== 'format-new') return undefined;
+    const first = this.layout.drives[0];
+    if (!isFirst) return `the first node (${first?.node?.name ?? ''}) has not formatted the drives yet`;
+    const absent = this.layout.drives.filter(
+      (endpoint, position) => answers[position]?.kind === 'missing' && !isOwn(endpoint),
+    );
+    return absent.length === 0
+      ? undefined
+      : `the directories of the new drives do not exist yet: ${absent.map(({ name }) => name).join(', ')}`;
+  }
+
+  /** True for a limited time if some drives are unformatted and the rest empty: the first node is still formatting. */
+  #isBeingFormatted(answers: readonly FormatResponse[]): boolean {
+    const isYoung = answers.every(
+      (answer) => answer.kind === 'unformatted' || (answer.kind === 'formatted' && answer.isEmpty),
+    );
+    if (this.#plan?.kind !== 'start' || !isYoung || !answers.some((answer) => answer.kind === 'unformatted'))
+      return false;
+    const nowMs = this.context.clock.monotonicMs();
+    this.#youngSinceMs ??= nowMs;
+    return nowMs - this.#youngSinceMs < FORMATTING_MS;
+  }
+
+  /** Throws a UsageError if the pool must not be started, or not yet. */
+  async #planFrom(answers: readonly FormatResponse[]): Promise<void> {
+    this.#plan = undefined;
+    this.#plan = this.#decide(answers);
+    if (this.#plan.kind === 'start') {
+      if (await this.#remakeLost(this.#plan.drives)) this.#plan = this.#decide(await this.#drives.readFormats());
+      return;
+    }
+    const missing = this.layout.drives.filter(
+      (endpoint, position) => answers[position]?.kind === 'missing' && isOwn(endpoint),
+    );
+    if (missing.length === 0) return;
+    for (const endpoint of missing) {
+      await this.#makeFolder(endpoint);
+      this.#made = [...this.#made, endpoint];
+    }
+    this.#responses = await this.#drives.readFormats();
+    this.#plan = this.#decide(this.#responses);
+  }
+
+  /** Throws a UsageError if this pool is new and, compared with all pools, has a drive that looks like a missing mount. */
+  checkMounts(pools: readonly PoolDrives[]): void {
+    if (this.#plan?.kind !== 'format-new') return;
+    const others = pools.flatMap((pool) => pool.#responses);
+    refuseVanishedMounts(this.#named, this.#responses, others, this.context);
+  }
+
+  /** Removes the directories created for a failed start. */
+  async abandon(): Promise<void> {
+    await Promise.allSettled(this.#made.map(async (endpoint) => this.context.removeFolder(endpoint)));
+  }
+
+  /** Once the pool is started. */
+  setClasses(classes: StorageClasses): void {
+    this.#slots.setClasses(classes);
+  }
+
+  /** Executes the plan and returns the pool. `deploymentId` is for new drives. */
+  async start(deploymentId: string, classes: StorageClasses): Promise<Pool> {
+    const isUsed = (position: number): boolean => this.#plan?.kind !== 'start' || isUsable(this.#plan.drives[position]);
+    await Promise.all(this.drives.map(async (_, position) => isUsed(position) && this.#slots.claim(position)));
+    const plan =
+      this.#plan?.kind === 'start' ? this.#plan : this.#planOfNew(await this.#formats.formatNew(deploymentId));
+    const { format } = plan;
+    this.#plan = plan;
+    const isWritten = this.context.isReadOnly !== true;
+    const isMigrated = isWritten && (await this.#formats.migrate([...plan.drives.entries()], format));
+    const drives = isMigrated ? plan.drives.map(withCurrentFormat) : plan.drives;
+    const sets = this.#slots.makeSets(format, classes);
+    await this.#slots.apply(drives, format, !plan.isFirstFormatting);
+    this.#warnOfMisplaced(drives);
+    if (isWritten) await this.#slots.checkWritable();
+    return this.#poolOf(sets, format);
+  }
+
+  /** Newly formatted drives take the slots of their argument positions. */
+  #planOfNew(format: PoolFormat): Extract<PoolPlan, { kind: 'start' }> {
+    const drives = this.#named.drives.map((path, position): DrivePlan => {
+      const slotPosition = positionOf(position, this.layout.setSize);
+      return { path, condition: 'ok', slotPosition, isMisplaced: false, isToFormat: false, remark: '' };
+    });
+    return { kind: 'start', format, drives, isFirstFormatting: false };
+  }
+
+  #poolOf(sets: readonly SlottedSet[], { algorithm, deploymentId }: PoolFormat): Pool {
+    const { index, layout } = this;
+    return {
+      index,
+      commandLine: layout.commandLine,
+      sets,
+      setIndexOf: setChooser(algorithm, deploymentId, sets.length),
+    };
+  }
+
+  /** Rechecks drives that are not online, and readmits, moves or formats those whose slot is certain. */
+  async reconsider(): Promise<void> {
+    const plan = this.#plan;
+    if (plan?.kind !== 'start') return;
+    if (this.#slots.isWhole) {
+      await this.#slots.refreshRemoteHealing();
+      return;
+    }
+    const answers = await this.#drives.rereadFormats(plan.format);
+    let next: PoolPlan;
+    try {
+      next = this.#decide(answers);
+    } catch (error) {
+      if (error instanceof UsageError) return;
+      throw error;
+    }
+    // Drives of another deployment were mounted while the server was running: ignore them.
+    if (next.kind !== 'start' || next.format.deploymentId !== plan.format.deploymentId) return;
+    // The next check finds the directory and formats the drive.
+    await this.#remakeLost(next.drives);
+    await this.#slots.apply(next.drives, plan.format, true);
+    if (next.drives.some((drive, position) => drive.isToFormat && isOwn(this.layout.drives[position])))
+      this.context.onFormatted?.();
+  }
+
+  /** Recreates the directories of this node's lost drives. Returns true if any was recreated. */
+  async #remakeLost(plans: readonly DrivePlan[]): Promise<boolean> {
+    const remade = await Promise.all(
+      plans.map(async ({ condition, slotPosition }, position) => {
+        const endpoint = this.layout.drives[position];
+        if (condition !== 'missing' || slotPosition === undefined || endpoint === undefined || !isOwn(endpoint))
+          return false;
+        return (
+          (await this.context.remakeFolder?.(endpoint, this.#slots.deviceOf(position)).catch(() => false)) === true
+        );
+      }),
+    );
+    return remade.includes(true);
+  }
+
+  /** The drive with this name. */
+  find(name: string): Drive | undefined {
+    return this.drives[this.#named.drives.indexOf(name)];
+  }
+
+  statuses(): DriveStatus[] {
+    return this.#slots.statuses();
+  }
+
+  async close(): Promise<void> {
+    await this.context.claims?.release(this.drives);
+    await this.#drives.close();
+  }
+
+  #decide(answers: readonly FormatResponse[]): PoolPlan {
+    const plan = planPool(this.#named, answers, { ...this.context, poolIndex: this.index });
+    if (this.context.isReadOnly !== true) return plan;
+    if (plan.kind === 'format-new')
+      throw new UsageError(
+        `the drives of "${this.layout.commandLine}" are unformatted, and --read-only prevents formatting them`,
+        'specify the drives of an existing deployment, or omit --read-only',
+      );
+    return { ...plan, drives: plan.drives.map((drive) => ({ ...drive, isToFormat: false })) };
+  }
+
+  async #makeFolder(endpoint: DriveEndpoint): Promise<void> {
+    try {
+      await this.context.makeFolder(endpoint);
+    } catch (error) {
+      throw new UsageError(
+        `the drive directory ${endpoint.path} cannot be created: ` + `${errorMessage(error)}`,
+        'specify a directory that this user can create and write to',
+      );
+    }
+  }
+
+  #warnOfMisplaced(plans: readonly DrivePlan[]): void {
+    const moved = plans.flatMap(({ path, slotPosition, isMisplaced }) =>
+      isMisplaced && slotPosition !== undefined
+        ? [`${path} (drive ${slotPosition.slot + 1} of set ${slotPosition.setIndex + 1})`]
+        : [],
+    );
+    if (moved.length === 0) return;
+    this.context.log.warn(
+      'drives are not specified in the order they were formatted in and are placed by drive ID: ' +
+        `${moved.join(', ')}; MinIO would reject this order`,
+    );
+  }
+}
+
+function withCurrentFormat({ path, condition, slotPosition, isMisplaced, isToFormat, remark }: DrivePlan): DrivePlan {
+  return { path, condition, isMisplaced, isToFormat, remark, ...(slotPosition && { slotPosition }) };
+}

@@ -1,0 +1,217 @@
+/**
+ * Puts a pool's drives into their slots: claims each, formats it if its slot is certain, and reads its healing state.
+ */
+import { errorMessage, isStorageError, UsageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
+import type { PoolFormat } from '../identity/pool-format.js';
+import type { DriveCondition, DrivePlan } from '../identity/slot-plan.js';
+import { isOwn, type PoolLayout } from '../layout/endpoints.js';
+import type { StorageClasses } from '../parity.js';
+import { SlottedSet } from '../topology.js';
+import type { FormatWriter } from './format-writer.js';
+import type { OpenDrives } from './open-drives.js';
+import type { PoolContext } from './pool-context.js';
+
+/** The user-facing status of a drive from the arguments. */
+export interface DriveStatus {
+  readonly path: string;
+  readonly drive: Drive | undefined;
+  readonly poolIndex: number;
+  readonly setIndex: number | undefined;
+  readonly slot: number | undefined;
+  readonly isOnline: boolean;
+  readonly isHealing: boolean;
+  /** Its slot differs from its argument position. */
+  readonly isMisplaced: boolean;
+  readonly condition: DriveCondition;
+  readonly remark: string;
+}
+
+export class PoolSlots {
+  /** By position. */
+  readonly #devices: (number | undefined)[] = [];
+  #plans: readonly DrivePlan[] = [];
+  #sets: readonly SlottedSet[] = [];
+
+  constructor(
+    private readonly index: number,
+    private readonly layout: PoolLayout,
+    private readonly drives: OpenDrives,
+    private readonly formats: FormatWriter,
+    private readonly context: PoolContext,
+  ) {}
+
+  /** Creates the sets of a starting pool; all slots are free. */
+  makeSets(format: PoolFormat, classes: StorageClasses): readonly SlottedSet[] {
+    return (this.#sets = format.sets.map((set, setIndex) => new SlottedSet(this.index, setIndex, set.length, classes)));
+  }
+
+  setClasses(classes: StorageClasses): void {
+    for (const set of this.#sets) set.setClasses(classes);
+  }
+
+  /** True if every specified drive serves its slot. */
+  get isWhole(): boolean {
+    return this.drives.all.every(
+      (drive, position) =>
+        drive.id !== undefined && drive.state === 'online' && this.#plans[position]?.condition === 'ok',
+    );
+  }
+
+  /** The device that a drive was last seen on. */
+  deviceOf(position: number): number | undefined {
+    return this.#devices[position];
+  }
+
+  /** Refreshes the healing state of other nodes' drives: data missing on a healing drive must prove nothing here. */
+  async refreshRemoteHealing(): Promise<void> {
+    await Promise.all(
+      this.drives.all.map(async (drive, position) => {
+        const slotPosition = this.#plans[position]?.slotPosition;
+        if (slotPosition === undefined || drive.id === undefined || isOwn(this.layout.drives[position])) return;
+        this.#sets[slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, drive.id));
+      }),
+    );
+  }
+
+  statuses(): DriveStatus[] {
+    return this.#plans.map((plan, position) => {
+      const drive = this.drives.all[position];
+      const set = plan.slotPosition === undefined ? undefined : this.#sets[plan.slotPosition.setIndex];
+      return {
+        path: plan.path,
+        drive,
+        poolIndex: this.index,
+        setIndex: plan.slotPosition?.setIndex,
+        slot: plan.slotPosition?.slot,
+        isOnline: drive?.state === 'online' && drive.id !== undefined,
+        isHealing: drive !== undefined && set?.isHealing(drive) === true,
+        isMisplaced: plan.isMisplaced,
+        condition: plan.condition,
+        remark: plan.remark,
+      };
+    });
+  }
+
+  /** Puts every drive where its plan says. `isToHeal`: drives formatted now lack what the others have. */
+  async apply(plans: readonly DrivePlan[], format: PoolFormat, isToHeal: boolean): Promise<void> {
+    const before = this.#plans;
+    // Vacate the slot before the drive gets another identity, so that requests for one drive never reach the other.
+    this.drives.all.forEach((drive, position) => {
+      const { slotPosition } = plans[position] ?? {};
+      this.#sets.forEach((set, setIndex) => {
+        const slot = set.drives.indexOf(drive);
+        if (slot >= 0 && (slotPosition?.setIndex !== setIndex || slotPosition.slot !== slot))
+          set.assign(slot, undefined);
+      });
+    });
+    this.#plans = await Promise.all(plans.map((plan, position) => this.#applyOne(plan, position, format, isToHeal)));
+    this.#plans.forEach((plan, position) => {
+      if (plan.remark !== '' && plan.remark !== before[position]?.remark)
+        this.context.log.warn(plan.remark, { drive: plan.path });
+    });
+    this.#plans.forEach(({ slotPosition }, position) => {
+      if (slotPosition !== undefined)
+        this.#sets[slotPosition.setIndex]?.assign(slotPosition.slot, this.drives.all[position]);
+    });
+  }
+
+  async #applyOne(plan: DrivePlan, position: number, format: PoolFormat, isToHeal: boolean): Promise<DrivePlan> {
+    const known = this.drives.all[position];
+    const id =
+      plan.slotPosition === undefined ? undefined : format.sets[plan.slotPosition.setIndex]?.[plan.slotPosition.slot];
+    if (known === undefined || plan.slotPosition === undefined || id === undefined) return plan;
+    let done = plan;
+    if (isUsable(plan)) {
+      try {
+        await this.claim(position);
+      } catch (error) {
+        return { ...plan, condition: 'offline', remark: errorMessage(error) };
+      }
+    }
+    // A returning drive that still has the format from before its pool was migrated.
+    if (plan.oldGeneration !== undefined && this.context.isReadOnly !== true) {
+      try {
+        await this.formats.migrate([[position, plan]], format);
+      } catch (error) {
+        return { ...plan, condition: 'offline', remark: errorMessage(error) };
+      }
+    }
+    if (plan.isToFormat && isOwn(this.layout.drives[position])) {
+      const facts = { driveId: id, poolIndex: this.index, ...plan.slotPosition };
+      try {
+        await this.drives.withFresh(position, async (fresh) => {
+          // Write the tracker first: a formatted drive without it would appear healthy.
+          if (isToHeal) await writeTracker(fresh, facts, this.context.clock);
+          await formatDrive(fresh, format, id);
+        });
+        done = { ...plan, condition: 'ok', isToFormat: false, remark: isToHeal ? plan.remark : '' };
+      } catch (error) {
+        done = {
+          ...plan,
+          condition: 'offline',
+          // An unmounted mount point is usually owned by root. Giving the server write access would fill it.
+          remark:
+            `drive ${plan.path} is empty and could not be formatted; check that its disk is mounted: ` +
+            `${errorMessage(error)}`,
+        };
+      }
+    }
+    const isKnown = known.id === undefined || known.id === id;
+    const drive = isKnown ? known : await this.drives.replace(position);
+    if (!isKnown) for (const set of this.#sets) set.setHealing(known, false);
+    // The drive's cached state is stale: attaching clears it, and any call refreshes it.
+    if (drive.id !== id || drive.state !== 'online') drive.attach(id);
+    const info = await drive.info().catch(() => undefined);
+    if (info !== undefined) this.#devices[position] = info.deviceId;
+    if (done.condition !== 'ok') return done;
+    await this.context.claims?.recordOwner(drive);
+    this.#sets[plan.slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, id));
+    // If the drive went offline meanwhile, these results are invalid. It is checked again when it is back.
+    return drive.state === 'online' ? done : { ...done, condition: 'offline' };
+  }
+
+  /** Throws a UsageError if another server is using the drive. Propagates drive errors. */
+  async claim(position: number): Promise<void> {
+    const { claims } = this.context;
+    const drive = this.drives.all[position];
+    if (claims === undefined || drive === undefined || !isOwn(this.layout.drives[position])) return;
+    if (drive.id === undefined) await claims.acquire(drive);
+    else await this.drives.withFresh(position, (fresh) => claims.acquire(fresh));
+  }
+
+  /**
+   * A read-only drive still serves reads, but a pool without a writable drive is a configuration error. Full drives are
+   * not: only a running server can delete objects from them.
+   */
+  async checkWritable(): Promise<void> {
+    const usable = this.#plans.flatMap((plan, position) => {
+      const drive = this.drives.all[position];
+      return plan.condition === 'ok' && drive !== undefined && isOwn(this.layout.drives[position]) ? [drive] : [];
+    });
+    const errors = await Promise.all(usable.map(checkWritable));
+    const failures = usable.flatMap((drive, index) => {
+      const error = errors[index];
+      if (!isStorageError(error, 'drive-full')) return error === undefined ? [] : [{ drive, reason: error.message }];
+      this.context.log.warn(`drive ${drive.endpoint} is full: it takes no new objects until some are deleted`, {
+        drive: drive.endpoint,
+      });
+      return [];
+    });
+    const [first] = failures;
+    if (first !== undefined && failures.length === usable.length) {
+      throw new UsageError(
+        `nothing can be written to ${usable.length === 1 ? 'the drive' : 'any drive of'} "${this.layout.commandLine}": ${first.reason}`,
+        'mount the drives read-write, or make the user that runs the server their owner',
+      );
+    }
+    for (const { drive, reason } of failures)
+      this.context.log.warn(`drive ${drive.endpoint} is read-only: ${reason}`, { drive: drive.endpoint });
+  }
+}
+
+/** True for a drive that serves a slot, or is going to. */
+export function isUsable(plan: DrivePlan | undefined): boolean {
+  return plan?.slotPosition !== undefined && (plan.condition === 'ok' || plan.isToFormat);
+}

@@ -1,0 +1,77 @@
+/**
+ * Worker threads that encrypt and decrypt the packages of large objects without blocking the event loop. They start on
+ * demand and do not keep the process alive when idle.
+ */
+import { availableParallelism } from 'node:os';
+import {
+  RangeSender,
+  startThread,
+  StorageError,
+  ThreadClient,
+  ThreadPool,
+  type RetainedMemory,
+  type SharedRange,
+} from '../../shared/base/index.js';
+import type { Opened, PackagePosition } from './dare.js';
+
+/** A message to a cipher thread. The thread responds in order to all but memory messages. */
+export type CipherRequest = OpenRequest | SealRequest | RetainedMemory;
+
+interface OpenRequest extends PackagePosition {
+  readonly kind: 'open';
+  /** Decrypted in place; the plaintext starts at offset 0. */
+  readonly packages: Uint8Array | SharedRange;
+}
+
+interface SealRequest extends PackagePosition {
+  readonly kind: 'seal';
+  readonly payload: Uint8Array | SharedRange;
+  readonly target: Uint8Array | SharedRange;
+}
+
+export interface CipherResponse {
+  /** Number of bytes decrypted or encrypted. */
+  readonly length: number;
+  /** Error message for the corrupted package that follows those bytes. */
+  readonly damage?: string | undefined;
+}
+
+/** One core is left for the event loop; more than four threads outrun any network. */
+const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
+
+/** A thread allocates only one message per request and a few small objects per package. */
+const YOUNG_HEAP_MB = 3;
+
+const pool = new ThreadPool(
+  {
+    name: 'cipher',
+    threadCountMax: THREAD_COUNT_MAX,
+    start: () => startThread(new URL('./cipher-thread.js', import.meta.url), YOUNG_HEAP_MB, { name: 'cipher' }),
+  },
+  (thread) => ({
+    client: new ThreadClient<CipherRequest, CipherResponse>(thread),
+    ranges: new RangeSender(thread.worker),
+  }),
+);
+
+/** Like openInPlace, on shared memory that the thread owns until this resolves. */
+export async function openInThread(packages: Uint8Array, position: PackagePosition): Promise<Opened> {
+  const { client, ranges } = pool.pick();
+  const { length, damage } = await client.request({
+    kind: 'open',
+    packages: ranges.rangeOf(packages),
+    ...position,
+  });
+  return damage === undefined ? { length } : { length, damage: new StorageError('content-corrupt', damage) };
+}
+
+/** Like sealInto, with both buffers in shared memory that the thread owns until this resolves. */
+export async function sealInThread(target: Uint8Array, payload: Uint8Array, position: PackagePosition): Promise<void> {
+  const { client, ranges } = pool.pick();
+  await client.request({
+    kind: 'seal',
+    payload: ranges.rangeOf(payload),
+    target: ranges.rangeOf(target),
+    ...position,
+  });
+}

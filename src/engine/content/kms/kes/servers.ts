@@ -1,0 +1,233 @@
+/** Failover between KES servers: each request goes to the first that responds, over keep-alive connections. */
+import type { Dispatcher } from 'undici';
+import {
+  errorCode,
+  isInterruptedCode,
+  pause,
+  StorageError,
+  tryParseJson,
+  UsageError,
+} from '../../../../shared/base/index.js';
+import { certificatesAt, openAgent } from '../../../../shared/net/index.js';
+import { NO_COUNTS, type KmsCounts } from '../kms.js';
+import { clientIdentity, fingerprint, type Credentials } from './identity.js';
+
+export interface KesServersOptions {
+  /** `https://kes:7373` each. */
+  readonly endpoints: readonly string[];
+  readonly credentials: Credentials;
+  /** Additional CA certificates (PEM) for verifying the servers. */
+  readonly authorities: readonly string[];
+  /** A file or directory of CA certificates; overrides `authorities`. */
+  readonly authorityPath: string | undefined;
+}
+
+export interface KesResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+interface Server {
+  readonly url: string;
+  /** Why the server is skipped; undefined while it responds. */
+  fault: string | undefined;
+  isWatched: boolean;
+  uptimeSeconds?: number | undefined;
+}
+
+/** Any reachable server responds within this time. */
+const CONNECT_MS = 3000;
+/** A KES may have to fetch the key itself, from as far as another continent. */
+const RESPONSE_TIMEOUT_MS = 10_000;
+/** Retry interval for an unreachable server. */
+const RETRY_MS = 1000;
+/** Interval for reloading certificates, which are renewed while the server runs. */
+const RENEW_MS = 15 * 60_000;
+/** KES closes connections that are idle for 90 s. */
+const IDLE_MS = 60_000;
+/** Per server; further requests are queued. */
+const CONNECTIONS = 16;
+const ANSWER_BYTES_MAX = 1024 * 1024;
+
+interface Connections {
+  readonly agent: Dispatcher;
+  readonly identity: string;
+}
+
+export class KesServers {
+  readonly #servers: readonly Server[];
+  readonly #closing = new AbortController();
+  readonly #counts = { ...NO_COUNTS };
+  #connections: Promise<Connections>;
+  #renewAtMs = performance.now() + RENEW_MS;
+
+  private constructor(
+    private readonly options: KesServersOptions,
+    connections: Connections,
+  ) {
+    this.#servers = options.endpoints.map((url) => ({ url, fault: undefined, isWatched: false }));
+    this.#connections = Promise.resolve(connections);
+  }
+
+  /** Sends no request. Throws a UsageError if the credentials are invalid. */
+  static async open(options: KesServersOptions): Promise<KesServers> {
+    return new KesServers(options, await connect(options));
+  }
+
+  get counts(): KmsCounts {
+    return { ...this.#counts };
+  }
+
+  get uptimeSeconds(): number | undefined {
+    const known = this.#servers.flatMap(({ uptimeSeconds }) => uptimeSeconds ?? []);
+    return known.length === 0 ? undefined : Math.max(...known);
+  }
+
+  /** This server's identity in KES policies. */
+  async identity(): Promise<string> {
+    return (await this.#connections).identity;
+  }
+
+  /** Throws kms-away if no server responds, immediately if all are known to be offline. */
+  async request(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
+    const reasons: string[] = [];
+    for (const server of this.#servers) {
+      const answer = server.fault ?? (await this.#send(server, method, path, body, RESPONSE_TIMEOUT_MS));
+      if (typeof answer !== 'string' && answer.status < 500) {
+        this.#counts[answer.status === 200 ? 'answered' : 'refused']++;
+        return answer;
+      }
+      if (typeof answer === 'string') void this.#watch(server);
+      reasons.push(`${server.url}: ${typeof answer === 'string' ? answer : messageOf(answer)}`);
+    }
+    this.#counts.failed++;
+    throw new StorageError('kms-away', `The KES server is unavailable (${reasons.join('; ')}).`);
+  }
+
+  /** Maps each server's URL to the reason why it is unavailable, or to undefined if it is healthy. */
+  async status(): Promise<ReadonlyMap<string, string | undefined>> {
+    return new Map(
+      await Promise.all(
+        this.#servers.map(async (server) => {
+          const answer = await this.#look(server);
+          server.uptimeSeconds = typeof answer === 'string' ? undefined : uptimeOf(answer);
+          return [server.url, typeof answer === 'string' ? answer : faultOf(answer)] as const;
+        }),
+      ),
+    );
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await (await this.#connections).agent.destroy();
+  }
+
+  /** One failed request does not prove an outage: polls the server's status until it responds. */
+  async #watch(server: Server): Promise<void> {
+    if (server.isWatched) return;
+    server.isWatched = true;
+    const { signal } = this.#closing;
+    while (!signal.aborted) {
+      const answer = await this.#look(server);
+      server.fault = typeof answer === 'string' ? answer : undefined;
+      if (server.fault === undefined) break;
+      await pause(RETRY_MS, signal);
+    }
+    server.isWatched = false;
+  }
+
+  #look(server: Server): Promise<KesResponse | string> {
+    return this.#send(server, 'GET', '/v1/status', undefined, CONNECT_MS);
+  }
+
+  /** Returns the failure reason if there is no response. */
+  async #send(
+    { url }: Pick<Server, 'url'>,
+    method: 'GET' | 'POST',
+    path: string,
+    body: object | undefined,
+    limitMs: number,
+    isRepeated = false,
+  ): Promise<KesResponse | string> {
+    try {
+      const { agent } = await this.#connected();
+      const { origin, pathname } = new URL(url + path);
+      const { statusCode, body: answer } = await agent.request({
+        origin,
+        path: pathname,
+        method,
+        ...(body !== undefined && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }),
+        signal: AbortSignal.timeout(limitMs),
+      });
+      return { status: statusCode, text: await answer.text() };
+    } catch (error) {
+      // The server may have closed the connection just as it was reused.
+      if (!isRepeated && isInterruptedCode(errorCode(error)))
+        return this.#send({ url }, method, path, body, limitMs, true);
+      return reasonOf(error, limitMs);
+    }
+  }
+
+  #connected(): Promise<Connections> {
+    if (performance.now() < this.#renewAtMs) return this.#connections;
+    this.#renewAtMs = performance.now() + RENEW_MS;
+    const former = this.#connections;
+    // If the files are unreadable now, the next reload tries again.
+    this.#connections = connect(this.options).then(
+      (renewed) => {
+        void former.then(({ agent }) => agent.close());
+        return renewed;
+      },
+      () => former,
+    );
+    return this.#connections;
+  }
+}
+
+async function connect({ credentials, authorities, authorityPath }: KesServersOptions): Promise<Connections> {
+  const identity = await clientIdentity(credentials);
+  const agent = await openAgent({
+    authorities: authorityPath === undefined ? authorities : await authoritiesAt(authorityPath),
+    identity,
+    connections: CONNECTIONS,
+    connectTimeout: CONNECT_MS,
+    keepAliveTimeout: IDLE_MS,
+    maxResponseSize: ANSWER_BYTES_MAX,
+  });
+  return { agent, identity: fingerprint(identity) };
+}
+
+async function authoritiesAt(path: string): Promise<readonly string[]> {
+  const certificates = await certificatesAt(path);
+  if (certificates.length > 0) return certificates;
+  throw new UsageError(
+    `no certificate can be read from ${path} (MINIO_KMS_KES_CAPATH)`,
+    'specify a PEM file or a directory of PEM files',
+  );
+}
+
+function faultOf(answer: KesResponse): string | undefined {
+  // An access-denied response still shows that the server is up.
+  if (answer.status >= 500) return messageOf(answer);
+  return answer.text.includes('"keystore_unreachable":true') ? 'its key store is unreachable' : undefined;
+}
+
+function uptimeOf({ text }: KesResponse): number | undefined {
+  const { uptime } = (tryParseJson(text) ?? {}) as { readonly uptime?: unknown };
+  return typeof uptime === 'number' ? uptime : undefined;
+}
+
+/** The server's error message. */
+export function messageOf({ status, text }: KesResponse): string {
+  const { message, error } = (tryParseJson(text) ?? {}) as { readonly message?: string; readonly error?: string };
+  return error ?? message ?? `status ${status}`;
+}
+
+function reasonOf(error: unknown, limitMs: number): string {
+  const { name, code = '', message } = error as Error & { readonly code?: string };
+  if (name === 'TimeoutError') return `no response within ${limitMs / 1000} s`;
+  if (/^(?:SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_(?:GET_ISSUER|VERIFY))/.test(code))
+    return `its certificate is not signed by a trusted CA (${message}): set MINIO_KMS_KES_CAPATH to the CA certificate`;
+  if (/alert.*certificate/.test(message)) return `it rejected this server's client certificate (${message})`;
+  return message === '' ? code : message;
+}

@@ -1,0 +1,36 @@
+/** Seals the key of an encrypted object with a new data key. The object's key, and so its data, stay the same. */
+import { findName, type ObjectVersion } from '../../shared/format/index.js';
+import type { Kms } from './kms/kms.js';
+import { encryptionKind, openObjectKey, type ObjectName } from './object-key.js';
+import { clientEtag } from './read/etag.js';
+import { newObjectKey, type Encryption } from './write/object-key.js';
+
+const SEAL_NAME = /^x-minio-internal-server-side-encryption-/i;
+const IV = 'x-minio-internal-server-side-encryption-iv';
+
+type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
+
+/**
+ * Calls the KMS and returns a function that applies the new seal to the version's current metadata, or returns
+ * undefined if the seal has changed meanwhile. Throws the errors of unsealing and creating a key.
+ */
+export async function rotatedKey(
+  stored: Metadata,
+  name: ObjectName,
+  encryption: Exclude<Encryption, { kind: 'SSE-C' }>,
+  kms: Kms | undefined,
+): Promise<(current: Metadata) => Metadata | undefined> {
+  const kind = encryptionKind(stored.metaSys) ?? encryption.kind;
+  const objectKey = await openObjectKey(kind, stored.metaSys, name, { kms });
+  const { metaSys: seal } = await newObjectKey(encryption, name, kms, objectKey);
+  // A sealed ETag is shown differently for each kind, so it is stored as clients know it.
+  const etag = kind === encryption.kind ? undefined : await clientEtag(stored, name, { kms });
+  const ivOf = ({ metaSys }: Metadata): string => Buffer.from(findName(metaSys, IV) ?? []).toString();
+  return (current) => {
+    if (ivOf(current) !== ivOf(stored)) return undefined;
+    return {
+      metaUser: etag === undefined ? current.metaUser : new Map(current.metaUser).set('etag', etag),
+      metaSys: new Map([...[...current.metaSys].filter(([field]) => !SEAL_NAME.test(field)), ...seal]),
+    };
+  };
+}

@@ -1,0 +1,66 @@
+/**
+ * Memory for one block of a body and its encrypted packages. Large blocks are slabs of the arena, so that other transfers
+ * reuse their pages.
+ */
+import { sharedMemory } from '../../../shared/base/index.js';
+import { tryAcquireSlab } from '../../../shared/erasure/index.js';
+import { PAYLOAD_BYTES, sealedSize } from '../dare.js';
+
+const LARGE_BYTES = 8 * PAYLOAD_BYTES;
+/** With the packages' overhead, it fits 256 KiB of the general pool. */
+const SMALL_BYTES = 3 * PAYLOAD_BYTES;
+const SLAB_BYTES = LARGE_BYTES + sealedSize(LARGE_BYTES);
+const LARGE_COUNT_MAX = 16;
+
+let largeCount = 0;
+
+export class Block {
+  /** Resolves when no thread works on it. */
+  #unused: Promise<unknown> = Promise.resolve();
+
+  private constructor(
+    readonly plain: Uint8Array,
+    private readonly sealed: Uint8Array,
+    private readonly free: () => void,
+    /** The packages overwrite the plaintext. */
+    readonly isInPlace = false,
+  ) {}
+
+  /** Undefined if a small block holds the whole body, or all large ones are in use. */
+  static tryLarge(bodySize = Infinity): Block | undefined {
+    const slab = bodySize > SMALL_BYTES && largeCount < LARGE_COUNT_MAX ? tryAcquireSlab(SLAB_BYTES) : undefined;
+    if (slab === undefined) return undefined;
+    largeCount++;
+    return new Block(slab.bytes.subarray(0, LARGE_BYTES), slab.bytes.subarray(LARGE_BYTES), () => {
+      largeCount--;
+      slab.release();
+    });
+  }
+
+  static small(bodySize: number): Block {
+    const size = Math.min(bodySize, SMALL_BYTES);
+    const sealed = sharedMemory.take(sealedSize(size));
+    return new Block(sealed.subarray(sealed.length - size), sealed, () => sharedMemory.give(sealed), true);
+  }
+
+  /** The buffer for the packages of `length` plaintext bytes. */
+  packagesOf(length: number): Uint8Array {
+    return this.sealed.subarray(0, sealedSize(length));
+  }
+
+  /** Registers work on the block, which may be running in a thread. */
+  use(work: Promise<unknown> | void): void {
+    this.#unused = Promise.all([this.#unused, work]);
+    // Callers that await the work still get the error.
+    this.#unused.catch(() => undefined);
+  }
+
+  async whenUnused(): Promise<void> {
+    await this.#unused;
+  }
+
+  /** Returns the memory to its pool once it is unused, unless a thread has failed. */
+  release(): void {
+    this.#unused.then(this.free, () => undefined);
+  }
+}

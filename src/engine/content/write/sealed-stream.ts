@@ -1,0 +1,134 @@
+/** Hashes an upload as it arrives and encrypts it into DARE packages. */
+import { BLOCK_SIZE_BYTES, ByteFeed } from '../../../shared/base/index.js';
+import { createDigest, type DigestName, type DigestValues } from '../../../shared/hash/index.js';
+import { sealInThread } from '../cipher-pool.js';
+import { PACKAGE_BYTES, PAYLOAD_BYTES, sealedSize } from '../dare.js';
+import { Block } from './block.js';
+import { newStreamNonce, sealInto } from './packages.js';
+
+/** Encrypting a shorter body is faster than passing it to a thread. */
+const THREADED_BYTES_MIN = 4 * PAYLOAD_BYTES;
+
+export interface ClientBytes {
+  /** Undefined if the client did not declare it. */
+  readonly size: number | undefined;
+  /** Each buffer is valid until the next is requested. */
+  readonly stream: AsyncIterable<Uint8Array>;
+  readonly digests: readonly DigestName[];
+}
+
+/** Can be read once; each buffer is valid until the next is requested. */
+export class SealedStream implements AsyncIterable<Uint8Array> {
+  /** Digests of the plaintext; complete when the stream has ended. */
+  digests: DigestValues = new Map();
+  /** Plaintext bytes read so far. */
+  size = 0;
+  /** The input, once the stream is being read. */
+  feed: ByteFeed | undefined;
+
+  constructor(
+    private readonly bytes: ClientBytes,
+    private readonly key: Uint8Array,
+  ) {}
+
+  [Symbol.asyncIterator](): AsyncIterator<Uint8Array, void> {
+    const feed = (this.feed = new ByteFeed(this.bytes.stream));
+    const packages = this.#packages(feed);
+    return {
+      next: () => packages.next(),
+      return: async () => {
+        // A generator that was never started would not close its source.
+        await feed.close();
+        return packages.return();
+      },
+    };
+  }
+
+  async *#packages(feed: ByteFeed): AsyncGenerator<Uint8Array, void> {
+    const size = Math.max(1, this.bytes.size ?? Infinity);
+    const isThreaded = size >= THREADED_BYTES_MIN;
+    const digest = createDigest(this.bytes.digests, { threaded: isThreaded });
+    const position = { key: this.key, streamNonce: newStreamNonce() };
+    const read: Read = async (block, packageCount = Infinity) => {
+      await block.whenUnused();
+      const bytes = block.plain.subarray(0, await feed.fill(block.plain.subarray(0, packageCount * PAYLOAD_BYTES)));
+      const number = this.size / PAYLOAD_BYTES;
+      this.size += bytes.length;
+      if (bytes.length > 0) block.use(digest.update(bytes));
+      const isEnd = await feed.hasEnded();
+      if (block.isInPlace) await block.whenUnused();
+      const packages = block.packagesOf(bytes.length);
+      const sealed = (isThreaded ? sealInThread : sealInto)(packages, bytes, { ...position, number, isEnd });
+      block.use(sealed);
+      return { packages, isEnd, sealed };
+    };
+    try {
+      for (let isEnd = false; !isEnd;) {
+        const large = Block.tryLarge(size);
+        isEnd = yield* large ? sealRest(read, large) : sealErasureBlock(read, Block.small(size), sealedSize(this.size));
+      }
+      this.digests = await digest.finish();
+    } finally {
+      digest.close();
+      await feed.close();
+    }
+  }
+}
+
+/** Yields all remaining packages. If there is a second large block, it is filled while the first is encrypted. */
+async function* sealRest(read: Read, first: Block): AsyncGenerator<Uint8Array, true> {
+  let current = first;
+  let other: Block | undefined;
+  try {
+    for (let sealing = await read(current); ;) {
+      if (!sealing.isEnd) other ??= Block.tryLarge();
+      const next = sealing.isEnd || other === undefined ? undefined : await read(other);
+      await sealing.sealed;
+      if (sealing.packages.length > 0) yield sealing.packages;
+      if (sealing.isEnd) return true;
+      if (other !== undefined) [current, other] = [other, current];
+      sealing = next ?? (await read(current));
+    }
+  } finally {
+    current.release();
+    other?.release();
+  }
+}
+
+/**
+ * Yields the packages that complete an erasure block, and returns true at the end of the body. After each erasure block
+ * an upload waits for its turn, so the last byte and the rest of its package are a copy, and `block` is free by then.
+ *
+ * @param offset of the first package in the encrypted stream
+ */
+async function* sealErasureBlock(read: Read, block: Block, offset: number): AsyncGenerator<Uint8Array, boolean> {
+  let left = BLOCK_SIZE_BYTES - (offset % BLOCK_SIZE_BYTES);
+  let sealing: Sealing;
+  let rest: Uint8Array;
+  try {
+    do {
+      sealing = await read(block, Math.ceil(left / PACKAGE_BYTES));
+      await sealing.sealed;
+      const head = sealing.packages.subarray(0, left - 1);
+      rest = sealing.packages.slice(head.length);
+      left -= sealing.packages.length;
+      if (head.length > 0) yield head;
+    } while (left > 0 && !sealing.isEnd);
+  } finally {
+    block.release();
+  }
+  if (rest.length > 0) yield rest;
+  return sealing.isEnd;
+}
+
+/** Fills a block, with at most `packageCount` packages, and starts its encryption. */
+type Read = (block: Block, packageCount?: number) => Promise<Sealing>;
+
+/** A block that is being encrypted. */
+interface Sealing {
+  readonly packages: Uint8Array;
+  /** True for the last block. */
+  readonly isEnd: boolean;
+  /** Settles when the packages are ready. */
+  readonly sealed: Promise<void> | void;
+}

@@ -1,0 +1,307 @@
+/**
+ * One drive, local or remote. The contract suite in test/contracts/drive.ts holds every implementation to these comments.
+ *
+ * Names: a *volume* is a bucket or `.minio.sys`; a *path* is relative to its volume with `/` between components, none of
+ * them empty, `.` or `..`. A call that breaks this is refused with `file-name-invalid`.
+ *
+ * Errors: calls reject with StorageErrors of the drive family only. A possible fault of the drive itself is
+ * `drive-faulty` (I/O error), `drive-not-found` (gone) or `drive-timeout` (no response in time), never
+ * `file-not-found`.
+ * Every call ends within the drive's deadline, even when a system call hangs.
+ */
+import type { XlVersionEntry } from '../../shared/format/index.js';
+import type { DriveCalls } from './call-meter.js';
+
+export interface DriveInfo {
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  readonly usedBytes: number;
+  readonly totalInodes: number;
+  readonly freeInodes: number;
+  /** `st_dev` of the path: two drives with the same value share a file system. */
+  readonly deviceId: number;
+  /** `st_ino` of the path: the same for two paths to one directory. */
+  readonly folderInode: number;
+  /** True if the path is on the same device as `/`, as an empty mount point would be. */
+  readonly isRootDevice: boolean;
+  /** The type of its file system, as `mount` prints it. Older nodes do not report it. */
+  readonly fileSystem?: string | undefined;
+  /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
+  readonly refusesWrites?: 'read-only' | 'denied' | 'full';
+  /** Set while the drive has the file at `LIVENESS_PROBE_PATH`. */
+  readonly isKnocked?: true;
+}
+
+/** In the system volume. Another server creates it to find out whether the drive is in use; see local/claims.ts. */
+export const LIVENESS_PROBE_PATH = 'mts/knock';
+
+/**
+ * Only `online` drives accept calls. `offline`: the drive or its node is unavailable. `faulty`: it returns I/O errors
+ * or hangs. `foreign`: another drive is in its place. `unformatted`: it has no format.json.
+ */
+export type DriveState = 'online' | 'offline' | 'faulty' | 'foreign' | 'unformatted';
+
+export interface VolumeInfo {
+  readonly name: string;
+  readonly createdMs: number;
+  /** The directory's mtime: when any process last created, moved or removed an entry. Undefined from older nodes. */
+  readonly modifiedMs?: number;
+}
+
+/**
+ * The change of one object that a transaction stages. `put` inserts the entry into the object's xl.meta, replacing the
+ * version with the same id; `remove` takes a version out, and the object with its last one.
+ */
+export type VersionChange = (
+  | {
+      readonly kind: 'put';
+      readonly entry: XlVersionEntry;
+      /** This drive's inline shard stream, with bitrot frames; undefined if the data is in part files or absent. */
+      readonly inline?: Uint8Array;
+      /** Directory below `.minio.sys` holding this version's part files, renamed to `<object>/<dataDir>` at commit; absent for files created in this transaction. */
+      readonly dataFrom?: string;
+    }
+  | { readonly kind: 'remove'; readonly versionId: string }
+) & {
+  /** ID of the free version that replaces a version with tiered data; undefined if that data must not be deleted. */
+  readonly freeVersionId?: string;
+};
+
+export interface StageResult {
+  /** Mod time of the object's newest version before the change; undefined if the object did not exist. */
+  readonly newestModTimeNs?: bigint;
+  /** ID of that version if it is a delete marker. */
+  readonly newestMarker?: string;
+  /** False if a `remove` found nothing to remove: the transaction is then empty and commits as a no-op. */
+  readonly changed: boolean;
+  /** The object's staged, uncommitted transaction that blocked this one. Pass it as `inPlaceOf` to replace it. */
+  readonly occupiedBy?: string;
+}
+
+export interface CommitOptions {
+  /** List the transaction as `committed` until it is settled, whatever the change, because another drive missed it. */
+  readonly leavesTrace?: boolean;
+}
+
+/** A transaction found by `listStaged`: what a crash left between stage and settle. */
+export interface StagedTransaction {
+  readonly id: string;
+  /** The object it is for. */
+  readonly volume: string;
+  readonly path: string;
+  /**
+   * `staged`: not yet visible on this drive. `committed`: visible, but old data remains to be removed, or `leavesTrace`
+   * was set.
+   */
+  readonly state: 'staged' | 'committed';
+  /** xl.meta as it will be after the commit; empty if the object is deleted; undefined once committed. */
+  readonly xlMeta?: Uint8Array;
+}
+
+export interface ShardWriter {
+  /**
+   * Appends the buffers in order. Resolves when the drive no longer needs the memory. Writes may be issued without
+   * waiting for each other; they are carried out in order. After a failure every later call rejects with the same error.
+   */
+  write(buffers: readonly Uint8Array[]): Promise<void>;
+  /**
+   * May follow a write without waiting for it. The file is complete when this resolves; `stage` or `commitPart` of its
+   * transaction makes it durable.
+   */
+  close(): Promise<void>;
+  /** Closes and removes the file. Never rejects. */
+  abort(): Promise<void>;
+}
+
+/** Open data directory of one version. While it is open, a settle on this drive leaves its files readable. */
+export interface DataReader {
+  /**
+   * Fills `target` from `offset` of `part.<partNumber>`. `target` should lie in shared memory (else it is copied).
+   * A file that ends earlier is `frame-corrupt`, a missing one `file-not-found`. The memory is the drive's until this
+   * settles, or after a `HungCallError` until that call has ended.
+   */
+  read(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
+  /**
+   * Like `read`, for the data of consecutive frames from `offset` on, in one call. The pieces must lie in shared memory.
+   * A hash mismatch in any of them is also `frame-corrupt`.
+   */
+  readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void>;
+  close(): void;
+}
+
+export interface WalkOptions {
+  /** Only keys (with `/` separators) that begin with this. */
+  readonly prefix: string;
+  /** Start at the first key >= this; pushed down, so a page costs O(depth), not O(keys before it). */
+  readonly from: string;
+  /** False: entries one level below the prefix's last `/`, directories as prefixes ending in `/`. */
+  readonly recursive: boolean;
+  /**
+   * What to send for each object: xl.meta unchanged (`whole`), without inline data (`records`), a summary if that
+   * covers everything a listing shows (`brief`), or only its version headers (`headers`). The last two may come from a
+   * cache if the object's directory is unchanged. A node of an older release sends records for `brief`.
+   */
+  readonly detail: 'whole' | 'records' | 'brief' | 'headers';
+  /** How many entries the consumer is likely to take; prefetching stops there. */
+  readonly expected?: number;
+  readonly signal?: AbortSignal;
+}
+
+export interface WalkEntry {
+  /** The key as clients know it (`dir__XLDIR__` is `dir/`); prefixes end in `/` and have no xl.meta. */
+  readonly key: string;
+  /** True for a directory entry of a walk that is not recursive. */
+  readonly isPrefix: boolean;
+  /** Raw xl.meta (detail `whole`, damaged ones too), up to the inline data (`records`), that or `briefOf` it (`brief`), or the concatenated version headers (`headers`). */
+  readonly meta?: Uint8Array;
+}
+
+/** Adjacent frames of a part file; see docs of bitrot in src/shared/format. */
+export interface FrameRun {
+  /** Of the whole part file. */
+  readonly fileSizeBytes: number;
+  /** Of a piece without its hash; the last one of the file may be shorter. */
+  readonly pieceSizeBytes: number;
+  /** From 0. */
+  readonly firstFrame: number;
+  readonly frameCount: number;
+}
+
+/** An object, named by its directory in its volume; the volume itself if the path is empty. */
+export interface ChangedName {
+  readonly volume: string;
+  readonly path: string;
+}
+
+/** The writes that the drive in another slot of this erasure set has missed. */
+export interface MissedChanges {
+  readonly slot: number;
+  /** True if the heal journal overflowed: the whole drive must be checked. */
+  readonly isAll: boolean;
+  /** The total; `changes` may hold fewer. */
+  readonly count: number;
+  readonly changes: readonly ChangedName[];
+}
+
+export interface Drive {
+  /** Path or URL, as the operator entered it. */
+  readonly endpoint: string;
+  readonly isLocal: boolean;
+  /** The drive's own UUID from format.json once the cluster attached it; calls check that the drive still carries it. */
+  readonly id: string | undefined;
+  readonly state: DriveState;
+  /** Call statistics; undefined if they are not collected. */
+  readonly calls?: DriveCalls | undefined;
+
+  /**
+   * Sets the ID that every later call checks against format.json. The ID is permanent: another disk in the same place
+   * is another drive.
+   */
+  attach(id: string): void;
+  info(): Promise<DriveInfo>;
+  close(): Promise<void>;
+
+  makeVolume(volume: string): Promise<void>;
+  statVolume(volume: string): Promise<VolumeInfo>;
+  /** Directories in the drive's root that could be buckets; `.minio.sys` left out. */
+  listVolumes(): Promise<VolumeInfo[]>;
+  /** Refuses a volume with anything in it (`volume-not-empty`; empty directories do not count) unless `force`. */
+  deleteVolume(volume: string, options: { readonly force: boolean }): Promise<void>;
+
+  /** A whole small file. */
+  readFile(volume: string, path: string): Promise<Uint8Array>;
+  /**
+   * Replaces a small file atomically and durably: temporary file, fdatasync, rename, fsync of the directory. Creates
+   * parent directories. With `isFormatting`, throws drive-foreign if the drive has a format.json, because the disk may
+   * have been swapped.
+   */
+  writeFile(
+    volume: string,
+    path: string,
+    bytes: Uint8Array,
+    options?: { readonly isFormatting: boolean },
+  ): Promise<void>;
+  /** Names in a directory, sorted by bytes; subdirectories end in `/`. */
+  listDir(volume: string, path: string): Promise<string[]>;
+  /** Removes a file or a directory tree, then parents that became empty up to (not including) the volume. */
+  remove(volume: string, path: string): Promise<void>;
+
+  /** The object's xl.meta; `inline: false` leaves the inline data out (the rest of the bytes are unchanged). */
+  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array>;
+
+  /** Creates a part file of a transaction: `.minio.sys/tmp/<transaction>.<dataDir>/part.<number>`. Does not wait for the drive. */
+  createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter;
+  /** Creates a transaction's data directory, for part files that a request worker writes and syncs. Local drives only. */
+  reserveData?(transaction: string, dataDir: string): Promise<void>;
+  /**
+   * Makes the change and the transaction's part files durable beside the object, not yet visible. Staging again, before the
+   * commit, replaces the change. A `put` on a damaged xl.meta starts a new one. The caller holds the object's write lock until
+   * after `commit`. Another transaction's uncommitted change to the object stays staged unless `inPlaceOf` names it;
+   * then it can no longer become visible.
+   */
+  stage(
+    transaction: string,
+    volume: string,
+    path: string,
+    change: VersionChange,
+    inPlaceOf?: string,
+  ): Promise<StageResult>;
+  /** Makes a staged change visible by durable renames. Idempotent. `drive-timeout` if a later change was staged. */
+  commit(transaction: string, options?: CommitOptions): Promise<void>;
+  /**
+   * After the quorum: removes what the change replaced (or, for an uncommitted transaction, all it wrote and staged).
+   * Call it even if the drive may be offline: it then rejects, and `listStaged` cleans up later. Never rejects for
+   * files that are already gone.
+   */
+  settle(transaction: string): Promise<void>;
+  /** Hands a staged transaction to the next `listStaged`, because its writer has disconnected. */
+  abandon?(transaction: string): void;
+  /**
+   * Transactions left by an earlier process, and those of this one that failed to settle; the call removes those
+   * without a staged change. With `abandonedMs`, also those staged in this process that have been idle that long.
+   */
+  listStaged(options?: { readonly abandonedMs?: number }): Promise<StagedTransaction[]>;
+
+  /**
+   * Moves a transaction's part file into an upload's directory with its `part.N.meta`. A missing upload is
+   * `file-not-found` for that directory, not `upload-not-found`.
+   */
+  commitPart(
+    transaction: string,
+    uploadPath: string,
+    dataDir: string,
+    partNumber: number,
+    partMeta: Uint8Array,
+  ): Promise<void>;
+
+  /**
+   * @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable
+   * @param isDeferrable a remote drive may open it some milliseconds later, or with the first read
+   */
+  openData(volume: string, path: string, dataDir: string, onlyPart?: number, isDeferrable?: boolean): DataReader;
+  /** Size of each part file, -1 if it is missing. */
+  statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]>;
+  /**
+   * Checks frames against their bitrot hashes on the drive's node. Rejects with `frame-corrupt` on a hash or file size
+   * mismatch, with `file-not-found` if the file is missing. A call should cover at most 16 MiB to meet its deadline.
+   */
+  verifyPart(volume: string, path: string, dataDir: string, partNumber: number, frames: FrameRun): Promise<void>;
+  /** Renames `<object>/<dataDir>` to a new path below `.minio.sys`, creating parents. `file-not-found` if missing. */
+  moveData(volume: string, path: string, dataDir: string, to: string): Promise<void>;
+
+  /** Adds heal journal entries for these slots of the set. They reach the disk in order with the calls around them. */
+  noteMissed(slots: readonly number[], name: ChangedName): Promise<void>;
+  /** Heal journal entries by slot, at most `limit` each. Limit 0 returns only counts, which are cached. */
+  listMissed(limit: number): Promise<MissedChanges[]>;
+  /** The slots that have a heal journal entry for this object. */
+  missedBy(name: ChangedName): Promise<number[]>;
+  /** Removes heal journal entries of a slot; missing entries are ignored. */
+  forgetMissed(slot: number, names: readonly ChangedName[] | 'all'): Promise<void>;
+
+  /**
+   * Yields keys in order of their UTF-8 bytes, in batches. Descends into an object's subdirectories other than its data
+   * dirs, so both `a` and `a/b` are listed. An unreadable xl.meta yields an entry with empty `meta`. A missing volume
+   * rejects with `volume-not-found`. An empty batch signals progress, for example while a large directory is read.
+   */
+  walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]>;
+}

@@ -1,0 +1,59 @@
+/**
+ * The threads of a server's drives. Each disk has its own, so a hung disk blocks no other. Drives that are directories
+ * on one disk share threads: one wakeup for a set's four drives costs a quarter, and a thread takes about 18 MB.
+ */
+import { stat } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
+import { dirname } from 'node:path';
+
+import { pause } from '../../../shared/base/index.js';
+import { isErrno } from '../failures.js';
+import type { ThreadData } from '../messages.js';
+import { DriveThreads } from './drive-threads.js';
+import type { DriveThread } from './thread-link.js';
+
+/** A drive whose disk is not identified within this time gets its own thread. */
+const STAT_TIMEOUT_MS = 1000;
+/** A single thread would stall on every blocking file call; one per core would take CPU from request handling. */
+const threadsPerDisk = (processes: number): number =>
+  Math.min(Math.max(2, Math.floor(availableParallelism() / 2 / processes)), THREADS_PER_DISK_MAX);
+/** More would mostly add to the memory and the wakeups of an idle server. */
+const THREADS_PER_DISK_MAX = 4;
+
+export class DiskThreads {
+  readonly #threads = new Map<number, DriveThreads>();
+
+  /** @param disks drive directory -> `st_dev`; other drives get their own thread */
+  private constructor(
+    private readonly disks: ReadonlyMap<string, number>,
+    private readonly perDisk: number,
+  ) {}
+
+  /**
+   * Finds the disks that these directories are on, or will be on once they are created.
+   * @param processes how many processes like this one share the CPU cores
+   */
+  static async of(directories: readonly string[], processes = 1): Promise<DiskThreads> {
+    const disks = new Map<string, number>();
+    const looks = directories.map(async (directory) => disks.set(directory, await diskOf(directory)));
+    await Promise.race([Promise.allSettled(looks), pause(STAT_TIMEOUT_MS, undefined)]);
+    return new DiskThreads(new Map(disks), threadsPerDisk(processes));
+  }
+
+  start(data: ThreadData): DriveThread {
+    const disk = this.disks.get(data.root);
+    if (disk === undefined) return new DriveThreads(1).start(data);
+    let threads = this.#threads.get(disk);
+    if (threads === undefined) this.#threads.set(disk, (threads = new DriveThreads(this.perDisk)));
+    return threads.start(data);
+  }
+}
+
+async function diskOf(directory: string): Promise<number> {
+  try {
+    return (await stat(directory)).dev;
+  } catch (error) {
+    if (!isErrno(error, 'ENOENT') || directory === dirname(directory)) throw error;
+    return diskOf(dirname(directory));
+  }
+}

@@ -1,0 +1,289 @@
+/**
+ * A drive in a local directory. The calls run in a thread; this side packs the calls of one turn of the event loop into
+ * one message, enforces their deadlines, and tracks the drive's state.
+ */
+import type { Tracer } from '../../../shared/base/index.js';
+import { arenaMemory } from '../../../shared/erasure/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { DriveCalls } from '../call-meter.js';
+import type {
+  ChangedName,
+  CommitOptions,
+  DataReader,
+  Drive,
+  DriveInfo,
+  DriveState,
+  FrameRun,
+  MissedChanges,
+  ShardWriter,
+  StagedTransaction,
+  StageResult,
+  VersionChange,
+  VolumeInfo,
+  WalkEntry,
+  WalkOptions,
+} from '../drive.js';
+import type { PackedChange, ThreadData } from '../messages.js';
+import { DriveThreads } from './drive-threads.js';
+import { LocalDataReader, LocalShardWriter } from './local-data.js';
+import { walkBatches } from './local-walk.js';
+import { StagedOrder } from './staged-order.js';
+import { ThreadLink, type DriveThread } from './thread-link.js';
+
+interface LocalDriveOptions {
+  /** Every call ends within this. Default 30 s: a sleeping disk needs some ten to spin up. */
+  readonly deadlineMs?: number;
+  /** Receives every call while a trace is active. */
+  readonly tracer?: Tracer;
+  /** The drive's name; in a cluster its URL. Default: its directory. */
+  readonly name?: string;
+  /** True: the drive is never modified; write calls fail with `drive-read-only`. */
+  readonly isReadOnly?: boolean;
+  /** Starts the thread that handles the drive's calls. Default: a dedicated thread. */
+  readonly startThread?: (data: ThreadData) => DriveThread;
+}
+
+export const DEADLINE_MS = 30_000;
+/** Bounds `#settled`, where transactions that are never settled stay in memory. */
+const SETTLED_MAX = 10_000;
+
+/** With less free space, a small write that succeeds proves nothing about uploads. */
+const RETRY_FREE_BYTES = 4 * 1024 ** 2;
+const RETRY_PATH = 'tmp/.write-retry';
+
+export class LocalDrive implements Drive {
+  readonly isLocal = true;
+  readonly endpoint: string;
+  #id: string | undefined;
+  readonly #link: ThreadLink;
+  readonly #order: StagedOrder;
+  /** Committed transactions that left nothing in the thread: settling them needs no message. */
+  readonly #settled = new Set<string>();
+  readonly #isReadOnly: boolean;
+  #retrying: Promise<void> | undefined;
+  #lastNumber = 0;
+
+  /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
+  constructor(directory: string, options: LocalDriveOptions = {}) {
+    const thread = (options.startThread ?? startOwnThread)({
+      root: directory,
+      arena: arenaMemory(),
+      isReadOnly: options.isReadOnly ?? false,
+    });
+    this.#isReadOnly = options.isReadOnly === true;
+    this.endpoint = options.name ?? directory;
+    this.#order = new StagedOrder(this.endpoint);
+    this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer);
+  }
+
+  get id(): string | undefined {
+    return this.#id;
+  }
+
+  get state(): DriveState {
+    return this.#link.state;
+  }
+
+  get calls(): DriveCalls {
+    return this.#link.calls;
+  }
+
+  attach(id: string): void {
+    this.#id = id;
+    this.#link.notify('attach', [id]);
+  }
+
+  async info(): Promise<DriveInfo> {
+    const { refusesWrites: found, ...info } = await this.#link.call('info', []);
+    if (this.#isReadOnly) return info;
+    if (found === undefined && this.#link.writeRejection !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
+      await (this.#retrying ??= this.#retryWrite().finally(() => (this.#retrying = undefined)));
+    const refusesWrites = found ?? this.#link.writeRejection;
+    return refusesWrites === undefined ? info : { ...info, refusesWrites };
+  }
+
+  /** Only a write shows that a drive takes writes again, and requests avoid a drive that refuses them. */
+  async #retryWrite(): Promise<void> {
+    if (this.#id === undefined) return;
+    await this.writeFile(SYSTEM_VOLUME, RETRY_PATH, new Uint8Array(1))
+      .then(() => this.remove(SYSTEM_VOLUME, RETRY_PATH))
+      .catch(() => undefined);
+  }
+
+  close(): Promise<void> {
+    return this.#link.close();
+  }
+
+  makeVolume(volume: string): Promise<void> {
+    return this.#link.call('makeVolume', [volume]);
+  }
+
+  statVolume(volume: string): Promise<VolumeInfo> {
+    return this.#link.call('statVolume', [volume]);
+  }
+
+  listVolumes(): Promise<VolumeInfo[]> {
+    return this.#link.call('listVolumes', []);
+  }
+
+  deleteVolume(volume: string, options: { readonly force: boolean }): Promise<void> {
+    return this.#link.call('deleteVolume', [volume, options.force]);
+  }
+
+  readFile(volume: string, path: string): Promise<Uint8Array> {
+    return this.#link.call('readFile', [volume, path]);
+  }
+
+  writeFile(
+    volume: string,
+    path: string,
+    bytes: Uint8Array,
+    options?: { readonly isFormatting: boolean },
+  ): Promise<void> {
+    return this.#link.call('writeFile', [volume, path, this.#link.pack(bytes), options?.isFormatting === true]);
+  }
+
+  listDir(volume: string, path: string): Promise<string[]> {
+    return this.#link.call('listDir', [volume, path]);
+  }
+
+  remove(volume: string, path: string): Promise<void> {
+    return this.#link.call('remove', [volume, path]);
+  }
+
+  readXlMeta(volume: string, path: string, options: { readonly inline: boolean }): Promise<Uint8Array> {
+    return this.#link.call('readXlMeta', [volume, path, options.inline]);
+  }
+
+  createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {
+    this.#order.write(transaction);
+    return new LocalShardWriter(this.#link, { writer: ++this.#lastNumber, transaction, dataDir, partNumber });
+  }
+
+  reserveData(transaction: string, dataDir: string): Promise<void> {
+    this.#order.write(transaction);
+    return this.#link.call('reserveData', [transaction, dataDir]);
+  }
+
+  async stage(
+    transaction: string,
+    volume: string,
+    path: string,
+    change: VersionChange,
+    inPlaceOf?: string,
+  ): Promise<StageResult> {
+    const occupiedBy = this.#order.stage(transaction, volume, path, inPlaceOf);
+    if (occupiedBy !== undefined) return { changed: false, occupiedBy };
+    this.#settled.delete(transaction);
+    const result = await this.#link.call('stage', [transaction, volume, path, this.#pack(change)]);
+    if (!result.changed && this.#order.isEmpty(transaction)) this.#recordSettled(transaction);
+    return result;
+  }
+
+  async commit(transaction: string, { leavesTrace = false }: CommitOptions = {}): Promise<void> {
+    this.#order.commit(transaction);
+    try {
+      const isSettled = await this.#link.call('commit', [transaction, leavesTrace]);
+      if (isSettled) this.#recordSettled(transaction);
+    } catch (error) {
+      // The caller leaves the transaction to recovery.
+      this.#order.leave(transaction);
+      throw error;
+    }
+  }
+
+  async settle(transaction: string): Promise<void> {
+    const isOfHere = this.#order.settle(transaction);
+    if (this.#settled.delete(transaction)) return;
+    try {
+      await this.#link.call('settle', [transaction]);
+    } catch (error) {
+      if (isOfHere) this.#order.leave(transaction);
+      throw error;
+    }
+  }
+
+  abandon(transaction: string): void {
+    this.#order.leave(transaction);
+  }
+
+  async listStaged({ abandonedMs }: { readonly abandonedMs?: number } = {}): Promise<StagedTransaction[]> {
+    const abandoned = this.#order.abandoned(abandonedMs);
+    const staged = await this.#link.call('listStaged', [abandoned]);
+    this.#order.acknowledge(abandoned);
+    return staged;
+  }
+
+  async commitPart(
+    transaction: string,
+    uploadPath: string,
+    dataDir: string,
+    partNumber: number,
+    partMeta: Uint8Array,
+  ): Promise<void> {
+    await this.#link.call('commitPart', [transaction, uploadPath, dataDir, partNumber, this.#link.pack(partMeta)]);
+    this.#order.settle(transaction);
+  }
+
+  openData(volume: string, path: string, dataDir: string): DataReader {
+    const reader = ++this.#lastNumber;
+    this.#link.notifyLater('openData', [reader, volume, path, dataDir]);
+    return new LocalDataReader(this.#link, reader);
+  }
+
+  statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): Promise<number[]> {
+    return this.#link.call('statParts', [volume, path, dataDir, partNumbers]);
+  }
+
+  verifyPart(volume: string, path: string, dataDir: string, partNumber: number, frames: FrameRun): Promise<void> {
+    return this.#link.call('verifyPart', [volume, path, dataDir, partNumber, frames]);
+  }
+
+  moveData(volume: string, path: string, dataDir: string, to: string): Promise<void> {
+    return this.#link.call('moveData', [volume, path, dataDir, to]);
+  }
+
+  noteMissed(slots: readonly number[], name: ChangedName): Promise<void> {
+    return this.#link.call('noteMissed', [slots, name]);
+  }
+
+  listMissed(limit: number): Promise<MissedChanges[]> {
+    return this.#link.call('listMissed', [limit]);
+  }
+
+  missedBy(name: ChangedName): Promise<number[]> {
+    return this.#link.call('missedBy', [name]);
+  }
+
+  forgetMissed(slot: number, names: readonly ChangedName[] | 'all'): Promise<void> {
+    return this.#link.call('forgetMissed', [slot, names]);
+  }
+
+  walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {
+    return { [Symbol.asyncIterator]: () => walkBatches(this.#link, ++this.#lastNumber, volume, options) };
+  }
+
+  #recordSettled(transaction: string): void {
+    if (this.#settled.size < SETTLED_MAX) this.#settled.add(transaction);
+  }
+
+  #pack(change: VersionChange): PackedChange {
+    if (change.kind === 'remove') return change;
+    const { entry, inline, dataFrom, freeVersionId } = change;
+    const { signature, ...header } = entry.header;
+    return {
+      kind: 'put',
+      header,
+      signature: this.#link.pack(signature),
+      headerBytes: this.#link.pack(entry.headerBytes),
+      record: this.#link.pack(entry.record),
+      ...(inline !== undefined && { inline: this.#link.pack(inline) }),
+      ...(dataFrom !== undefined && { dataFrom }),
+      ...(freeVersionId !== undefined && { freeVersionId }),
+    };
+  }
+}
+
+function startOwnThread(data: ThreadData): DriveThread {
+  return new DriveThreads(1).start(data);
+}

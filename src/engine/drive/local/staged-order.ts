@@ -1,0 +1,103 @@
+/**
+ * Orders the changes that different servers stage on one drive. A server that is slow, or that resumes after a stall
+ * unaware that it lost its lock, must not commit a change computed from an older state: only one of an object's staged
+ * changes may become visible. A new change replaces it by naming it, so a call delayed by the network cannot replace a
+ * change staged since.
+ *
+ * Also tracks abandoned transactions for which the drive's thread still holds state.
+ */
+import { StorageError } from '../../../shared/base/index.js';
+
+interface Staged {
+  readonly object: string;
+  touchedMs: number;
+  isCommitted: boolean;
+}
+
+export class StagedOrder {
+  /** Transaction -> what it changes, from stage to settle. */
+  readonly #staged = new Map<string, Staged>();
+  /** Object -> the transaction that may become visible. */
+  readonly #next = new Map<string, string>();
+  /** Transactions whose part files are being written, until they are settled. */
+  readonly #written = new Set<string>();
+  /** Ended transactions that failed to settle or commit because the drive was offline or hung. */
+  readonly #left = new Set<string>();
+
+  constructor(private readonly endpoint: string) {}
+
+  write(transaction: string): void {
+    this.#written.add(transaction);
+  }
+
+  /** Returns the transaction that blocks this one; undefined if this one may now become visible. */
+  stage(transaction: string, volume: string, path: string, inPlaceOf?: string): string | undefined {
+    const object = `${volume}/${path}`;
+    // Recorded in either case: its server may disconnect before it settles what it wrote.
+    this.#staged.set(transaction, { object, touchedMs: performance.now(), isCommitted: false });
+    const next = this.#next.get(object);
+    if (
+      next !== undefined &&
+      next !== transaction &&
+      next !== inPlaceOf &&
+      this.#staged.get(next)?.isCommitted === false
+    )
+      return next;
+    this.#next.set(object, transaction);
+    return undefined;
+  }
+
+  /** True if the transaction wrote no part files: if it also changes nothing, it has nothing on the drive. */
+  isEmpty(transaction: string): boolean {
+    return !this.#written.has(transaction);
+  }
+
+  /** Throws drive-timeout if another change of the object was staged since. */
+  commit(transaction: string): void {
+    const staged = this.#staged.get(transaction);
+    // Staged before the drive was opened: the caller that commits it holds the object's lock.
+    if (staged === undefined) return;
+    staged.touchedMs = performance.now();
+    if (this.#next.get(staged.object) === transaction) {
+      staged.isCommitted = true;
+      return;
+    }
+    throw new StorageError(
+      'drive-timeout',
+      `a change to ${staged.object} arrived too late on drive ${this.endpoint}: a newer change is already staged`,
+      { drive: this.endpoint },
+    );
+  }
+
+  /** True if the transaction was written or staged through this instance, so the drive may hold data of it. */
+  settle(transaction: string): boolean {
+    const wasWritten = this.#written.delete(transaction);
+    const staged = this.#staged.get(transaction);
+    if (staged === undefined) return wasWritten;
+    this.#staged.delete(transaction);
+    if (this.#next.get(staged.object) === transaction) this.#next.delete(staged.object);
+    return true;
+  }
+
+  /** Records that a transaction failed to commit or settle. */
+  leave(transaction: string): void {
+    this.#left.add(transaction);
+  }
+
+  /**
+   * Transactions that failed to commit or settle, and staged ones idle for `idleMs`, whose server is gone. Unstaged
+   * part files have no time limit here: their duration depends on the client.
+   */
+  abandoned(idleMs = Infinity): string[] {
+    const limitMs = performance.now() - idleMs;
+    return [
+      ...this.#left,
+      ...[...this.#staged].flatMap(([transaction, { touchedMs }]) => (touchedMs <= limitMs ? [transaction] : [])),
+    ];
+  }
+
+  /** Call once the drive's thread knows that these transactions have ended. */
+  acknowledge(transactions: readonly string[]): void {
+    for (const transaction of transactions) this.#left.delete(transaction);
+  }
+}

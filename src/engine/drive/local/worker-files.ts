@@ -1,0 +1,74 @@
+/**
+ * The files of a local drive as a request worker uses them, in its own thread: it reads anything, and writes only part
+ * files, into directories that the drive's owner has reserved.
+ */
+import type { Tracer } from '../../../shared/base/index.js';
+import { arenaMemory } from '../../../shared/erasure/index.js';
+import type { DataReader, DriveState, ShardWriter, WalkEntry, WalkOptions } from '../drive.js';
+import type { ThreadData } from '../messages.js';
+import { LocalDataReader, LocalShardWriter } from './local-data.js';
+import { DEADLINE_MS } from './local-drive.js';
+import { walkBatches } from './local-walk.js';
+import { ThreadLink, type DriveThread } from './thread-link.js';
+
+export interface WorkerFilesOptions {
+  readonly directory: string;
+  readonly endpoint: string;
+  readonly tracer: Tracer;
+  readonly startThread: (data: ThreadData) => DriveThread;
+}
+
+export class WorkerFiles {
+  readonly #link: ThreadLink;
+  #lastNumber = 0;
+
+  constructor({ directory, endpoint, tracer, startThread }: WorkerFilesOptions) {
+    const thread = startThread({ root: directory, arena: arenaMemory(), isReadOnly: true, writesParts: true });
+    this.#link = new ThreadLink(thread, endpoint, DEADLINE_MS, tracer);
+  }
+
+  get state(): DriveState {
+    return this.#link.state;
+  }
+
+  attach(id: string): void {
+    this.#link.notify('attach', [id]);
+  }
+
+  close(): Promise<void> {
+    return this.#link.close();
+  }
+
+  readFile(volume: string, path: string): Promise<Uint8Array> {
+    return this.#link.call('readFile', [volume, path]);
+  }
+
+  readXlMeta(volume: string, path: string, inline: boolean): Promise<Uint8Array> {
+    return this.#link.call('readXlMeta', [volume, path, inline]);
+  }
+
+  walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]> {
+    return { [Symbol.asyncIterator]: () => walkBatches(this.#link, ++this.#lastNumber, volume, options) };
+  }
+
+  /** @param openPart opened at once, so that it stays readable if the owner removes the directory */
+  openData(volume: string, path: string, dataDir: string, openPart?: number): DataReader {
+    const reader = ++this.#lastNumber;
+    this.#link.notify('openData', [reader, volume, path, dataDir, openPart]);
+    return new LocalDataReader(this.#link, reader);
+  }
+
+  createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter {
+    return new LocalShardWriter(this.#link, { writer: ++this.#lastNumber, transaction, dataDir, partNumber });
+  }
+
+  /** Makes the closed part files of a transaction durable. */
+  syncParts(transaction: string): Promise<void> {
+    return this.#link.call('syncParts', [transaction]);
+  }
+
+  /** Closes the part files of a transaction that are still open. */
+  dropParts(transaction: string): void {
+    this.#link.notify('dropParts', [transaction]);
+  }
+}

@@ -1,0 +1,208 @@
+/**
+ * The messages between a LocalDrive and its thread: batches of calls and of responses. The byte strings of a batch are
+ * packed into one buffer, because transferring many small ones costs more than the file calls.
+ */
+import { allocateBytes, LARGE_BUFFER_BYTES, type DriveErrorCode } from '../../shared/base/index.js';
+import type { XlVersionHeader } from '../../shared/format/index.js';
+import type {
+  ChangedName,
+  DriveInfo,
+  DriveState,
+  FrameRun,
+  MissedChanges,
+  StagedTransaction,
+  StageResult,
+  VersionChange,
+  VolumeInfo,
+  WalkOptions,
+} from './drive.js';
+
+/** Place of a byte string in the buffers of its batch, or in the arena. */
+export type BytesRef = readonly [buffer: number, offset: number, length: number];
+/** As `buffer`: the arena, sent once at startup because passing shared memory would dominate a message's cost. */
+export const ARENA = -1;
+
+/** A part file of a transaction; `writer` tells the thread's open files apart. */
+export interface PartName {
+  readonly writer: number;
+  readonly transaction: string;
+  readonly dataDir: string;
+  readonly partNumber: number;
+  /** Written without direct I/O. */
+  readonly isBuffered?: boolean;
+}
+
+/** VersionChange with its byte strings packed. */
+export type PackedChange = (
+  | {
+      readonly kind: 'put';
+      readonly header: Omit<XlVersionHeader, 'signature'>;
+      readonly signature: BytesRef;
+      readonly headerBytes: BytesRef;
+      readonly record: BytesRef;
+      readonly inline?: BytesRef;
+      readonly dataFrom?: string;
+    }
+  | { readonly kind: 'remove'; readonly versionId: string }
+) &
+  Pick<VersionChange, 'freeVersionId'>;
+
+/** A batch of a walk. Sizes: bytes of each entry's meta, -1 for a prefix. Keys hold no NUL, so it separates them. */
+export interface WalkBatch {
+  readonly keys: string;
+  readonly sizes: Int32Array<ArrayBuffer>;
+  readonly metas: Uint8Array<ArrayBuffer>;
+  readonly isLast: boolean;
+}
+
+/** Every call a thread handles: its arguments and its result. */
+export interface Calls {
+  attach: { args: readonly [id: string]; result: void };
+  probe: { args: readonly []; result: void };
+  close: { args: readonly []; result: void };
+  info: { args: readonly []; result: DriveInfo };
+  makeVolume: { args: readonly [volume: string]; result: void };
+  statVolume: { args: readonly [volume: string]; result: VolumeInfo };
+  listVolumes: { args: readonly []; result: VolumeInfo[] };
+  deleteVolume: { args: readonly [volume: string, force: boolean]; result: void };
+  readFile: { args: readonly [volume: string, path: string]; result: Uint8Array };
+  writeFile: { args: readonly [volume: string, path: string, bytes: BytesRef, isFormatting: boolean]; result: void };
+  listDir: { args: readonly [volume: string, path: string]; result: string[] };
+  remove: { args: readonly [volume: string, path: string]; result: void };
+  readXlMeta: { args: readonly [volume: string, path: string, inline: boolean]; result: Uint8Array };
+  stage: {
+    args: readonly [transaction: string, volume: string, path: string, change: PackedChange];
+    result: StageResult;
+  };
+  /** True if nothing is left to settle. */
+  commit: { args: readonly [transaction: string, leavesTrace: boolean]; result: boolean };
+  settle: { args: readonly [transaction: string]; result: void };
+  listStaged: { args: readonly [abandoned: readonly string[]]; result: StagedTransaction[] };
+  commitPart: {
+    args: readonly [transaction: string, uploadPath: string, dataDir: string, partNumber: number, partMeta: BytesRef];
+    result: void;
+  };
+  /** Buffers in shared memory are passed as they are, others packed. */
+  writePart: { args: readonly [part: PartName, buffers: readonly (Uint8Array | BytesRef)[]]; result: void };
+  closePart: { args: readonly [part: PartName]; result: void };
+  abortPart: { args: readonly [part: PartName]; result: void };
+  reserveData: { args: readonly [transaction: string, dataDir: string]; result: void };
+  syncParts: { args: readonly [transaction: string]; result: void };
+  dropParts: { args: readonly [transaction: string]; result: void };
+  /** `openPart` is opened at once. */
+  openData: {
+    args: readonly [reader: number, volume: string, path: string, dataDir: string, openPart?: number | undefined];
+    result: void;
+  };
+  /** Fills a range of the arena or other shared memory, or returns the bytes if `target` is only a length. */
+  readData: {
+    args: readonly [reader: number, partNumber: number, offset: number, target: Uint8Array | BytesRef | number];
+    result: Uint8Array | undefined;
+  };
+  /** Fills shared memory with the data of consecutive frames, which are verified. */
+  readFrames: {
+    args: readonly [reader: number, partNumber: number, offset: number, pieces: readonly (Uint8Array | BytesRef)[]];
+    result: void;
+  };
+  closeData: { args: readonly [reader: number]; result: void };
+  statParts: {
+    args: readonly [volume: string, path: string, dataDir: string, partNumbers: readonly number[]];
+    result: number[];
+  };
+  verifyPart: {
+    args: readonly [volume: string, path: string, dataDir: string, partNumber: number, frames: FrameRun];
+    result: void;
+  };
+  moveData: { args: readonly [volume: string, path: string, dataDir: string, to: string]; result: void };
+  noteMissed: { args: readonly [slots: readonly number[], name: ChangedName]; result: void };
+  listMissed: { args: readonly [limit: number]; result: MissedChanges[] };
+  missedBy: { args: readonly [name: ChangedName]; result: number[] };
+  forgetMissed: { args: readonly [slot: number, names: readonly ChangedName[] | 'all']; result: void };
+  /** Returns the first batch. */
+  openWalk: { args: readonly [walk: number, volume: string, options: Omit<WalkOptions, 'signal'>]; result: WalkBatch };
+  nextWalk: { args: readonly [walk: number]; result: WalkBatch };
+  closeWalk: { args: readonly [walk: number]; result: void };
+}
+export type CallName = keyof Calls;
+
+/** id 0: no response is expected. */
+export type Request = { [Name in CallName]: readonly [id: number, name: Name, args: Calls[Name]['args']] }[CallName];
+export interface RequestBatch {
+  readonly requests: readonly Request[];
+  readonly buffers: readonly ArrayBuffer[];
+}
+
+export interface Failure {
+  /** undefined: a bug in the thread, not a drive error. */
+  readonly code: DriveErrorCode | undefined;
+  readonly message: string;
+}
+export type DriveResponse =
+  | readonly [id: number, kind: 'value', value: unknown]
+  | readonly [id: number, kind: 'bytes', value: BytesRef]
+  | readonly [id: number, kind: 'failure', value: Failure];
+export interface ResponseBatch {
+  readonly answers: readonly DriveResponse[];
+  readonly buffers: readonly ArrayBuffer[];
+  readonly state: DriveState;
+}
+
+/** Handed to the thread when it starts. */
+export interface ThreadData {
+  readonly root: string;
+  readonly arena: SharedArrayBuffer;
+  /** True: calls that write are refused, and the drive is never probed with a file. */
+  readonly isReadOnly: boolean;
+  /** Exception to `isReadOnly`: part files can be written into directories that the drive's owner has reserved. */
+  readonly writesParts?: boolean;
+}
+
+const PACKED_START_BYTES = 16 * 1024;
+const PACKED_KEPT_BYTES = 128 * 1024;
+
+function copyOf(bytes: Uint8Array): ArrayBuffer {
+  const copy = allocateBytes(bytes.length);
+  copy.set(bytes);
+  return copy.buffer;
+}
+
+/** Collects the byte strings of one batch. */
+export class BatchBuffer {
+  #packed = new Uint8Array(PACKED_START_BYTES);
+  #used = 0;
+  #large: ArrayBuffer[] = [];
+
+  /** Copies `bytes` into the batch; the caller may reuse them at once. */
+  add(bytes: Uint8Array): BytesRef {
+    if (bytes.length >= LARGE_BUFFER_BYTES) {
+      this.#large.push(copyOf(bytes));
+      return [this.#large.length, 0, bytes.length];
+    }
+    const offset = this.#used;
+    const end = offset + bytes.length;
+    if (end > this.#packed.length) {
+      const larger = new Uint8Array(Math.max(end, this.#packed.length * 2));
+      larger.set(this.#packed.subarray(0, offset));
+      this.#packed = larger;
+    }
+    this.#packed.set(bytes, offset);
+    this.#used = end;
+    return [0, offset, bytes.length];
+  }
+
+  /** Returns the buffers of the batch for transfer and starts an empty batch. */
+  seal(): ArrayBuffer[] {
+    if (this.#used === 0 && this.#large.length === 0) return [];
+    const buffers = [copyOf(this.#packed.subarray(0, this.#used)), ...this.#large];
+    this.#used = 0;
+    this.#large = [];
+    if (this.#packed.length > PACKED_KEPT_BYTES) this.#packed = new Uint8Array(PACKED_START_BYTES);
+    return buffers;
+  }
+}
+
+/** The bytes a reference stands for: a view of the batch's buffer. */
+export function bytesAt(buffers: readonly ArrayBuffer[], [buffer, offset, length]: BytesRef): Uint8Array<ArrayBuffer> {
+  const from = buffers[buffer];
+  return from === undefined ? new Uint8Array(0) : new Uint8Array(from, offset, length);
+}

@@ -1,0 +1,185 @@
+/** The two streams of a remote drive. Each is bound to one connection and loses its open files if that breaks. */
+import { StorageError, toError, totalLength } from '../../../shared/base/index.js';
+import type { CallOptions } from '../../../shared/net/index.js';
+import type { DataReader, ShardWriter } from '../drive.js';
+import { FrameTargets } from '../frame.js';
+import { SHARD_BYTES_MAX } from './remote-calls.js';
+
+/** How a remote drive's streams make calls: the operation without `drive.`, and what follows the drive's address. */
+export interface RemoteCalls {
+  /** Number of the current connection; undefined if there is none. */
+  readonly connection: number | undefined;
+  callOn(operation: string, args: readonly unknown[], options: CallOptions): Promise<unknown>;
+  /** Records the connection that carries a transaction's part files; the owner discards them if it closes. */
+  wroteOn(transaction: string, connection: number): void;
+}
+
+/** Short, because the data directory can be removed until it is open. */
+const OPEN_DEFER_MS = 20;
+const CLOSE_DEFER_MS = 100;
+
+let lastNumber = 0;
+
+/** Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once. */
+export function sharedOrCopy(buffer: Uint8Array): Uint8Array {
+  return buffer.buffer instanceof SharedArrayBuffer ? buffer : new Uint8Array(buffer);
+}
+
+export class RemoteShardWriter implements ShardWriter {
+  /** Unique in this process, across all drives. */
+  readonly #number = ++lastNumber;
+  #connection: number | undefined;
+  #position = 0;
+  #failure: Error | undefined;
+  #isClosed = false;
+
+  constructor(
+    private readonly calls: RemoteCalls,
+    private readonly transaction: string,
+    private readonly dataDir: string,
+    private readonly partNumber: number,
+  ) {}
+
+  async write(buffers: readonly Uint8Array[]): Promise<void> {
+    const kept = buffers.map(sharedOrCopy);
+    await Promise.all(portionsOf(kept).map((data) => this.#call('writePart', data)));
+  }
+
+  async close(): Promise<void> {
+    await this.#call('closePart', []);
+    this.#isClosed = true;
+  }
+
+  async abort(): Promise<void> {
+    this.#failure ??= new StorageError('file-not-found', 'cannot write to an aborted part file');
+    try {
+      // The owner has forgotten a closed file.
+      if (!this.#isClosed) await this.#send('abortPart', []);
+    } catch {
+      // settle or listStaged removes the transaction's directory, including this file.
+    }
+  }
+
+  async #call(operation: string, data: readonly Uint8Array[]): Promise<void> {
+    if (this.#failure !== undefined) throw this.#failure;
+    try {
+      await this.#send(operation, data);
+    } catch (error) {
+      this.#failure ??= toError(error);
+      throw this.#failure;
+    }
+  }
+
+  async #send(operation: string, data: readonly Uint8Array[]): Promise<void> {
+    // -1: no connection has that number, so the call is refused with the reason.
+    if (this.#connection === undefined) {
+      this.#connection = this.calls.connection ?? -1;
+      this.calls.wroteOn(this.transaction, this.#connection);
+    }
+    const position = this.#position;
+    for (const piece of data) this.#position += piece.length;
+    await this.calls.callOn(operation, [this.#number, this.transaction, this.dataDir, this.partNumber, position], {
+      data,
+      inOrder: true,
+      connection: this.#connection,
+    });
+  }
+}
+
+/** Splits the bytes, in order, into one list per message. */
+function portionsOf(buffers: readonly Uint8Array[]): Uint8Array[][] {
+  const portions: Uint8Array[][] = [[]];
+  let room = SHARD_BYTES_MAX;
+  for (const buffer of buffers) {
+    for (let from = 0; from < buffer.length;) {
+      if (room === 0) {
+        portions.push([]);
+        room = SHARD_BYTES_MAX;
+      }
+      const piece = buffer.subarray(from, from + room);
+      portions.at(-1)?.push(piece);
+      from += piece.length;
+      room -= piece.length;
+    }
+  }
+  return portions;
+}
+
+interface OpenUrgency {
+  /** Nobody waits for `opened`, so the response may be deferred. */
+  readonly isUnawaited: boolean;
+  /** So may the call. */
+  readonly isDeferrable: boolean;
+}
+
+export class RemoteDataReader implements DataReader {
+  readonly #number = ++lastNumber;
+  readonly #connection: number;
+  /** Resolves with the error if opening failed; never rejects. */
+  readonly #opening: Promise<unknown>;
+  #isClosed = false;
+
+  constructor(
+    private readonly calls: RemoteCalls,
+    volume: string,
+    path: string,
+    dataDir: string,
+    onlyPart: number | undefined,
+    { isUnawaited, isDeferrable }: OpenUrgency,
+  ) {
+    this.#connection = calls.connection ?? -1;
+    // Not awaited: the first read reports a failure.
+    this.#opening = this.#call('openData', [this.#number, volume, path, dataDir, onlyPart, isUnawaited], {
+      deferMs: isDeferrable ? OPEN_DEFER_MS : undefined,
+    }).catch((error: unknown) => error);
+  }
+
+  /** Resolves when the owner has opened the directory; rejects if opening failed. */
+  async opened(): Promise<void> {
+    const failure = await this.#opening;
+    if (failure instanceof Error) throw failure;
+  }
+
+  async read(partNumber: number, offset: number, target: Uint8Array): Promise<void> {
+    if (this.#isClosed) throw closed();
+    const reads: Promise<unknown>[] = [];
+    for (let from = 0; from < target.length || from === 0; from += SHARD_BYTES_MAX) {
+      const into = target.subarray(from, from + SHARD_BYTES_MAX);
+      reads.push(this.#call('readData', [this.#number, partNumber, offset + from, into.length], { into }));
+    }
+    await this.#outcomeOf(Promise.all(reads));
+  }
+
+  /** The owner's drive thread verifies the frames, which relieves this event loop, and the connection protects them. */
+  async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
+    if (this.#isClosed) throw closed();
+    const targets = new FrameTargets(pieces);
+    const length = totalLength(targets.all);
+    const args = [this.#number, partNumber, offset, length, pieces.map((piece) => piece.length)];
+    const isVerified = await this.#outcomeOf(this.#call('readData', args, { into: targets.all }));
+    if (isVerified !== true) targets.check(partNumber, undefined);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#call('closeData', [this.#number], { deferMs: CLOSE_DEFER_MS }).catch(() => undefined);
+  }
+
+  /** Awaits a read. If it fails, an error from opening takes precedence over its own. */
+  async #outcomeOf<T>(read: Promise<T>): Promise<T> {
+    try {
+      return await read;
+    } catch (error) {
+      throw (await this.#opening) ?? error;
+    }
+  }
+
+  #call(operation: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
+    return this.calls.callOn(operation, args, { connection: this.#connection, ...options });
+  }
+}
+
+function closed(): StorageError {
+  return new StorageError('file-not-found', 'cannot read from a closed data directory');
+}

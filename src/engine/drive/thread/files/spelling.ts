@@ -1,0 +1,112 @@
+/**
+ * Exact names on a file system that ignores letter case or Unicode normalization (APFS, HFS+, ext4 with casefold, SMB).
+ * There the paths of two keys can lead to one file. The first spelling owns the name: under any other spelling nothing
+ * is found and nothing can be written.
+ */
+import { readdirSync, statSync, type BigIntStats } from 'node:fs';
+
+import { SYSTEM_VOLUME } from '../../../../shared/format/index.js';
+import { isErrno } from '../../failures.js';
+import { hasSettled } from '../walk/settled.js';
+
+const NON_ASCII = /[^\0-\x7f]/;
+/** Names of the directories read last. */
+const CACHED_BYTES_MAX = 16 * 1024 * 1024;
+const ENTRY_BYTES = 64;
+
+interface Listing {
+  readonly stamp: string;
+  readonly names: ReadonlySet<string>;
+}
+
+export class Spelling {
+  /** Undefined until the drive has a system volume to test it with. macOS ignores normalization on all its volumes. */
+  #isAlwaysChecked: boolean | undefined = process.platform === 'darwin' ? true : undefined;
+  readonly #listings = new Map<string, Listing>();
+  #cachedBytes = 0;
+
+  /** @param showsChanges true for a directory whose timestamps reveal every change */
+  constructor(
+    private readonly root: string,
+    private readonly showsChanges: (stats: BigIntStats) => boolean,
+  ) {}
+
+  /** Another file system may be mounted now. */
+  reset(): void {
+    if (this.#isAlwaysChecked === false) this.#isAlwaysChecked = undefined;
+  }
+
+  /**
+   * The leading part of a path below the root that leads to an entry of another name; undefined if all that exists of it
+   * is spelt exactly. Costs no file call for an ASCII path on a case-sensitive drive. Throws what the file system throws.
+   */
+  conflictIn(path: string): string | undefined {
+    if (!this.mayConflict(path)) return undefined;
+    let directory = this.root;
+    for (const name of path.split('/')) {
+      const entry = `${directory}/${name}`;
+      if (!exists(entry)) return undefined;
+      // A reader in another process may see the entry disappear between the two calls.
+      if (!this.#namesIn(directory).has(name)) return exists(entry) ? entry.slice(this.root.length + 1) : undefined;
+      directory = entry;
+    }
+    return undefined;
+  }
+
+  /** True if the file system may find this path below the root under another spelling too. */
+  mayConflict(path: string): boolean {
+    try {
+      return this.#ignoresCase() || (NON_ASCII.test(path) && this.#existsInOtherForm(path));
+    } catch {
+      // The drive is failing, which the call that uses the path reports.
+      return false;
+    }
+  }
+
+  #ignoresCase(): boolean {
+    if (this.#isAlwaysChecked === undefined && exists(`${this.root}/${SYSTEM_VOLUME}`))
+      this.#isAlwaysChecked = exists(`${this.root}/${SYSTEM_VOLUME.toUpperCase()}`);
+    return this.#isAlwaysChecked === true;
+  }
+
+  /** True if the first component that has another Unicode form is also found under that form. */
+  #existsInOtherForm(path: string): boolean {
+    let directory = this.root;
+    for (const name of path.split('/')) {
+      const other = [name.normalize('NFD'), name.normalize('NFC')].find((form) => form !== name);
+      if (other !== undefined) return exists(`${directory}/${other}`);
+      directory = `${directory}/${name}`;
+    }
+    return false;
+  }
+
+  #namesIn(directory: string): ReadonlySet<string> {
+    const checkedMs = Date.now();
+    const stats = statSync(directory, { bigint: true });
+    if (!this.showsChanges(stats)) return new Set(readdirSync(directory));
+    const { ino, mtimeNs, ctimeNs } = stats;
+    const stamp = `${ino}:${mtimeNs}:${ctimeNs}`;
+    const cached = this.#listings.get(directory);
+    if (cached?.stamp === stamp) return cached.names;
+    const list = readdirSync(directory);
+    const names = new Set(list);
+    const bytes = [directory, ...list].reduce((sum, name) => sum + ENTRY_BYTES + name.length, 0);
+    if (bytes > CACHED_BYTES_MAX || !hasSettled(Number(ctimeNs) / 1e6, checkedMs)) return names;
+    if ((this.#cachedBytes += bytes) > CACHED_BYTES_MAX) {
+      this.#listings.clear();
+      this.#cachedBytes = bytes;
+    }
+    this.#listings.set(directory, { stamp, names });
+    return names;
+  }
+}
+
+function exists(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    // The call that uses the path reports these.
+    if (isErrno(error, 'ENOTDIR', 'ENAMETOOLONG', 'EACCES', 'EILSEQ', 'ELOOP')) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,128 @@
+/**
+ * The only asynchronous file calls: those that wait for the device. They run concurrently so that the file system can
+ * commit many at once, but with a limit so that a hung drive does not occupy all of libuv's pool.
+ */
+import { close, closeSync, fdatasync, fsync, openSync, writev } from 'node:fs';
+import { dirname } from 'node:path';
+
+import { skipBytes, toError, totalLength } from '../../../../shared/base/index.js';
+import { IS_WINDOWS } from '../../../../shared/platform/index.js';
+import { isErrno } from '../../failures.js';
+import type { DriveRoot } from './root.js';
+
+/** Above the default size of libuv's pool, so that a process with a larger pool is not limited here. */
+const RUNNING_MAX = 16;
+
+type Start = (done: (error: Error | null) => void) => void;
+
+export class Syncs {
+  #running = 0;
+  readonly #waiting: (() => void)[] = [];
+  /** Directories with an fsync in progress: the running one, and the queued one after it. */
+  readonly #directories = new Map<string, { last: Promise<void>; next: Promise<void> | undefined }>();
+
+  constructor(private readonly root: DriveRoot) {}
+
+  /** Contents of an open file. */
+  data(fd: number): Promise<void> {
+    return this.#run((done) => fdatasync(fd, done));
+  }
+
+  /**
+   * Makes renames between the work area and another directory durable. If a journal orders the changes, an fsync of the
+   * work area suffices, and all callers share it.
+   */
+  renames(directory: string): Promise<void> {
+    return this.root.fileSystem.keepsOrder === true ? this.folder(this.root.tmp) : this.withParents(directory);
+  }
+
+  /** Syncs a directory that may be new, as may its parents below the volume. */
+  async withParents(directory: string): Promise<void> {
+    const { fileSystem, path: root } = this.root;
+    const paths = [directory];
+    if (!fileSystem.isKnown)
+      for (let path = dirname(directory); path.length > root.length; path = dirname(path)) paths.push(path);
+    await Promise.all(paths.map((path) => this.folder(path)));
+  }
+
+  /** Closes a file that was removed, which frees its blocks. */
+  close(fd: number): Promise<void> {
+    return this.#run((done) => close(fd, done));
+  }
+
+  /** Writes all buffers at a position of a file opened for direct I/O, which waits for the device. */
+  async direct(fd: number, buffers: readonly Uint8Array[], position: number): Promise<void> {
+    for (let written = 0; written < totalLength(buffers);) {
+      await this.#run((done) =>
+        writev(fd, skipBytes(buffers, written), position + written, (error, count) => {
+          written += error === null ? count : 0;
+          done(error);
+        }),
+      );
+    }
+  }
+
+  /**
+   * Syncs a directory's entries. Callers that arrive while one fsync runs share the next, so objects created
+   * concurrently cost two fsyncs of their parent, not one each.
+   */
+  folder(path: string): Promise<void> {
+    const known = this.#directories.get(path);
+    if (known?.next !== undefined) return known.next;
+    const start = (): Promise<void> => this.#run((done) => syncDirectory(path, done));
+    if (known === undefined) {
+      const directory = { last: start(), next: undefined };
+      this.#directories.set(path, directory);
+      this.#watch(path, directory.last);
+      return directory.last;
+    }
+    known.next = known.last.then(start, start);
+    return known.next;
+  }
+
+  /** When a directory's fsync ends, the queued one becomes `last`; without one, the entry is dropped. */
+  #watch(path: string, sync: Promise<void>): void {
+    const ended = (): void => {
+      const directory = this.#directories.get(path);
+      if (directory?.next === undefined) this.#directories.delete(path);
+      else {
+        directory.last = directory.next;
+        directory.next = undefined;
+        this.#watch(path, directory.last);
+      }
+    };
+    sync.then(ended, ended);
+  }
+
+  #run(start: Start): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const begin = (): void => {
+        this.#running++;
+        const done = (error: Error | null): void => {
+          this.#running--;
+          this.#waiting.shift()?.();
+          if (error === null) resolve();
+          else reject(error);
+        };
+        try {
+          start(done);
+        } catch (error) {
+          done(toError(error));
+        }
+      };
+      if (this.#running < RUNNING_MAX) begin();
+      else this.#waiting.push(begin);
+    });
+  }
+}
+
+function syncDirectory(path: string, done: (error: Error | null) => void): void {
+  // On Windows, an open directory would make the rename or removal of its parents fail.
+  if (IS_WINDOWS) return process.nextTick(done, null);
+  const fd = openSync(path, 'r');
+  fsync(fd, (error) => {
+    closeSync(fd);
+    // Some network and FUSE file systems refuse to sync directories: they have no call that would make a rename durable.
+    done(error !== null && isErrno(error, 'EINVAL', 'ENOTSUP') ? null : error);
+  });
+}

@@ -1,0 +1,47 @@
+/** Page-aligned memory for direct I/O, in chunks that are used again. It is returned to the system when it is idle. */
+import { IdleRelease, ResizableBuffer } from '../../../../shared/base/index.js';
+
+/** Large enough for the full speed of a drive, small enough for many clients at once. */
+const CHUNK_BYTES = 512 * 1024;
+/** As much as clients send at once to a busy disk. */
+const CHUNKS_MAX = 24;
+/** Beyond this, each file makes do with one chunk. */
+const SPARE_BELOW = 20;
+/** Short, because downloads that follow cannot reuse these pages. */
+const IDLE_MS = 3000;
+
+export class AlignedMemory {
+  readonly #free: Uint8Array[] = [];
+  #memory: ResizableBuffer | undefined;
+  #count = 0;
+  readonly #idle = new IdleRelease(
+    () => this.#free.length < this.#count,
+    () => {
+      this.#free.length = this.#count = 0;
+      this.#memory?.resize(0);
+    },
+    IDLE_MS,
+  );
+
+  /** @param chunkSize a multiple of 64 KiB */
+  constructor(private readonly chunkSize = CHUNK_BYTES) {}
+
+  /** A chunk with arbitrary contents; undefined if too many are in use. */
+  take(): Uint8Array | undefined {
+    this.#idle.touch();
+    const free = this.#free.pop();
+    if (free !== undefined || this.#count === CHUNKS_MAX) return free;
+    this.#memory ??= new ResizableBuffer(0, { maxByteLength: this.chunkSize * CHUNKS_MAX });
+    this.#memory.resize(this.chunkSize * (this.#count + 1));
+    return new Uint8Array(this.#memory, this.chunkSize * this.#count++, this.chunkSize);
+  }
+
+  /** A further chunk for a file that has one. */
+  takeSpare(): Uint8Array | undefined {
+    return this.#count - this.#free.length < SPARE_BELOW ? this.take() : undefined;
+  }
+
+  give(chunk: Uint8Array): void {
+    this.#free.push(chunk);
+  }
+}

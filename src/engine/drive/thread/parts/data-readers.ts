@@ -1,0 +1,171 @@
+/**
+ * Open data dirs in the drive's thread. Each part file stays open, so that it can be read to its end even when an
+ * overwrite replaces it. Code that removes a data dir checks here first.
+ */
+import { closeSync, openSync, statSync } from 'node:fs';
+
+import { assert, StorageError, totalLength } from '../../../../shared/base/index.js';
+import { driveFailure, isErrno } from '../../failures.js';
+import { FrameTargets } from '../../frame.js';
+import { readAll } from '../files/file-steps.js';
+import { checkName } from '../files/names.js';
+import type { DriveRoot } from '../files/root.js';
+import { partFileOf } from '../old/old-objects.js';
+
+/** Descriptors one reader keeps: a GET reads part after part, rarely more than two at once. */
+const OPEN_FILES_MAX = 4;
+
+interface Reader {
+  /** Why it could not be opened. */
+  readonly failure?: Error;
+  /** Identity of the drive that it was opened on. */
+  readonly driveId: string | undefined;
+  readonly volume: string;
+  folder: string;
+  readonly files: Map<number, number>;
+}
+
+export class DataReaders {
+  readonly #readers = new Map<number, Reader>();
+  readonly #openFolders = new Map<string, number>();
+  readonly #atClose = new Map<string, (() => void)[]>();
+
+  constructor(private readonly root: DriveRoot) {}
+
+  /** @param openPart opened now, so that it stays readable if another process removes the directory */
+  open(id: number, volume: string, path: string, dataDir: string, openPart?: number): void {
+    let folder: string;
+    try {
+      folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;
+    } catch (error) {
+      const failure = driveFailure(error, `open ${volume}/${path}`, this.root.path);
+      // Opening has no response: the first read reports the error.
+      this.#readers.set(id, { failure, driveId: this.root.id, volume, folder: '', files: new Map() });
+      return;
+    }
+    const reader: Reader = { driveId: this.root.id, volume, folder, files: new Map() };
+    this.#readers.set(id, reader);
+    this.#openFolders.set(folder, (this.#openFolders.get(folder) ?? 0) + 1);
+    try {
+      if (openPart !== undefined) this.#openPart(reader, openPart);
+    } catch {
+      // The first read tries again and reports the error.
+    }
+  }
+
+  /** Fills `target` (shared memory), or returns that many bytes as a view of scratch memory. */
+  read(id: number, partNumber: number, offset: number, target: Uint8Array | number): Uint8Array | undefined {
+    const bytes = typeof target === 'number' ? this.root.scratch(target) : target;
+    this.#read(id, partNumber, offset, [bytes]);
+    return typeof target === 'number' ? bytes : undefined;
+  }
+
+  /** Reads the data of the frames from `offset` on. Throws frame-corrupt if one does not match its hash. */
+  readFrames(id: number, partNumber: number, offset: number, pieces: readonly Uint8Array[]): void {
+    const targets = new FrameTargets(pieces);
+    this.#read(id, partNumber, offset, targets.all);
+    targets.check(partNumber, this.root.path);
+  }
+
+  /** Fills the targets with what follows `offset`, one after another. */
+  #read(id: number, partNumber: number, offset: number, targets: readonly Uint8Array[]): void {
+    const reader = this.#readers.get(id);
+    assert(reader !== undefined, 'a data directory is read only while it is open');
+    if (reader.failure !== undefined) throw reader.failure;
+    try {
+      // The drive's identity is checked when the file is opened; the descriptor stays with that drive.
+      const fd = reader.files.get(partNumber) ?? this.#openPart(reader, partNumber);
+      const end = readAll(fd, targets, offset);
+      const wantedEnd = offset + totalLength(targets);
+      if (end < wantedEnd) {
+        const message = `part.${partNumber} in ${reader.folder} ends at byte ${end}, expected at least ${wantedEnd}`;
+        throw new StorageError('frame-corrupt', message, { drive: this.root.path });
+      }
+    } catch (error) {
+      throw this.root.failureIn(reader.volume, `read ${reader.folder}/part.${partNumber}`, error);
+    }
+  }
+
+  /** Checks the drive's identity: the same file name on another disk is another shard, undetectable by content. */
+  #openPart(reader: Reader, partNumber: number): number {
+    const [oldest] = reader.files;
+    if (oldest !== undefined && reader.files.size >= OPEN_FILES_MAX) {
+      reader.files.delete(oldest[0]);
+      closeSync(oldest[1]);
+    }
+    const fd = openSync(partFileOf(reader.folder, partNumber), 'r');
+    try {
+      this.root.checkIs(reader.driveId);
+    } catch (error) {
+      closeSync(fd);
+      throw error;
+    }
+    reader.files.set(partNumber, fd);
+    return fd;
+  }
+
+  close(id: number): void {
+    const reader = this.#readers.get(id);
+    if (reader === undefined) return;
+    this.#readers.delete(id);
+    for (const fd of reader.files.values()) closeSync(fd);
+    const others = (this.#openFolders.get(reader.folder) ?? 1) - 1;
+    if (others > 0) {
+      this.#openFolders.set(reader.folder, others);
+      return;
+    }
+    this.#openFolders.delete(reader.folder);
+    const waiting = this.#atClose.get(reader.folder) ?? [];
+    this.#atClose.delete(reader.folder);
+    for (const act of waiting) act();
+  }
+
+  closeAll(): void {
+    for (const id of [...this.#readers.keys()]) this.close(id);
+  }
+
+  /** If the data dir is open, returns true and calls `act` after its last close. */
+  isOpen(folder: string, act: () => void): boolean {
+    if (!this.#openFolders.has(folder)) return false;
+    this.#atClose.set(folder, [...(this.#atClose.get(folder) ?? []), act]);
+    return true;
+  }
+
+  /** True for a data dir that is there only until its last close. */
+  isLeaving(folder: string): boolean {
+    return this.#atClose.has(folder);
+  }
+
+  /** Redirects the readers of a moved data dir; `act` is called after its last close. */
+  follow(from: string, to: string, act: () => void): void {
+    for (const reader of this.#readers.values()) if (reader.folder === from) reader.folder = to;
+    this.#openFolders.set(to, this.#openFolders.get(from) ?? 0);
+    this.#openFolders.delete(from);
+    this.#atClose.set(to, [...(this.#atClose.get(from) ?? []), act]);
+    this.#atClose.delete(from);
+  }
+
+  /** Size of each part file, -1 if it is missing. */
+  statParts(volume: string, path: string, dataDir: string, partNumbers: readonly number[]): number[] {
+    this.root.check();
+    const folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;
+    const sizes = this.root.inVolume(volume, `stat the part files in ${folder}`, () =>
+      partNumbers.map((number) => partSize(partFileOf(folder, number))),
+    );
+    if (sizes.length > 0 && sizes.every((size) => size === -1)) {
+      const missing = this.root.missing(volume, folder);
+      if (missing.code !== 'file-not-found') throw missing;
+    }
+    return sizes;
+  }
+}
+
+function partSize(file: string): number {
+  try {
+    const stat = statSync(file, { throwIfNoEntry: false });
+    return stat?.isFile() === true ? stat.size : -1;
+  } catch (error) {
+    if (isErrno(error, 'ENOTDIR')) return -1;
+    throw error;
+  }
+}

@@ -1,0 +1,280 @@
+/** Dispatches the calls of a drive's thread to the classes that implement them. */
+import { StorageError } from '../../../shared/base/index.js';
+import type { DriveState, StagedTransaction, StageResult, VersionChange } from '../drive.js';
+import { isErrno } from '../failures.js';
+import {
+  ARENA,
+  bytesAt,
+  type BytesRef,
+  type CallName,
+  type PackedChange,
+  type Request,
+  type WalkBatch,
+} from '../messages.js';
+import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
+import { Removals } from './files/removals.js';
+import { DriveRoot, WHOLE_FILE_BYTES } from './files/root.js';
+import { SpareFiles } from './files/spare-files.js';
+import { Syncs } from './files/syncs.js';
+import { WorkArea } from './files/work-area.js';
+import { MissedChangeLog } from './missed-changes.js';
+import { adoptOldDirectory } from './old/old-directories.js';
+import { readObjectMeta } from './old/old-objects.js';
+import { AlignedMemory } from './parts/aligned-memory.js';
+import { DataReaders } from './parts/data-readers.js';
+import { PartMoves } from './parts/part-moves.js';
+import { PartWriters } from './parts/part-writers.js';
+import { verifyPart } from './parts/verify-part.js';
+import { listStaged } from './transactions/staged-state.js';
+import { Transactions } from './transactions/transactions.js';
+import { Volumes } from './volumes.js';
+import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
+import { Walks } from './walk/walks.js';
+
+/** Calls that write part files. */
+const WRITING_PARTS = new Set<CallName>(['writePart', 'closePart', 'abortPart']);
+
+/** Calls that change what is on the drive. */
+const WRITING = new Set<CallName>([
+  'stage',
+  'commit',
+  'settle',
+  ...WRITING_PARTS,
+  'reserveData',
+  'commitPart',
+  'writeFile',
+  'remove',
+  'moveData',
+  'makeVolume',
+  'deleteVolume',
+  'noteMissed',
+  'forgetMissed',
+  'listStaged',
+]);
+
+/** A batch whose buffers are handed over, not copied. */
+export class WalkResponse {
+  constructor(readonly batch: WalkBatch) {}
+}
+
+export class ThreadCalls {
+  readonly #root: DriveRoot;
+  readonly #syncs: Syncs;
+  readonly #removals = new Removals();
+  readonly #readers: DataReaders;
+  readonly #spares: SpareFiles;
+  readonly #area: WorkArea;
+  readonly #writers: PartWriters;
+  readonly #transactions: Transactions;
+  readonly #partMoves: PartMoves;
+  readonly #volumes: Volumes;
+  readonly #walks: Walks;
+  readonly #missed: MissedChangeLog;
+
+  /**
+   * @param arena shared memory that calls from another thread can refer to by offset
+   * @param isReadOnly rejects calls that write
+   * @param writesParts see `ThreadData`
+   */
+  constructor(
+    root: string,
+    private readonly arena: SharedArrayBuffer = new SharedArrayBuffer(0),
+    private readonly isReadOnly = false,
+    private readonly writesParts = false,
+    memory = new AlignedMemory(),
+  ) {
+    this.#root = new DriveRoot(root);
+    this.#syncs = new Syncs(this.#root);
+    this.#readers = new DataReaders(this.#root);
+    this.#spares = new SpareFiles(this.#root);
+    this.#area = new WorkArea(this.#root, this.#spares);
+    this.#writers = new PartWriters(this.#root, this.#syncs, this.#area, memory, writesParts);
+    const tools = {
+      root: this.#root,
+      syncs: this.#syncs,
+      removals: this.#removals,
+      readers: this.#readers,
+      area: this.#area,
+      writers: this.#writers,
+      spares: this.#spares,
+    };
+    this.#transactions = new Transactions(tools);
+    this.#partMoves = new PartMoves(tools);
+    this.#volumes = new Volumes(this.#root, this.#syncs, this.#removals, this.#area, this.#readers);
+    this.#walks = new Walks(this.#root);
+    this.#missed = new MissedChangeLog(this.#root, this.#removals);
+  }
+
+  get state(): DriveState {
+    return this.#root.state;
+  }
+
+  /** Carries out one call, after which `buffers` may be freed. Bytes in the result are valid until the next call. */
+  execute(request: Request, buffers: readonly ArrayBuffer[]): unknown {
+    const [, name, args] = request;
+    if (this.isReadOnly && WRITING.has(name) && !(this.writesParts && WRITING_PARTS.has(name)))
+      throw new StorageError('drive-read-only', `drive ${this.#root.path} was opened read-only`, {
+        drive: this.#root.path,
+      });
+    switch (name) {
+      case 'readXlMeta':
+        return this.#readXlMeta(...args);
+      case 'readData':
+        return this.#readers.read(args[0], args[1], args[2], this.#target(args[3]));
+      case 'readFrames':
+        return this.#readers.readFrames(args[0], args[1], args[2], this.#bytesOf(args[3], buffers));
+      case 'openData':
+        return this.#readers.open(...args);
+      case 'closeData':
+        return this.#readers.close(...args);
+      case 'stage':
+        return this.#stage(args[0], args[1], args[2], unpack(args[3], buffers));
+      case 'commit':
+        return this.#transactions.commit(...args);
+      case 'settle':
+        return this.#transactions.settle(...args);
+      case 'writePart':
+        return this.#writers.write(args[0], this.#bytesOf(args[1], buffers));
+      case 'closePart':
+        return this.#writers.close(...args);
+      case 'abortPart':
+        return this.#writers.abort(...args);
+      case 'reserveData':
+        return this.#writers.reserve(...args);
+      case 'syncParts':
+        return this.#writers.sync(...args);
+      case 'dropParts':
+        return this.#writers.drop(...args);
+      case 'openWalk':
+        return this.#walks.open(...args).then((batch) => new WalkResponse(batch));
+      case 'nextWalk':
+        return this.#walks.next(...args).then((batch) => new WalkResponse(batch));
+      case 'closeWalk':
+        return this.#walks.close(...args);
+      default:
+        return this.#executeInfrequent(request, buffers);
+    }
+  }
+
+  #executeInfrequent(request: Request, buffers: readonly ArrayBuffer[]): unknown {
+    const [, name, args] = request;
+    switch (name) {
+      case 'readFile':
+        return this.#volumes.readFile(...args);
+      case 'writeFile':
+        return this.#volumes.writeFile(args[0], args[1], bytesAt(buffers, args[2]), args[3]);
+      case 'listDir':
+        return this.#volumes.listDir(...args);
+      case 'remove':
+        return this.#volumes.remove(...args);
+      case 'statParts':
+        return this.#readers.statParts(...args);
+      case 'commitPart':
+        return this.#partMoves.commitPart(args[0], args[1], args[2], args[3], bytesAt(buffers, args[4]));
+      case 'verifyPart':
+        return verifyPart(this.#root, ...args);
+      case 'moveData':
+        return this.#partMoves.moveData(...args);
+      case 'noteMissed':
+        return this.#missed.add(...args);
+      case 'listMissed':
+        return this.#missed.list(...args);
+      case 'missedBy':
+        return this.#missed.slotsOf(...args);
+      case 'forgetMissed':
+        return this.#missed.remove(...args);
+      case 'listStaged':
+        return this.#listStaged(...args);
+      case 'info':
+        return this.#volumes.info();
+      case 'makeVolume':
+        return this.#volumes.make(...args, this.#spares);
+      case 'statVolume':
+        return this.#volumes.stat(...args);
+      case 'listVolumes':
+        return this.#volumes.list();
+      case 'deleteVolume':
+        return this.#volumes.delete(...args);
+      case 'attach':
+        this.#missed.recount();
+        this.#spares.reset();
+        return this.#root.attach(...args);
+      case 'probe':
+        return this.#probe();
+      case 'close':
+        this.#walks.closeAll();
+        this.#readers.closeAll();
+        return this.#writers.closeAll();
+      default:
+        throw new Error(`unknown call ${name}`);
+    }
+  }
+
+  #inArena([buffer, offset, length]: BytesRef): Uint8Array | undefined {
+    return buffer === ARENA ? new Uint8Array(this.arena, offset, length) : undefined;
+  }
+
+  #bytesOf(parts: readonly (Uint8Array | BytesRef)[], buffers: Parameters<typeof bytesAt>[0]): Uint8Array[] {
+    return parts.map((part) => (part instanceof Uint8Array ? part : (this.#inArena(part) ?? bytesAt(buffers, part))));
+  }
+
+  #target(target: Uint8Array | BytesRef | number): Uint8Array | number {
+    return typeof target === 'number' || target instanceof Uint8Array ? target : (this.#inArena(target) ?? 0);
+  }
+
+  #stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
+    const adopted = adoptOldDirectory(this.#root, this.#volumes, volume, path);
+    const stage = (): Promise<StageResult> => this.#transactions.stage(transaction, volume, path, change);
+    return adopted === undefined ? stage() : adopted.then(stage);
+  }
+
+  #readXlMeta(volume: string, path: string, inline: boolean): Uint8Array {
+    const root = this.#root;
+    root.check();
+    const directory = root.resolve(volume, path);
+    return root.inVolume(volume, `read ${volume}/${path}/xl.meta`, () => {
+      if (inline) return readObjectMeta(root, directory, WHOLE_FILE_BYTES);
+      const bytes = readObjectMeta(root, directory, INDEX_PIECE_BYTES, indexLength);
+      return bytes.subarray(0, indexLength(bytes));
+    });
+  }
+
+  #listStaged(abandoned: readonly string[]): StagedTransaction[] {
+    for (const transaction of abandoned) {
+      this.#writers.drop(transaction);
+      this.#area.forget(transaction);
+    }
+    this.#root.check();
+    return listStaged(this.#root, this.#area, this.#removals);
+  }
+
+  /** Checks that calls return, including a sync. Only an I/O error fails it: any other error is still a response. */
+  async #probe(): Promise<void> {
+    const file = `${this.#root.tmp}/probe`;
+    try {
+      this.#root.check();
+      if (this.isReadOnly) return;
+      unlinkIfThere(file);
+      await syncAndClose(createFile(file, new Uint8Array(1)), this.#syncs);
+      unlinkIfThere(file);
+    } catch (error) {
+      if (isErrno(error, 'EIO')) throw error;
+    }
+  }
+}
+
+function unpack(change: PackedChange, buffers: readonly ArrayBuffer[]): VersionChange {
+  if (change.kind === 'remove') return change;
+  const { header, signature, headerBytes, record, inline, dataFrom, freeVersionId } = change;
+  return {
+    kind: 'put',
+    entry: {
+      header: { ...header, signature: bytesAt(buffers, signature) },
+      headerBytes: bytesAt(buffers, headerBytes),
+      record: bytesAt(buffers, record),
+    },
+    ...(inline !== undefined && { inline: bytesAt(buffers, inline) }),
+    ...(dataFrom !== undefined && { dataFrom }),
+    ...(freeVersionId !== undefined && { freeVersionId }),
+  };
+}

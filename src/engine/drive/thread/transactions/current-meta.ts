@@ -1,0 +1,61 @@
+/** Reads an object's metadata before a change, and the data dirs it uses. */
+import { rmdirSync } from 'node:fs';
+
+import { StorageError } from '../../../../shared/base/index.js';
+import { parseXlMeta } from '../../../../shared/format/index.js';
+import type { VersionChange } from '../../drive.js';
+import { isErrno } from '../../failures.js';
+import { pathExists } from '../files/file-steps.js';
+import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
+import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
+import { dataDirsOf } from './version-change.js';
+
+/** The object's xl.meta in scratch memory, undefined if there is none. `action` is for messages. */
+export function readCurrent(
+  root: DriveRoot,
+  volume: string,
+  objectDirectory: string,
+  change: VersionChange,
+  action: string,
+): Uint8Array | undefined {
+  try {
+    // Most writes are of new objects, for which a stat costs less than an error. Most removals find their object.
+    if (change.kind === 'put' && !hasObjectMeta(root, objectDirectory) && pathExists(root.folderOf(volume)))
+      return undefined;
+    return readObjectMeta(root, objectDirectory, WHOLE_FILE_BYTES);
+  } catch (error) {
+    if (isErrno(error, 'EISDIR')) return removeEmptyDirectory(root, `${objectDirectory}/xl.meta`, action);
+    if (isErrno(error, 'ENOTDIR') && change.kind === 'put') {
+      throw new StorageError('file-access-denied', `cannot ${action} on drive ${root.path}: a parent path is a file`, {
+        drive: root.path,
+      });
+    }
+    if (isErrno(error, 'ENOENT', 'ENOTDIR') && pathExists(root.folderOf(volume))) return undefined;
+    throw root.failureIn(volume, action, error);
+  }
+}
+
+/** Removes a directory in the place of xl.meta, but only if it is empty: it may hold objects. */
+function removeEmptyDirectory({ path }: DriveRoot, directory: string, action: string): undefined {
+  try {
+    rmdirSync(directory);
+  } catch (error) {
+    if (isErrno(error, 'ENOENT')) return undefined;
+    throw new StorageError(
+      'file-access-denied',
+      `cannot ${action} on drive ${path}: ${directory} is a non-empty directory; move its contents elsewhere`,
+      { drive: path, cause: error },
+    );
+  }
+}
+
+/** The data dirs an object uses now; undefined if that is unknown, so nothing may be removed. */
+export function usedDataDirs(root: DriveRoot, objectDirectory: string): Set<string> | undefined {
+  try {
+    return dataDirsOf(parseXlMeta(readObjectMeta(root, objectDirectory, WHOLE_FILE_BYTES)));
+  } catch (error) {
+    if (isErrno(error, 'ENOENT')) return new Set();
+    if (error instanceof StorageError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,231 @@
+/** Transactions as an earlier process left them in `.minio.sys/tmp`, read back from their files (see transactions.ts). */
+import { lstatSync, statSync } from 'node:fs';
+
+import { unlessStorageError } from '../../../../shared/base/index.js';
+import { parseXlMeta, SYSTEM_VOLUME, type XlMeta } from '../../../../shared/format/index.js';
+import { readLink } from '../files/links.js';
+import type { StagedTransaction } from '../../drive.js';
+import { pathExists, namesIn } from '../files/file-steps.js';
+import { linkTarget } from '../files/object-folder.js';
+import type { Removals } from '../files/removals.js';
+import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
+import type { SpareUse } from '../files/spare-files.js';
+import type { WorkArea } from '../files/work-area.js';
+import { dataDirsOf } from './version-change.js';
+
+/** Name prefix of a staged xl.meta whose name identifies its object. */
+const NAMED_META = 'put.';
+/** The same for the xl.meta of an object to be deleted. */
+const NAMED_REMOVAL = 'removal.';
+/** A file's name has 255 bytes, of which the transaction's UUID and a dot take 37. */
+const NAME_LENGTH_MAX = 200;
+
+/** A name for a staged xl.meta that replaces the link to the object's directory; undefined if it would be too long. */
+export function namedMeta(link: string): string | undefined {
+  return named(NAMED_META, link);
+}
+
+/** The same for a removal's. */
+export function namedRemoval(link: string): string | undefined {
+  return named(NAMED_REMOVAL, link);
+}
+
+function named(start: string, link: string): string | undefined {
+  // FAT and SMB forbid an asterisk, and may drop a final period.
+  const name = start + encodeURIComponent(link).replaceAll('*', '%2A').replace(/\.$/, '%2E');
+  return name.length <= NAME_LENGTH_MAX ? name : undefined;
+}
+
+function linkIn(start: string, name: string): string | undefined {
+  try {
+    return decodeURIComponent(name.slice(start.length));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Name prefix of the members that were moved out of the way from an object's directory. */
+export const DISPLACED = 'displaced-';
+
+/** A staged change; `isVisible` and `isDurable` follow its commit. */
+export interface StagedState {
+  readonly volume: string;
+  readonly path: string;
+  readonly objectDirectory: string;
+  /** The transaction's member that is the staged xl.meta or the removal marker. */
+  readonly metaMember: string;
+  /** Data dirs to move into the object's directory: name -> where they are until then. */
+  readonly dataDirs: ReadonlyMap<string, string>;
+  readonly removesObject: boolean;
+  /** Data dir that nothing uses after the commit. */
+  readonly replaced: string | undefined;
+  /** Members that were in the object's directory under a data dir's name; removed on settle. */
+  readonly displaced: Set<string>;
+  /** `target` is there. */
+  hasLink: boolean;
+  /** Set if the change may take spare files. */
+  readonly spareUse?: SpareUse | undefined;
+  /** The drive is too full for the transaction's other files. */
+  readonly usesSpareFile?: boolean;
+  /** The object did not exist, so its directory probably does not either. */
+  readonly isNew: boolean;
+  isVisible: boolean;
+  isDurable: boolean;
+}
+
+/** Names of a transaction's files in the work area, without the transaction. */
+export function membersOf(root: DriveRoot, transaction: string): string[] {
+  const start = `${transaction}.`;
+  return namesIn(root.tmp).flatMap((name) => (name.startsWith(start) ? [name.slice(start.length)] : []));
+}
+
+/** Data dirs that are links in the work area, not directories. */
+export function linkedDataDirs(area: WorkArea, transaction: string, state: StagedState): string[] {
+  return [...state.dataDirs].flatMap(([name, source]) => (source === area.path(transaction, name) ? [] : [name]));
+}
+
+/** The state of a transaction with these members; undefined if it has no completely staged change. */
+export function readStagedState(
+  root: DriveRoot,
+  area: WorkArea,
+  transaction: string,
+  members: ReadonlySet<string>,
+): StagedState | undefined {
+  const path = (member: string): string => area.path(transaction, member);
+  const removal = [...members].find((member) => member === 'removal' || member.startsWith(NAMED_REMOVAL));
+  const removesObject = removal !== undefined;
+  const metaMember = removal ?? [...members].find((member) => member.startsWith(NAMED_META)) ?? 'xl.meta';
+  const link = linkOf(path, metaMember);
+  const target = link === undefined ? undefined : linkTarget(root, link);
+  if (target === undefined) return undefined;
+  const objectDirectory = root.resolve(target.volume, target.path);
+  const replaced = readLink(path('replaced'));
+  const displaced = new Set([...members].filter((member) => member.startsWith(DISPLACED)));
+  const common = {
+    ...target,
+    objectDirectory,
+    metaMember,
+    replaced,
+    removesObject,
+    displaced,
+    isNew: false,
+    hasLink: members.has('target'),
+    isDurable: false,
+  };
+  if (removesObject) {
+    const isVisible = members.has('removed');
+    if (
+      !isVisible &&
+      (isOutdated(path(removal), objectDirectory) ||
+        (removal !== 'removal' && isAnotherFile(path(removal), objectDirectory)))
+    )
+      return undefined;
+    return { ...common, dataDirs: new Map(), isVisible };
+  }
+  const dataDirs = heldDataDirs(root, path, members);
+  if (!members.has(metaMember)) return { ...common, dataDirs, isVisible: true };
+  const meta = readMeta(root, path(metaMember));
+  if (meta === undefined || isOutdated(path(metaMember), objectDirectory)) return undefined;
+  // Data dirs that an interrupted commit had already moved are in the object's directory.
+  for (const name of dataDirsOf(meta))
+    if (!dataDirs.has(name) && pathExists(`${objectDirectory}/${name}`)) dataDirs.set(name, path(name));
+  return { ...common, dataDirs, isVisible: false };
+}
+
+/** The link to the object's directory, from a member's name or from a symlink member. */
+function linkOf(path: (member: string) => string, metaMember: string): string | undefined {
+  for (const start of [NAMED_META, NAMED_REMOVAL]) if (metaMember.startsWith(start)) return linkIn(start, metaMember);
+  return readLink(path(metaMember === 'removal' ? 'removal' : 'target'));
+}
+
+/** Implements `Drive.listStaged`. Removes the work area's other files, including MinIO's, in the background. */
+export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals): StagedTransaction[] {
+  const staged: StagedTransaction[] = [];
+  for (const [id, members] of root.inVolume(SYSTEM_VOLUME, 'list transactions', () =>
+    byTransaction(namesIn(root.tmp)),
+  )) {
+    if (area.isLive(id)) continue;
+    const state =
+      id === ''
+        ? undefined
+        : root.inVolume(SYSTEM_VOLUME, `read transaction ${id}`, () => readStagedState(root, area, id, members));
+    if (state === undefined) {
+      // What cannot be removed now stays for the next start.
+      for (const member of members)
+        removals.tree(`${root.tmp}/${id === '' ? '' : `${id}.`}${member}`).catch(() => undefined);
+      continue;
+    }
+    const { volume, path } = state;
+    if (state.isVisible) staged.push({ id, volume, path, state: 'committed' });
+    else
+      staged.push({
+        id,
+        volume,
+        path,
+        state: 'staged',
+        xlMeta: state.removesObject
+          ? new Uint8Array(0)
+          : Uint8Array.from(root.read(area.path(id, state.metaMember), WHOLE_FILE_BYTES)),
+      });
+  }
+  return staged;
+}
+
+/** Uncommitted transactions of an earlier process, by object directory. Unreadable ones are left to `listStaged`. */
+export function stagedBefore(root: DriveRoot, area: WorkArea): Map<string, string[]> {
+  const staged = new Map<string, string[]>();
+  for (const [id, members] of byTransaction(namesIn(root.tmp))) {
+    if (id === '' || area.isLive(id)) continue;
+    const state = readStagedState(root, area, id, members);
+    if (state !== undefined && !state.isVisible)
+      staged.set(state.objectDirectory, [...(staged.get(state.objectDirectory) ?? []), id]);
+  }
+  return staged;
+}
+
+/** Members by transaction; names without a transaction are under the empty key. */
+function byTransaction(names: readonly string[]): Map<string, Set<string>> {
+  const transactions = new Map<string, Set<string>>();
+  for (const name of names) {
+    const end = name.indexOf('.');
+    const [id, member] = end <= 0 ? ['', name] : [name.slice(0, end), name.slice(end + 1)];
+    transactions.set(id, (transactions.get(id) ?? new Set()).add(member));
+  }
+  return transactions;
+}
+
+/** Data dirs in the work area: name -> where the part files are. */
+function heldDataDirs(
+  root: DriveRoot,
+  path: (member: string) => string,
+  members: ReadonlySet<string>,
+): Map<string, string> {
+  const dataDirs = new Map<string, string>();
+  for (const name of members) {
+    if (name === 'target' || name === 'replaced' || name.startsWith(DISPLACED) || name.startsWith(NAMED_META)) continue;
+    const stat = lstatSync(path(name));
+    if (stat.isDirectory()) dataDirs.set(name, path(name));
+    const link = readLink(path(name));
+    const source = link === undefined ? undefined : linkTarget(root, link);
+    if (source !== undefined) dataDirs.set(name, root.resolve(source.volume, source.path));
+  }
+  return dataDirs;
+}
+
+/** A staged xl.meta that a crash truncated was never acknowledged. */
+function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
+  return unlessStorageError(() => parseXlMeta(root.read(file, WHOLE_FILE_BYTES)));
+}
+
+/** True if the object's xl.meta is newer than the staged file: committing would undo that later change. */
+function isOutdated(file: string, objectDirectory: string): boolean {
+  const staged = lstatSync(file, { bigint: true });
+  const current = statSync(`${objectDirectory}/xl.meta`, { bigint: true, throwIfNoEntry: false });
+  return current !== undefined && current.mtimeNs > staged.mtimeNs;
+}
+
+/** True if the object's xl.meta is not the one that was staged for removal. */
+function isAnotherFile(file: string, objectDirectory: string): boolean {
+  const current = statSync(`${objectDirectory}/xl.meta`, { bigint: true, throwIfNoEntry: false });
+  return current !== undefined && current.ino !== lstatSync(file, { bigint: true }).ino;
+}

@@ -1,0 +1,309 @@
+/**
+ * Stages and commits object changes. A transaction T has these files in `.minio.sys/tmp`, which survive a crash:
+ *
+ *   T.<dataDir>            directory of part files, until the commit renames it into the object's; a link if the part
+ *                          files are in an upload's directory, to be renamed from there
+ *   T.put.<object>         the object's next xl.meta, until the commit renames it, if nothing is left to do after that
+ *   T.xl.meta              the same if work remains; the link T.target then identifies the object
+ *   T.replaced             link naming the data dir that nothing uses after the commit
+ *   T.target               link to the object's directory, written last: it marks the transaction as staged
+ *   T.removal.<object>     hard link to the xl.meta of an object to be deleted
+ *   T.removal              link to the object's directory instead, if that name is too long or hard links are not used
+ *   T.removed              the xl.meta of a deleted object; its presence means that the removal is committed
+ *   T.displaced-<dataDir>  what was in the object's directory under the data dir's name
+ *
+ * The one rename that makes a change visible also records that it did, so whatever a crash leaves is either staged or committed.
+ */
+
+import {
+  assert,
+  freeMemory,
+  isStorageError,
+  LARGE_BUFFER_BYTES,
+  pause,
+  StorageError,
+} from '../../../../shared/base/index.js';
+import { LEGACY_DATA_DIR, SYSTEM_VOLUME } from '../../../../shared/format/index.js';
+import { createLink } from '../files/links.js';
+import type { StageResult, VersionChange } from '../../drive.js';
+import { syncAndClose } from '../files/file-steps.js';
+import { checkName } from '../files/names.js';
+import { linkTo } from '../files/object-folder.js';
+import { spareUseOf, type SpareFiles } from '../files/spare-files.js';
+import { removeLegacyParts } from '../old/old-objects.js';
+import type { DataReaders } from '../parts/data-readers.js';
+import type { PartWriters } from '../parts/part-writers.js';
+import { readCurrent, usedDataDirs } from './current-meta.js';
+import { ObjectMoves, type MoveTools } from './object-moves.js';
+import { dataDirOf, STAGED, StagedFiles } from './staged-files.js';
+import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
+import { planChange } from './version-change.js';
+
+/** What transactions work with, all of one drive's thread. */
+interface TransactionDependencies extends MoveTools {
+  readonly readers: DataReaders;
+  readonly writers: PartWriters;
+  readonly spares: SpareFiles;
+}
+
+/** Two transactions can each hold a spare file on the drive where the other waits. */
+const SPARE_WAIT_MS = 5000;
+
+export class Transactions {
+  readonly #files: StagedFiles;
+  readonly #moves: ObjectMoves;
+  readonly #states = new Map<string, StagedState>();
+  /** Uncommitted transactions of an earlier process, by object directory; if undefined, the next `stage` reads them. */
+  #before: Map<string, string[]> | undefined;
+  /** The changes that wait for a spare file, in the order of their arrival. */
+  readonly #waiting = new Set<AbortController>();
+
+  constructor(private readonly tools: TransactionDependencies) {
+    this.#files = new StagedFiles(tools.root, tools.area, tools.spares);
+    this.#moves = new ObjectMoves(tools);
+  }
+
+  async stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
+    for (let untilMs: number | undefined; ;) {
+      try {
+        return await this.#stage(transaction, volume, path, change);
+      } catch (error) {
+        // A bulk delete has more changes in progress than there are spare files.
+        const mayWait = isStorageError(error, 'drive-full') && spareUseOf(volume, path, change, false) !== undefined;
+        if (!mayWait || ![...this.#states.values()].some(({ usesSpareFile }) => usesSpareFile)) throw error;
+        const leftMs = (untilMs ??= performance.now() + SPARE_WAIT_MS) - performance.now();
+        if (leftMs <= 0) throw error;
+        const woken = new AbortController();
+        this.#waiting.add(woken);
+        await pause(leftMs, woken.signal);
+        this.#waiting.delete(woken);
+      }
+    }
+  }
+
+  async #stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
+    const { root, area, writers, spares } = this.tools;
+    // Another disk in its place would get this drive's shard.
+    root.check();
+    const objectDirectory = root.resolveForWriting(volume, path);
+    const action = `stage a change of ${volume}/${path}`;
+    const current = readCurrent(root, volume, objectDirectory, change, action);
+    const { isNew, newest, plan } = planChange(current, change);
+    const result = {
+      changed: plan !== undefined,
+      ...(newest && { newestModTimeNs: newest.modTimeNs }),
+      ...(newest?.type === 'delete-marker' && !newest.isFreeVersion && { newestMarker: newest.versionId }),
+    };
+    await this.#guarded(SYSTEM_VOLUME, action, async () => {
+      this.#unstage(transaction);
+      await this.#dropEarlier(transaction, objectDirectory);
+      if (plan === undefined) return;
+      // A failed commit would leave the change and its data to recovery, which cannot commit it either.
+      root.checkSameDevice(volume);
+      spares.fill();
+      const spareUse = spareUseOf(volume, path, change, isNew);
+      const dataDirs = this.#dataDirs(transaction, change);
+      const { removesObject, replaced } = plan;
+      const link = linkTo(volume, path);
+      const common = {
+        volume,
+        path,
+        objectDirectory,
+        dataDirs,
+        removesObject,
+        replaced,
+        displaced: new Set<string>(),
+        isNew,
+        spareUse,
+        isVisible: false,
+        isDurable: false,
+      };
+      if (removesObject) {
+        const metaMember = area.create(transaction, () =>
+          this.#files.writeRemoval(transaction, link, objectDirectory, replaced),
+        );
+        this.#states.set(transaction, { metaMember, hasLink: false, ...common });
+        return;
+      }
+      const { file, ...form } = area.create(transaction, () =>
+        this.#files.writeMeta(transaction, link, plan, change, spareUse),
+      );
+      if (plan.bytes.length >= LARGE_BUFFER_BYTES) freeMemory(new Uint8Array(plan.bytes.buffer));
+      this.#states.set(transaction, Object.assign(common, form));
+      await Promise.all([syncAndClose(file, this.tools.syncs), writers.sync(transaction)]);
+    });
+    return result;
+  }
+
+  /**
+   * Drops changes staged earlier for the object. They must never become visible, even after a crash, which loses the
+   * staging order. They are rare: their server died or lost the object's lock. Those of an earlier process count too,
+   * because other servers write before recovery has handled them.
+   */
+  async #dropEarlier(transaction: string, objectDirectory: string): Promise<void> {
+    this.#before ??= stagedBefore(this.tools.root, this.tools.area);
+    for (const left of this.#before.get(objectDirectory) ?? []) this.#state(left);
+    this.#before.delete(objectDirectory);
+    const earlier = [...this.#states].filter(
+      ([other, state]) => other !== transaction && state.objectDirectory === objectDirectory && !state.isVisible,
+    );
+    if (earlier.length === 0) return;
+    for (const [other, state] of earlier) {
+      await this.#moves.rollBack(other, state);
+      await this.#drop(other, state);
+    }
+    await this.tools.syncs.folder(this.tools.root.tmp);
+  }
+
+  /** Discards the staged change so that the transaction can stage another. */
+  #unstage(transaction: string): void {
+    const state = this.#states.get(transaction);
+    if (state === undefined) return;
+    const { area } = this.tools;
+    assert(!state.isVisible, 'a transaction is staged again only before its commit');
+    area.unlink(transaction, [...STAGED, state.metaMember, ...linkedDataDirs(area, transaction, state)]);
+    this.#states.delete(transaction);
+  }
+
+  /** True if nothing is left to settle. */
+  async commit(transaction: string, leavesTrace: boolean): Promise<boolean> {
+    const { root, syncs, area, spares } = this.tools;
+    root.check();
+    const state = this.#state(transaction);
+    if (state === undefined || state.isDurable) return false;
+    await this.#guarded(state.volume, `commit a change of ${state.volume}/${state.path}`, async () => {
+      if (leavesTrace) spares.withSpace(state.spareUse, () => this.#leaveTrace(transaction, state));
+      if (state.removesObject) {
+        this.#moves.moveToWorkArea(transaction, state);
+        state.isVisible = true;
+        if (leavesTrace || state.replaced !== undefined) await this.#moves.syncRemoval(state, state.objectDirectory);
+        else await this.#moves.clearAndSync(transaction, state);
+      } else {
+        spares.withSpace(state.spareUse, () => this.#moves.moveIntoPlace(transaction, state));
+        state.isVisible = true;
+        spares.refill();
+        await syncs.renames(state.objectDirectory);
+      }
+      state.isDurable = true;
+    }).catch((error: unknown) => {
+      // From now on it is treated like a crash leftover: listStaged reports it.
+      area.forget(transaction);
+      throw error;
+    });
+    const isSettled = !leavesTrace && state.replaced === undefined && !state.hasLink && state.displaced.size === 0;
+    if (isSettled) this.#forget(transaction);
+    return isSettled;
+  }
+
+  async settle(transaction: string): Promise<void> {
+    await this.#guarded(SYSTEM_VOLUME, `finalize transaction ${transaction}`, async () => {
+      try {
+        this.tools.root.check();
+        const state = this.#state(transaction);
+        if (state?.isVisible === true) await this.#settleVisible(transaction, state);
+        else {
+          if (state !== undefined) await this.#moves.rollBack(transaction, state);
+          await this.#drop(transaction, state);
+        }
+      } catch (error) {
+        // From now on its files are treated like those of an earlier process.
+        this.#forget(transaction);
+        this.#before = undefined;
+        throw error;
+      }
+    });
+  }
+
+  /** Removes what a visible change replaced; if that is being read, after the last reader closes. */
+  async #settleVisible(transaction: string, state: StagedState): Promise<void> {
+    const { root, area, readers } = this.tools;
+    const replaced = state.replaced === undefined ? undefined : `${state.objectDirectory}/${checkName(state.replaced)}`;
+    const finish = async (): Promise<void> => {
+      // Check again: an undo may have restored a version that uses it.
+      if (replaced !== undefined && usedDataDirs(root, state.objectDirectory)?.has(state.replaced ?? '') === false) {
+        if (state.replaced === LEGACY_DATA_DIR) removeLegacyParts(state.objectDirectory);
+        else await this.#moves.removeTree(replaced);
+      }
+      for (const member of state.displaced) await this.#moves.removeTree(area.path(transaction, member));
+      // The transaction's marker files are removed last.
+      if (state.replaced !== undefined) area.unlink(transaction, ['replaced']);
+      if (state.removesObject) this.#moves.removeEmptyDirectories(transaction, state);
+      else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);
+      this.#forget(transaction);
+    };
+    const driveId = root.id;
+    const finishLater = async (): Promise<void> => {
+      try {
+        root.checkIs(driveId);
+        await finish();
+      } catch {
+        // No caller is waiting; listStaged finds the transaction again.
+        this.#forget(transaction);
+      }
+    };
+    if (replaced === undefined || !readers.isOpen(replaced, () => void finishLater())) await finish();
+  }
+
+  /** Removes all files of an aborted transaction from the work area. */
+  async #drop(transaction: string, state: StagedState | undefined): Promise<void> {
+    const { area, writers, root } = this.tools;
+    writers.drop(transaction);
+    area.unlink(transaction, [
+      ...STAGED,
+      ...(state === undefined ? [] : [state.metaMember, ...linkedDataDirs(area, transaction, state)]),
+    ]);
+    const members = area.isLive(transaction) ? area.dataDirs(transaction) : membersOf(root, transaction);
+    for (const member of members) await this.#moves.removeTree(area.path(transaction, member));
+    this.#forget(transaction);
+  }
+
+  #leaveTrace(transaction: string, state: StagedState): void {
+    if (state.hasLink || state.removesObject || state.usesSpareFile === true) return;
+    // Not through `area.create`: an earlier process's transaction must remain one, so that listStaged reports it.
+    createLink(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
+    state.hasLink = true;
+  }
+
+  /** Data dirs that the commit moves into the object's directory: name -> where they are now. */
+  #dataDirs(transaction: string, change: VersionChange): Map<string, string> {
+    const { root, area } = this.tools;
+    const dataDirs = new Map<string, string>();
+    for (const name of area.dataDirs(transaction)) dataDirs.set(name, area.path(transaction, name));
+    if (change.kind === 'put' && change.dataFrom !== undefined)
+      dataDirs.set(dataDirOf(change), root.resolve(SYSTEM_VOLUME, change.dataFrom));
+    return dataDirs;
+  }
+
+  #state(transaction: string): StagedState | undefined {
+    const known = this.#states.get(transaction);
+    const { root, area } = this.tools;
+    if (known !== undefined || area.isLive(transaction)) return known;
+    const found = readStagedState(root, area, transaction, new Set(membersOf(root, transaction)));
+    if (found !== undefined) this.#states.set(transaction, found);
+    return found;
+  }
+
+  #forget(transaction: string): void {
+    this.#states.delete(transaction);
+    this.tools.area.forget(transaction);
+    // Whatever the transaction has freed goes to the spare files first.
+    if (this.tools.root.state === 'online') this.tools.spares.refill();
+    for (const waiting of this.#waiting) waiting.abort();
+  }
+
+  async #guarded(volume: string, action: string, calls: () => Promise<void>): Promise<void> {
+    try {
+      await calls();
+    } catch (error) {
+      const { root } = this.tools;
+      const failure = root.failureIn(volume, action, error);
+      if (!(failure instanceof StorageError) || failure.code !== 'file-not-found') throw failure;
+      // The staged files are missing, not the object: something emptied the work area.
+      throw new StorageError(
+        'drive-faulty',
+        `cannot ${action} on drive ${root.path}: its files in ${root.tmp} no longer exist`,
+        { drive: root.path, cause: error },
+      );
+    }
+  }
+}

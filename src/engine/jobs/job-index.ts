@@ -1,0 +1,58 @@
+/** The list of a deployment's jobs: one document, changed under a cluster-wide lock. */
+import { whileHeld } from '../../shared/base/index.js';
+import type { Deployment } from '../cluster/index.js';
+import { SYSTEM_VOLUME } from '../../shared/format/index.js';
+import { JOBS_PREFIX, readStored, type JobContext } from './context.js';
+import { indexDocument, type JobEntry } from './documents.js';
+import { taskPath, type GroupSet } from './task-group.js';
+import type { JobHeader } from './types.js';
+
+const INDEX_PATH = `${JOBS_PREFIX}index.json`;
+const LOCK_WAIT_MS = 60_000;
+/** Ended jobs that are kept. */
+const HISTORY_MAX = 100;
+
+export const paramsPath = (run: string): string => `${JOBS_PREFIX}${run}/params.json`;
+
+export const isActive = ({ state }: JobHeader): boolean => state === 'running' || state === 'canceling';
+
+/** Newest first. Throws state-unreadable, read-quorum. */
+export async function readIndex(context: JobContext): Promise<readonly JobEntry[]> {
+  return (await readStored(context.objects, INDEX_PATH, indexDocument))?.jobs ?? [];
+}
+
+/** Stores the entry that `change` returns in place of the one with its ID, and drops the oldest ended jobs. */
+export async function changeIndex(
+  context: JobContext,
+  change: (entries: readonly JobEntry[]) => JobEntry | Promise<JobEntry>,
+): Promise<JobEntry> {
+  const name = `${SYSTEM_VOLUME}/${INDEX_PATH}.lock`;
+  return whileHeld(context.locker.acquire([name], 'write', { timeoutMs: LOCK_WAIT_MS }), async (lock) => {
+    const before = await readIndex(context);
+    const entry = await change(before);
+    if (before.includes(entry)) return entry;
+    const all = [entry, ...before.filter(({ id }) => id !== entry.id)];
+    const expired = all.filter((one) => !isActive(one)).slice(HISTORY_MAX);
+    const jobs = all.filter((one) => !expired.includes(one));
+    await lock.check();
+    await context.objects.write(INDEX_PATH, indexDocument.encode({ jobs }));
+    for (const dropped of before.filter(({ run }) => !jobs.some((kept) => kept.run === run)))
+      await removeDocuments(context, dropped);
+    return entry;
+  });
+}
+
+async function removeDocuments({ objects }: JobContext, { run, sets }: JobEntry): Promise<void> {
+  const paths = [paramsPath(run), ...sets.map(([poolIndex, setIndex]) => taskPath(run, { poolIndex, setIndex }))];
+  await Promise.allSettled(paths.map((path) => objects.remove(path)));
+}
+
+/** Finds a job's sets. Removing a pool changes the indexes of the later ones, so pools are found by their arguments. */
+export function setsOf({ pools }: Deployment, entry: JobEntry): GroupSet[] {
+  return entry.sets.map(([poolIndex, setIndex]) => {
+    const atIndex = pools.length >= entry.pools.length ? pools[poolIndex] : undefined;
+    const respelled = atIndex !== undefined && !entry.pools.includes(atIndex.commandLine) ? atIndex : undefined;
+    const named = [pools[poolIndex], ...pools].find((pool) => pool?.commandLine === entry.pools[poolIndex]);
+    return { poolIndex, setIndex, set: (named ?? respelled)?.sets[setIndex] };
+  });
+}

@@ -1,0 +1,119 @@
+/** Limits the share of time that background work takes while foreground requests are being served. */
+import { pause, type Clock, type Schedule } from '../../shared/base/index.js';
+
+export interface Speed {
+  /** A pause lasts this many times as long as the work before it. 0 disables the throttle. */
+  readonly pauseFactor: number;
+  readonly pauseMaxMs: number;
+  /** Pause on an idle server too. */
+  readonly isAlways?: boolean;
+}
+
+export interface ThrottleOptions {
+  readonly clock: Clock;
+  readonly schedule: Schedule;
+  readonly isBusy: () => boolean;
+  readonly speed: () => Speed;
+  /** For cheap items: a slice lasts for at least this many, or a second. */
+  readonly sliceItems?: number;
+  /** The throttles of a node that have tasks. Together they take no more than the largest of their shares. */
+  readonly active?: Set<Throttle> | undefined;
+}
+
+/** Work continues for this long between pauses. */
+const SLICE_MS = 50;
+const SLICE_MAX_MS = 1000;
+
+/** All tasks that share a throttle pause together, so the share does not grow with their number or concurrency. */
+export class Throttle {
+  #tasks = 0;
+  #items = 0;
+  #sliceStartMs = 0;
+  #pauseStartMs = 0;
+  #pausedMs = 0;
+  /** Work during pauses that no pause has made up for yet, and the last range of `pausedMs` that was charged. */
+  #debtMs = 0;
+  #charged = { from: 0, to: 0 };
+  #pause: Promise<void> | undefined;
+  #idle = new AbortController();
+
+  constructor(private readonly options: ThrottleOptions) {}
+
+  /** Registers a task until the result is called. Time without any task does not count as work. */
+  enter(): () => void {
+    if (this.#tasks++ === 0) {
+      this.#beginSlice();
+      this.#idle = new AbortController();
+      this.options.active?.add(this);
+    }
+    return () => {
+      if (--this.#tasks > 0) return;
+      this.#idle.abort();
+      this.options.active?.delete(this);
+    };
+  }
+
+  /** The total length of all pauses so far. Work reads it when it begins, and passes it to `charge` when it ends. */
+  get pausedMs(): number {
+    return this.#pausedMs + (this.#pause === undefined ? 0 : this.options.clock.monotonicMs() - this.#pauseStartMs);
+  }
+
+  /** Accounts for work that continued during pauses, such as a large object. Overlapping work counts once. */
+  charge(sincePausedMs: number): void {
+    const { pausedMs } = this;
+    if (pausedMs <= sincePausedMs) return;
+    const { from, to } = this.#charged;
+    const overlapMs = Math.max(0, to - Math.max(from, sincePausedMs));
+    this.#debtMs += pausedMs - sincePausedMs - overlapMs;
+    this.#charged = { from: sincePausedMs <= to ? Math.min(from, sincePausedMs) : sincePausedMs, to: pausedMs };
+  }
+
+  /** The pause that is due, if any. It never rejects. */
+  pause(): Promise<void> | undefined {
+    if (this.#pause !== undefined) return this.#pause;
+    const { clock, isBusy, speed, sliceItems = 0 } = this.options;
+    const nowMs = clock.monotonicMs();
+    const workedMs = nowMs - this.#sliceStartMs;
+    if (workedMs + this.#debtMs < (++this.#items < sliceItems ? SLICE_MAX_MS : SLICE_MS)) return undefined;
+    const current = speed();
+    if (current.pauseFactor === 0 || !(current.isAlways === true || isBusy())) {
+      this.#beginSlice();
+      return undefined;
+    }
+    this.#pauseStartMs = nowMs;
+    return (this.#pause = this.#wait(workedMs, this.#shared(current)));
+  }
+
+  /** Reduces the share in proportion to those of the other active throttles. */
+  #shared({ pauseFactor, pauseMaxMs }: Speed): Speed {
+    const shares = [...new Set(this.options.active).add(this)]
+      .map(({ options }) => options.speed().pauseFactor)
+      .filter((factor) => factor > 0)
+      .map((factor) => 1 / (1 + factor));
+    const excess = shares.reduce((sum, share) => sum + share, 0) / Math.max(...shares);
+    return { pauseFactor: (1 + pauseFactor) * excess - 1, pauseMaxMs };
+  }
+
+  async #wait(workedMs: number, { pauseFactor, pauseMaxMs }: Speed): Promise<void> {
+    const { signal } = this.#idle;
+    let leftMs = pauseMaxMs;
+    let dueMs = workedMs * pauseFactor;
+    do {
+      // The debt was neither a pause, nor followed by one.
+      const delayMs = Math.min(dueMs + this.#debtMs * (pauseFactor + 1), leftMs);
+      this.#debtMs = 0;
+      dueMs = 0;
+      leftMs -= delayMs;
+      await pause(delayMs, signal, this.options.schedule);
+    } while (this.#debtMs > 0 && leftMs > 0 && !signal.aborted);
+    this.#pausedMs = this.pausedMs;
+    this.#pause = undefined;
+    this.#beginSlice();
+  }
+
+  #beginSlice(): void {
+    this.#sliceStartMs = this.options.clock.monotonicMs();
+    this.#items = 0;
+    this.#debtMs = 0;
+  }
+}

@@ -1,0 +1,185 @@
+/** The API of background jobs. See docs/internals/jobs.md. */
+import type { ErasureSet } from '../cluster/index.js';
+import type { StoredSchema } from '../../shared/encoding/index.js';
+
+/** An amount of work. `objects` counts versions. */
+export interface Amount {
+  readonly objects: number;
+  readonly bytes: number;
+}
+
+export interface FailedItem {
+  readonly bucket: string;
+  readonly key: string;
+  readonly versionId?: string | undefined;
+  readonly reason: string;
+}
+
+/** The last key up to which a walk is complete. */
+export interface WalkPosition {
+  readonly pass: number;
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly key: string;
+}
+
+/** One erasure set's part of a job. It runs on one node at a time, under a lease. */
+export interface Task<State = unknown> {
+  readonly set: ErasureSet;
+  /** Aborts on cancellation, at shutdown, and when the lease is lost. */
+  readonly signal: AbortSignal;
+  /** Part of the checkpoint; maintained by `walkSet`. Undefined before the first key. */
+  position: WalkPosition | undefined;
+  /** Part of the checkpoint; any small JSON value. Undefined until it is first assigned. */
+  state: State | undefined;
+  /** Counts finished work. */
+  done(amount: Partial<Amount>): void;
+  /** Raises a counter of the job's own, such as `deleteMarkers`. */
+  count(name: string, by?: number): void;
+  /** Records an item that was not processed. The job continues, and ends as `failed`. */
+  fail(item: FailedItem, bytes?: number): void;
+  /** Pauses while foreground requests need the drives. Call it between items, holding no lock. Throws aborted. */
+  pace(): Promise<void>;
+  /** Runs one of several concurrent items: pauses first if that is due, and accounts for the item's duration. */
+  paced<T>(work: () => Promise<T>): Promise<T>;
+  /** Saves the checkpoint now. It is also saved every few seconds and when the task stops. */
+  save(): Promise<void>;
+}
+
+export interface Job<Params = unknown> {
+  readonly id: string;
+  readonly params: Params;
+}
+
+/** The implementation of one kind of job. Every method may be called again after a crash, on any node. */
+export interface JobKind<Params = unknown, State = unknown> {
+  /** Validate the stored `params` and `Task.state`. No task runs from a document that does not match. */
+  readonly paramsSchema?: StoredSchema<Params>;
+  readonly stateSchema?: StoredSchema<State>;
+  /**
+   * Called by `start` and `resume` before the job is recorded as running, while no other job can start. An error
+   * rejects that call. Must not call `start`, `cancel` or `resume`.
+   */
+  begin?(job: Job<Params>): Promise<void>;
+  /**
+   * Does one set's work, continuing at the task's checkpoint. After a quorum error or a timeout it is called again.
+   * Any other error fails the task.
+   */
+  run(task: Task<State>, job: Job<Params>): Promise<void>;
+  /**
+   * Called on one node once no task is running, before `status.state` is recorded. After a quorum error or a timeout
+   * it is called again. Any other error fails the job.
+   */
+  finish?(job: Job<Params>, status: JobStatus): Promise<void>;
+}
+
+export interface JobRequest<Params = unknown> {
+  readonly kind: string;
+  /** Any JSON value. It is stored unencrypted below `.minio.sys`, and is not part of a status. */
+  readonly params: Params;
+  /** One line for listings, such as the pool or bucket. */
+  readonly description: string;
+  /** The default is the kind and a random suffix. An ended job with the same ID is replaced. */
+  readonly id?: string | undefined;
+  /** One task runs for each. The default is all sets of the pools that are not decommissioned. */
+  readonly sets?: readonly ErasureSet[] | undefined;
+  /** At most one job with this value is active at a time. */
+  readonly exclusive?: string | undefined;
+  /** `resume` walks every set from its first key, because work can arise behind a checkpoint in the meantime. */
+  readonly restartsOnResume?: boolean | undefined;
+  readonly startedBy?: string | undefined;
+  /** An estimate, for the percentage and the ETA. */
+  readonly total?: Partial<Amount> | undefined;
+}
+
+/** `completed` means that no item failed. */
+export type JobState = 'running' | 'canceling' | 'completed' | 'failed' | 'canceled';
+
+export interface TaskStatus {
+  readonly poolIndex: number;
+  readonly setIndex: number;
+  readonly state: 'waiting' | 'running' | 'completed' | 'failed';
+  /** The node that ran it last; empty before the first, and on a single server. */
+  readonly node: string;
+  readonly done: Amount;
+  readonly failed: Amount;
+  readonly bucket: string;
+  readonly key: string;
+  /** Why it is waiting, or why it failed; otherwise empty. */
+  readonly error: string;
+}
+
+export interface JobStatus {
+  readonly id: string;
+  readonly kind: string;
+  readonly description: string;
+  readonly state: JobState;
+  readonly startedBy: string;
+  readonly startedMs: number;
+  readonly updatedMs: number;
+  /** When any task last advanced. */
+  readonly progressedMs?: number | undefined;
+  readonly endedMs: number | undefined;
+  readonly done: Amount;
+  readonly failed: Amount;
+  /** An estimate; 0 where it is unknown. */
+  readonly total: Amount;
+  /** Per second, recently. */
+  readonly rate: Amount;
+  readonly etaMs: number | undefined;
+  readonly counters: Readonly<Record<string, number>>;
+  /** At most 100; `failed` counts all. */
+  readonly failures: readonly FailedItem[];
+  /** Why the job is waiting, or why it failed; otherwise empty. */
+  readonly error: string;
+  readonly tasks: readonly TaskStatus[];
+}
+
+/** The part of a status that the job index holds. */
+export type JobHeader = Pick<
+  JobStatus,
+  'id' | 'kind' | 'description' | 'state' | 'startedBy' | 'startedMs' | 'endedMs' | 'total' | 'error'
+>;
+
+export interface JobFilter {
+  readonly kind?: string | undefined;
+  /** Omits the jobs that ended before this time. */
+  readonly activeAfterMs?: number | undefined;
+}
+
+/**
+ * The jobs of a deployment. Every method works on any node. They throw JobError, quorum errors and
+ * state-unreadable.
+ */
+export interface Jobs {
+  /** `load` is first called when a job of this kind is started or found. */
+  register<Params, State>(kind: string, load: () => Promise<JobKind<Params, State>>): void;
+  /** Resolves when the job is durable. */
+  start<Params>(request: JobRequest<Params>): Promise<JobStatus>;
+  /** Newest first. */
+  list(filter?: JobFilter): Promise<JobStatus[]>;
+  status(id: string): Promise<JobStatus>;
+  /** The `params` that the job was started with. */
+  params(id: string): Promise<unknown>;
+  /** Waits a few seconds for the tasks to stop and `finish` to return; after that the state is still `canceling`. */
+  cancel(id: string): Promise<JobStatus>;
+  /** A canceled job continues at its checkpoints. Of a failed job, the sets with failed items are processed again. */
+  resume(id: string): Promise<JobStatus>;
+  /** Starts running tasks on this node. */
+  open(): void;
+  /** Checks for new work now, because another node has changed a job. */
+  wake(): void;
+  /** Stops this node's tasks and saves their checkpoints. */
+  close(): Promise<void>;
+}
+
+export class JobError extends Error {
+  override readonly name = 'JobError';
+
+  constructor(
+    readonly code: 'job-not-found' | 'job-conflict' | 'job-invalid',
+    message: string,
+  ) {
+    super(message);
+  }
+}

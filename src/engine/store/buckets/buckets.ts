@@ -1,0 +1,324 @@
+/**
+ * Buckets: a directory on every drive of every set, and one settings object. A bucket exists if at least half of a
+ * set's drives have its directory; creating and removing it need more than half. The settings are written before the
+ * directories and removed after them, so no failure leaves a bucket without the settings that it was created with.
+ */
+import type { BucketSettings } from '../../../shared/bucket/index.js';
+import { getOrInsert, isStorageError, orUndefined, StorageError } from '../../../shared/base/index.js';
+import { allSets, halfOf, majorityOf, type ErasureSet } from '../../cluster/index.js';
+import type { Drive, VolumeInfo } from '../../drive/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { inUse, movingPools, poolsToList, type StoreContext } from '../context.js';
+import { listObjectVersions } from '../list/list.js';
+import { checkNewBucketName, isBucketName } from './bucket-name.js';
+import type { BucketSettingsFile } from './bucket-settings.js';
+import { journalRemoteObjects } from '../tier/remote-deletion.js';
+import { settleTombstones } from '../replication/tombstones.js';
+import { recordEarlierUploads } from './earlier-uploads.js';
+import { dropFreeVersions } from './free-versions.js';
+import { bucketPresence } from './presence.js';
+import { removeUploads } from './remove-uploads.js';
+import { SHORT_GRACE, gather, offlineError, outcomeOf, type DriveOutcome } from '../outcomes.js';
+import type { Outcome } from '../quorum.js';
+import type { BucketInfo, ObjectStore } from '../types.js';
+
+export interface BucketsOptions {
+  readonly context: StoreContext;
+  readonly settings: BucketSettingsFile;
+  /** Runs work while no other request, of this or another server, changes the bucket. */
+  readonly exclusively: <T>(bucket: string, work: () => Promise<T>) => Promise<T>;
+}
+
+const RESPONSES = ['volume-not-found', 'volume-exists', 'volume-not-empty', 'file-not-found'] as const;
+
+type CreateOptions = Parameters<ObjectStore['makeBucket']>[1];
+
+export class Buckets {
+  constructor(private readonly options: BucketsOptions) {}
+
+  /** The sets that decide which buckets exist. */
+  async #sets(): Promise<ErasureSet[]> {
+    const { context } = this.options;
+    await context.leavingPools();
+    return allSets(inUse(context));
+  }
+
+  /** MinIO still reads the directories in decommissioned pools, so those that are online follow each change. */
+  async #inEmptiedPools(sets: readonly ErasureSet[], call: (drive: Drive) => Promise<void>): Promise<void> {
+    const others = allSets(this.options.context.deployment).filter((set) => !sets.includes(set));
+    await Promise.all(others.map((set) => onMostDrives(set, call)));
+  }
+
+  /** Throws bucket-exists, bucket-name-invalid, write-quorum, storage-full. */
+  async create(bucket: string, options: CreateOptions): Promise<void> {
+    checkNewBucketName(bucket);
+    return this.options.exclusively(bucket, () => this.#create(bucket, options));
+  }
+
+  async #create(bucket: string, options: CreateOptions): Promise<void> {
+    const { context, settings } = this.options;
+    const sets = await this.#sets();
+    if (await this.#exists(sets, bucket)) {
+      // An interrupted creation may have reached only some of the sets.
+      for (const set of sets) await createDirectories(set, bucket);
+      throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
+    }
+    // A deletion may have been interrupted, or made by MinIO, which keeps the uploads.
+    await this.#removeSettings(sets, bucket);
+    const newestUploadMs = await removeUploads(context, bucket);
+    if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs);
+    await settings.create(bucket, { createdMs: context.clock.now(), ...options });
+    const created: Drive[] = [];
+    try {
+      for (const set of sets) await createDirectories(set, bucket, created);
+    } catch (error) {
+      await Promise.allSettled(created.map((drive) => drive.deleteVolume(bucket, { force: false })));
+      // The settings stay: a slow drive may still create its directory, and the next creation replaces them.
+      await settings.remove(bucket);
+      throw error;
+    }
+    await this.#inEmptiedPools(sets, (drive) => drive.makeVolume(bucket));
+  }
+
+  /** Stricter than `check`, because a creation replaces the settings. Throws write-quorum, read-quorum. */
+  async #exists(sets: readonly ErasureSet[], bucket: string): Promise<boolean> {
+    let isUncertain = false;
+    for (const set of sets) {
+      const outcomes = await onMostDrives(set, (drive) => drive.statVolume(bucket));
+      const { having, without } = byDirectory(outcomes);
+      if (having.length + without.length < majorityOf(set.size))
+        throw quorumError('write-quorum', 'Creating the bucket', bucket, set, outcomes);
+      const presence = await bucketPresence(set, bucket, having, without);
+      if (presence === 'present') return true;
+      const absent = without.filter((drive) => !set.isHealing(drive)).length;
+      isUncertain ||= having.length > 0 && set.size - absent >= halfOf(set.size);
+    }
+    // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
+    return isUncertain && this.options.settings.exists(bucket);
+  }
+
+  async #removeSettings(sets: readonly ErasureSet[], bucket: string): Promise<void> {
+    const remove = (drive: Drive): Promise<void> => drive.remove(SYSTEM_VOLUME, `buckets/${bucket}`);
+    await Promise.all(sets.map((set) => onMostDrives(set, remove)));
+  }
+
+  /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
+  async import(bucket: string, settings: BucketSettings): Promise<void> {
+    await orUndefined(this.create(bucket, {}), 'bucket-exists');
+    await this.options.settings.restore(bucket, settings);
+  }
+
+  /**
+   * Buckets by name; a directory that only a few drives have is a leftover. One bucket whose state needs offline drives
+   * does not fail the listing: it is listed, with the time of its directory. Throws read-quorum.
+   */
+  async list(): Promise<BucketInfo[]> {
+    const { settings } = this.options;
+    const found = new Map<string, VolumeInfo>();
+    const uncertain = new Map<string, VolumeInfo>();
+    for (const set of await this.#sets()) {
+      const outcomes = await onMostDrives(set, (drive) => drive.listVolumes());
+      const responded = outcomes.flatMap(({ drive, value }) => (drive && value ? [drive] : []));
+      if (responded.length < halfOf(set.size))
+        throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
+      const holders = new Map<string, { readonly volume: VolumeInfo; readonly drives: Drive[] }>();
+      for (const { value = [], drive } of outcomes) {
+        for (const volume of value)
+          if (drive !== undefined && isBucketName(volume.name))
+            getOrInsert(holders, volume.name, () => ({ volume, drives: [] })).drives.push(drive);
+      }
+      for (const [name, { volume, drives }] of holders) {
+        if (found.has(name)) continue;
+        const without = responded.filter((drive) => !drives.includes(drive));
+        const presence = await bucketPresence(set, name, drives, without);
+        if (presence !== 'absent') (presence === 'present' ? found : uncertain).set(name, volume);
+      }
+    }
+    for (const [name, volume] of uncertain)
+      if (!found.has(name) && (await orUndefined(settings.exists(name), 'read-quorum')) !== false)
+        found.set(name, volume);
+    return Promise.all(
+      [...found.values()]
+        .sort((a, b) => (a.name < b.name ? -1 : 1))
+        .map(async ({ name, createdMs }): Promise<BucketInfo> => {
+          // A bucket that was created with mkdir has no recorded time.
+          const recordedMs = (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? 0;
+          return { name, createdMs: recordedMs > 0 ? recordedMs : createdMs };
+        }),
+    );
+  }
+
+  /** Throws bucket-not-found if half of each set's drives report it missing, read-quorum if too few respond. */
+  async check(bucket: string): Promise<void> {
+    if (!isBucketName(bucket))
+      throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
+    let isUncertain = false;
+    for (const set of await this.#sets()) {
+      let seen = 0;
+      let enough: () => void = () => undefined;
+      // Once half of the drives have it, do not wait for a hung drive.
+      const isSeen = new Promise<undefined>((resolve) => (enough = () => resolve(undefined)));
+      const all = onMostDrives(set, async (drive): Promise<VolumeInfo> => {
+        const info = await drive.statVolume(bucket);
+        if (++seen >= halfOf(set.size)) enough();
+        return info;
+      });
+      const outcomes = await Promise.race([all, isSeen]);
+      if (outcomes === undefined) return;
+      const { having, without } = byDirectory(outcomes);
+      const presence = await bucketPresence(set, bucket, having, without);
+      if (presence === 'present') return;
+      if (presence === 'unknown' && having.length === 0)
+        throw quorumError('read-quorum', 'Looking up the bucket', bucket, set, outcomes);
+      isUncertain ||= presence === 'unknown';
+    }
+    if (isUncertain && (await this.options.settings.exists(bucket))) return;
+    throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
+  }
+
+  /** Throws bucket-not-found, bucket-not-empty, bucket-locked, write-quorum. */
+  remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
+    return this.options.exclusively(bucket, () => this.#remove(bucket, options));
+  }
+
+  async #remove(bucket: string, options: { readonly force: boolean }): Promise<void> {
+    const { context } = this.options;
+    await this.check(bucket);
+    if (options.force) await this.#rejectIfLocked(bucket);
+    else if (!(await isEmpty(context, bucket)))
+      throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
+    if (!options.force) await settleTombstones(context, bucket, await this.options.settings.read(bucket));
+    const isJournaled = await journalRemoteObjects(context, bucket);
+    if (!options.force) await dropFreeVersions(context, bucket, isJournaled);
+    const sets = await this.#sets();
+    for (const [index, set] of sets.entries()) {
+      // Wait for the cleanup that object deletions do after their response.
+      await context.driveQueues.settled(set.drives, bucket);
+      const outcomes = await onMostDrives(set, (drive) => drive.deleteVolume(bucket, options));
+      const gone = outcomes.filter(
+        ({ error }) => error === undefined || isStorageError(error, 'volume-not-found'),
+      ).length;
+      const refused = outcomes.filter(({ error }) => isStorageError(error, 'volume-not-empty'));
+      if (gone >= majorityOf(set.size)) {
+        for (const { drive } of refused) {
+          context.log.warn(
+            'a drive still contains files of a deleted bucket; the files are kept, but the bucket is no longer ' +
+              'listed',
+            {
+              drive: drive?.endpoint,
+              bucket,
+            },
+          );
+        }
+        await journalMissed(set, outcomes, bucket, 'volume-not-found');
+        continue;
+      }
+      // A write arrived in the meantime, or there is no quorum: keep the bucket, also in the sets that deleted it.
+      const visited = sets.slice(0, index + 1);
+      await Promise.all(visited.map((each) => onMostDrives(each, (drive) => drive.makeVolume(bucket))));
+      if (refused.length > 0)
+        throw new StorageError('bucket-not-empty', `The bucket ${bucket} is not empty`, { bucket });
+      throw quorumError('write-quorum', 'Removing the bucket', bucket, set, outcomes);
+    }
+    await this.#inEmptiedPools(sets, (drive) => drive.deleteVolume(bucket, options));
+    await this.#removeSettings(allSets(context.deployment), bucket);
+    await this.options.settings.remove(bucket);
+    await removeUploads(context, bucket).catch((error: unknown) => {
+      if (!isStorageError(error)) throw error;
+      context.log.warn('the multipart uploads of a deleted bucket remain until they expire', {
+        bucket,
+        reason: error.message,
+      });
+    });
+  }
+
+  async #rejectIfLocked(bucket: string): Promise<void> {
+    if (!(await this.options.settings.read(bucket)).objectLockEnabled) return;
+    throw new StorageError(
+      'bucket-locked',
+      `The bucket ${bucket} has object lock enabled and can be deleted only when it is empty.`,
+      { bucket },
+    );
+  }
+}
+
+/**
+ * Throws write-quorum, storage-full.
+ * @param created receives the drives that did not have the directory
+ */
+async function createDirectories(set: ErasureSet, bucket: string, created: Drive[] = []): Promise<void> {
+  const outcomes = await onMostDrives(set, (drive) => drive.makeVolume(bucket));
+  for (const { drive, error } of outcomes) if (drive !== undefined && error === undefined) created.push(drive);
+  const present = outcomes.filter(({ error }) => error === undefined || isStorageError(error, 'volume-exists')).length;
+  if (present >= majorityOf(set.size)) return journalMissed(set, outcomes, bucket, 'volume-exists');
+  const full = outcomes.filter(({ error }) => isStorageError(error, 'drive-full')).length;
+  const code = set.size - full < majorityOf(set.size) ? 'storage-full' : 'write-quorum';
+  throw quorumError(code, 'Creating the bucket', bucket, set, outcomes);
+}
+
+/** True if no object version is left in the bucket. */
+async function isEmpty(context: StoreContext, bucket: string): Promise<boolean> {
+  const readFirst = movingPools(await context.leavingPools());
+  const first = { prefix: '', delimiter: '', after: '', limit: 1 };
+  const page = await listObjectVersions(await poolsToList(context, bucket), bucket, { ...first, readFirst });
+  return page.versions.length === 0;
+}
+
+/** The drives that have a bucket's directory and those that lack it, from the outcomes of `statVolume`. */
+function byDirectory(outcomes: readonly DriveOutcome<unknown>[]): Record<'having' | 'without', Drive[]> {
+  const drivesWith = (isMeant: (error: unknown) => boolean): Drive[] =>
+    outcomes.flatMap(({ drive, error }) => (drive !== undefined && isMeant(error) ? [drive] : []));
+  return {
+    having: drivesWith((error) => error === undefined),
+    without: drivesWith((error) => isStorageError(error, 'volume-not-found')),
+  };
+}
+
+/**
+ * Like `onEachDrive`, but a drive much slower than most fails with drive-timeout, though it may still execute the call.
+ * An error that states whether the directory exists is a response: the grace period begins after a majority of those.
+ */
+async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<T>): Promise<DriveOutcome<T>[]> {
+  const votes = set.drives.map(async (drive): Promise<Outcome<Outcome<T>>> => {
+    const outcome = await outcomeOf(drive?.state === 'online' ? call(drive) : Promise.reject(offlineError(drive)));
+    return outcome.ok || isStorageError(outcome.error, ...RESPONSES) ? { ok: true, value: outcome } : outcome;
+  });
+  const outcomes = await gather(votes, majorityOf(set.size), { ...SHORT_GRACE, isWaitedFor: () => true });
+  return outcomes.map((vote, slot): DriveOutcome<T> => {
+    const drive = set.drives[slot];
+    const outcome = vote?.ok === true ? vote.value : vote;
+    if (outcome === undefined)
+      return {
+        drive,
+        error: new StorageError('drive-timeout', 'The drive was slower than the others', { drive: drive?.endpoint }),
+      };
+    return outcome.ok ? { drive, value: outcome.value } : { drive, error: outcome.error };
+  });
+}
+
+/** Records in the heal journal of the drives that applied a bucket change which other drives of the set missed it. */
+async function journalMissed(
+  set: ErasureSet,
+  outcomes: readonly DriveOutcome<unknown>[],
+  bucket: string,
+  ok: 'volume-exists' | 'volume-not-found',
+): Promise<void> {
+  const isDone = ({ error }: DriveOutcome<unknown>): boolean => error === undefined || isStorageError(error, ok);
+  const missed = outcomes.flatMap((outcome, slot) => (isDone(outcome) ? [] : [slot]));
+  if (missed.length === 0) return;
+  await onMostDrives(set, (drive) => drive.noteMissed(missed, { volume: bucket, path: '' }));
+}
+
+function quorumError(
+  code: 'read-quorum' | 'write-quorum' | 'storage-full',
+  what: string,
+  bucket: string | undefined,
+  set: ErasureSet,
+  outcomes: readonly DriveOutcome<unknown>[],
+): StorageError {
+  const failed = outcomes.flatMap(({ error }): unknown[] => (error === undefined ? [] : [error]));
+  return new StorageError(code, `${what} failed on ${failed.length} of ${set.size} drives of set ${set.setIndex + 1}`, {
+    bucket,
+    cause: new AggregateError(failed),
+  });
+}

@@ -1,0 +1,30 @@
+/**
+ * Keeps the multipart uploads of a deleted bucket out of the next bucket with its name. Uploads are stored outside the
+ * bucket's directory, under a hash of bucket and key.
+ *
+ * An upload that records its bucket is removed. One that MinIO began does not record it, so a new bucket records the
+ * start of the newest such upload instead, and accepts none that is not newer.
+ */
+import { nsToMs, type ObjectVersion } from '../../../shared/format/index.js';
+import { readStored } from '../../jobs/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import type { StoreContext } from '../context.js';
+import { systemObjects } from '../system-objects.js';
+
+const boundaryDocument = storedDocument<{ readonly newestMs: number }>({
+  name: 'record of earlier uploads',
+  version: 1,
+  schema: (v) => v.openFields({ newestMs: v.number() }),
+});
+
+const pathOf = (bucket: string): string => `buckets/${bucket}/mts-earlier-uploads.json`;
+
+export function recordEarlierUploads(context: StoreContext, bucket: string, newestMs: number): Promise<void> {
+  return systemObjects(context).write(pathOf(bucket), boundaryDocument.encode({ newestMs }));
+}
+
+/** For an upload that does not record its bucket. Throws read-quorum, state-unreadable. */
+export async function predatesBucket(context: StoreContext, bucket: string, upload: ObjectVersion): Promise<boolean> {
+  const boundary = await readStored(systemObjects(context), pathOf(bucket), boundaryDocument);
+  return boundary !== undefined && nsToMs(upload.modTimeNs) <= boundary.newestMs;
+}

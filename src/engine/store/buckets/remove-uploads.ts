@@ -1,0 +1,49 @@
+/** Removes the multipart uploads of a bucket that no longer exists. See earlier-uploads.ts. */
+import { mapInOrder } from '../../../shared/base/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
+import {
+  SYSTEM_VOLUME,
+  decodeVersion,
+  nsToMs,
+  oldUploadsFolder,
+  parseXlMeta,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
+import { withLock, type StoreContext } from '../context.js';
+import { allUploads } from '../multipart/list-uploads.js';
+import { removeUpload, targetOf, uploadLock } from '../multipart/upload.js';
+import { onEachDrive } from '../outcomes.js';
+
+const UPLOAD_CONCURRENCY = 16;
+
+/**
+ * Returns the start of the newest upload whose bucket is unknown, if there is one. The caller holds the bucket's lock.
+ * Throws read-quorum, write-quorum.
+ */
+export async function removeUploads(context: StoreContext, bucket: string): Promise<number | undefined> {
+  let newestMs: number | undefined;
+  const visits = mapInOrder(
+    allUploads(context),
+    UPLOAD_CONCURRENCY,
+    async ({ set, directory, version, isUnreadable }) => {
+      const record = isUnreadable ? await recordOnAnyDrive(set, directory) : version;
+      const target = targetOf(record);
+      if (target?.startsWith(`${bucket}/`) !== true && !directory.startsWith(oldUploadsFolder(bucket, '')))
+        return target === undefined ? record : undefined;
+      const ref = { bucket, key: directory, path: directory };
+      await withLock(context, uploadLock({ directory }), () => removeUpload(context, { set, directory, ref }));
+      return undefined;
+    },
+  );
+  for await (const unnamed of visits)
+    if (unnamed !== undefined) newestMs = Math.max(newestMs ?? 0, nsToMs(unnamed.modTimeNs));
+  return newestMs;
+}
+
+/** A record without a read quorum can regain it when drives return. */
+async function recordOnAnyDrive(set: ErasureSet, directory: string): Promise<ObjectVersion | undefined> {
+  const reads = await onEachDrive(set, async (drive) =>
+    parseXlMeta(await drive.readXlMeta(SYSTEM_VOLUME, directory, { inline: false })).versions.map(decodeVersion),
+  );
+  return reads.flatMap(({ value = [] }) => value).find((version) => version.kind === 'object');
+}

@@ -1,0 +1,399 @@
+/** The context shared by all store operations, and object lookup: pool, set, path and lock. */
+import {
+  StorageError,
+  isStorageError,
+  orUndefined,
+  withLimit,
+  type Clock,
+  type Log,
+  type Random,
+} from '../../shared/base/index.js';
+import {
+  choosePool,
+  halfOf,
+  setFor,
+  withCurrentDrives,
+  type Deployment,
+  type ErasureSet,
+  type LockHandle,
+  type LockMode,
+  type Locker,
+  type Pool,
+} from '../cluster/index.js';
+import type { Drive, DriveInfo } from '../drive/index.js';
+import type { LockTime } from './lock-time.js';
+import type { DriveQueues } from './write/drive-queues.js';
+import type { RunningUploads } from './write/running-uploads.js';
+import { SHORT_GRACE, gather, outcomeOf } from './outcomes.js';
+import type { Latency } from './read/latency.js';
+import { SYSTEM_VOLUME, encodeObjectPath, isPurged, revisionOf, type Version } from '../../shared/format/index.js';
+import { checkObjectName } from './object-name.js';
+import { notFoundError } from './quorum.js';
+import { findVersion, type FoundVersion } from './read/read-version.js';
+import type { ObjectInfo, Tiers } from './types.js';
+
+/** How operations report objects that need a heal. */
+export interface HealNotices {
+  /** An object is missing data on some drive, or is corrupted there (`scan` is then `deep`). */
+  damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
+  /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. */
+  healNow(set: ErasureSet, volume: string, path: string): Promise<void>;
+}
+
+/** `emptying`: a decommission is running or has failed. `emptied`: it is complete, and the drives will be removed. */
+export type LeavingState = 'rebalancing' | 'emptying' | 'emptied';
+/** By pool index. */
+export type LeavingPools = ReadonlyMap<number, LeavingState>;
+
+/** The pools that objects can be moving out of right now. */
+export function movingPools(leaving: LeavingPools): number[] {
+  return [...leaving].flatMap(([index, state]) => (state === 'emptied' ? [] : [index]));
+}
+
+/** True for a pool in which no acknowledged write may remain. */
+export function isClosedPool(leaving: LeavingPools, poolIndex: number): boolean {
+  return leaving.has(poolIndex) && leaving.get(poolIndex) !== 'rebalancing';
+}
+
+export interface StoreContext {
+  readonly deployment: Deployment;
+  readonly locker: Locker;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly driveQueues: DriveQueues;
+  readonly uploads: RunningUploads;
+  /** Of metadata reads. */
+  readonly metaLatency: Latency;
+  /** Of shard reads. */
+  readonly dataLatency: Latency;
+  readonly notices: HealNotices;
+  readonly lockTime: LockTime;
+  /** The pools that take no new objects. */
+  readonly leavingPools: () => Promise<LeavingPools>;
+  /** See `inUse`. Undefined if no pool can have been decommissioned. */
+  readonly inUse?: (() => Deployment) | undefined;
+  /** Overrides the length of a day in lifecycle rules. */
+  readonly lifecycleDayMs?: number | undefined;
+  /** undefined if tiered objects cannot be read. */
+  readonly tiers?: Tiers | undefined;
+}
+
+/**
+ * The deployment without the pools whose decommission is complete. They hold nothing, and their drives may be offline
+ * until a restart removes them. A pool's `index` is then not its position in `pools`.
+ */
+export function inUse(context: Pick<StoreContext, 'deployment' | 'inUse'>): Deployment {
+  return context.inUse?.() ?? context.deployment;
+}
+
+/**
+ * The pools in which keys are looked up: `inUse`, and each decommissioned pool while all its drives are online. What
+ * MinIO left there by accident then stays visible, and can be saved or deleted.
+ */
+export function searched(context: Pick<StoreContext, 'deployment' | 'inUse'>): Deployment {
+  const { deployment } = context;
+  const used = inUse(context);
+  if (used === deployment) return deployment;
+  const isOnline = ({ sets }: Pool): boolean =>
+    sets.every(({ drives }) => drives.every((drive) => drive?.state === 'online'));
+  return { ...deployment, pools: deployment.pools.filter((pool) => used.pools.includes(pool) || isOnline(pool)) };
+}
+
+/** How long a listing waits for the drives of a decommissioned pool. */
+const EMPTIED_POOL_WAIT_MS = 500;
+
+/** `searched`, without the decommissioned pools that cannot list this bucket: they were offline when it was created. */
+export async function poolsToList(context: StoreContext, bucket: string): Promise<Deployment> {
+  const candidates = searched(context);
+  const unfit = new Set(candidates.pools.filter(({ index }) => isEmptiedPool(context, index)));
+  if (unfit.size === 0) return candidates;
+  const probes = [...unfit].map(async (pool) => {
+    await Promise.all(pool.sets.flatMap(({ drives }) => drives.flatMap((drive) => drive?.statVolume(bucket) ?? [])));
+    unfit.delete(pool);
+  });
+  await withLimit(Promise.allSettled(probes), EMPTIED_POOL_WAIT_MS);
+  return { ...candidates, pools: candidates.pools.filter((pool) => !unfit.has(pool)) };
+}
+
+export function isEmptiedPool(context: Pick<StoreContext, 'deployment' | 'inUse'>, poolIndex: number): boolean {
+  return !inUse(context).pools.some(({ index }) => index === poolIndex);
+}
+
+/** A validated object name and its path on the drives. */
+export interface ObjectRef {
+  readonly bucket: string;
+  readonly key: string;
+  /** The directory within the bucket. */
+  readonly path: string;
+  readonly versionId?: string | undefined;
+}
+
+/** Throws object-name-invalid, object-name-too-long, version-id-invalid. */
+export function objectRef(bucket: string, key: string, versionId?: string): ObjectRef {
+  checkObjectName(bucket, key);
+  if (versionId !== undefined && !VERSION_ID.test(versionId)) {
+    throw new StorageError(
+      'version-id-invalid',
+      `"${versionId}" is not a valid version ID: expected "null" or a UUID`,
+      {
+        bucket,
+        key,
+        versionId,
+      },
+    );
+  }
+  return { bucket, key, path: encodeObjectPath(key), versionId: versionId?.toLowerCase() };
+}
+
+const VERSION_ID = /^(null|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
+
+/** The wait for other requests on the same key: as long as the slowest of them may take. */
+const LOCK_TIMEOUT_MS = 60_000;
+
+/** Runs `work` under the named lock. Throws timed-out, aborted, and write-quorum if too few nodes respond. */
+export async function withLock<T>(
+  context: Pick<StoreContext, 'locker'>,
+  name: string,
+  work: (lock: LockHandle) => Promise<T>,
+  signal?: AbortSignal,
+  mode: LockMode = 'write',
+): Promise<T> {
+  const lock = await context.locker.acquire([name], mode, { timeoutMs: LOCK_TIMEOUT_MS, signal });
+  try {
+    return await work(lock);
+  } finally {
+    lock.release();
+  }
+}
+
+/** The name of an object's lock. */
+export function lockName(ref: ObjectRef): string {
+  return `${ref.bucket}/${ref.path}`;
+}
+
+export interface LocateOptions {
+  readonly inline: boolean;
+  /** Query every drive. */
+  readonly queryAll?: boolean;
+  /** The version will be updated in place: query every drive, and wait for enough of them. */
+  readonly isForChange?: boolean;
+}
+
+/** Finds the version in any pool; the newest copy wins. undefined if all pools prove it absent. Throws read-quorum. */
+export async function locate(
+  context: StoreContext,
+  ref: ObjectRef,
+  options: LocateOptions,
+): Promise<FoundVersion | undefined> {
+  const { pools } = context.deployment;
+  const { bucket, key, path, versionId } = ref;
+  const look = (set: ErasureSet): Promise<FoundVersion | undefined> => {
+    const onDamage = (slots: readonly number[]): void => {
+      // A drive that is still applying a change is not damaged.
+      const isBusy = (slot: number): boolean =>
+        set.drives[slot] !== undefined &&
+        context.driveQueues.pendingChange(set.drives[slot], `${bucket}/${path}`) !== undefined;
+      if (!slots.every(isBusy)) context.notices.damaged(set, bucket, path, 'normal');
+    };
+    return findVersion(
+      { set, bucket, key, versionId, volume: bucket, path, onDamage, ...options },
+      context.metaLatency,
+    );
+  };
+  const [only] = pools;
+  if (only !== undefined && pools.length === 1) return look(setFor(only, ref.path));
+  const { results, moving } = await queryPools(context, (pool) =>
+    look(setFor(pool, ref.path)).catch((error: unknown) => {
+      if (!isEmptiedPool(context, pool.index)) throw error;
+      return undefined;
+    }),
+  );
+  let newest: FoundVersion | undefined;
+  for (const result of results) {
+    if (result.status !== 'fulfilled' || result.value === undefined) continue;
+    if (newest === undefined || isLater(result.value.version, newest.version)) newest = result.value;
+  }
+  const failure = results.find((result) => result.status === 'rejected');
+  // A pool that did not respond can have newer versions than a source pool, or the copy that a change has to reach.
+  const isUncertain =
+    newest === undefined ||
+    moving.includes(newest.set.poolIndex) ||
+    (moving.length > 0 && options.isForChange === true);
+  if (failure !== undefined && isUncertain) throw failure.reason;
+  return newest;
+}
+
+/** An interrupted move leaves two copies with the same time, and a change in place may reach only one. */
+function isLater(one: Version, other: Version): boolean {
+  if (one.modTimeNs !== other.modTimeNs) return one.modTimeNs > other.modTimeNs;
+  return one.versionId === other.versionId && revisionOf(one).number > revisionOf(other).number;
+}
+
+/**
+ * The result of each pool, in their order. Pools that objects are moving out of are read first: a version that is gone
+ * from there is in its destination by then.
+ */
+async function queryPools<T>(
+  context: StoreContext,
+  look: (pool: Pool) => Promise<T>,
+): Promise<{ readonly results: readonly PromiseSettledResult<T>[]; readonly moving: readonly number[] }> {
+  for (;;) {
+    const leaving = await context.leavingPools();
+    const { pools } = searched(context);
+    const moving = movingPools(leaving);
+    const first = pools.map((pool) => (moving.includes(pool.index) ? look(pool) : undefined));
+    if (moving.length > 0) await Promise.allSettled(first.filter((lookup) => lookup !== undefined));
+    const results = await Promise.allSettled(pools.map((pool, index) => first[index] ?? look(pool)));
+    if (movingPools(await context.leavingPools()).every((index) => moving.includes(index))) return { results, moving };
+  }
+}
+
+/**
+ * The time of a new version. The versions of a key can be in several pools, after a move or concurrent first writes,
+ * and a transaction sees only those of its own set. The caller holds the key's lock.
+ */
+export async function nextModTime(context: StoreContext, { bucket, key, path }: ObjectRef): Promise<bigint> {
+  const nowNs = context.clock.nextModTimeNs();
+  if (context.deployment.pools.length === 1) return nowNs;
+  const isMoving = movingPools(await context.leavingPools()).length > 0;
+  const lookup = locate(context, { bucket, key, path }, { inline: false });
+  // Unless objects move, an offline pool is too unlikely to have the key to stop the writes to the others.
+  const latestNs = (await (isMoving ? lookup : orUndefined(lookup, 'read-quorum')))?.version.modTimeNs;
+  return latestNs === undefined || latestNs < nowNs ? nowNs : modTimeAfter(key, latestNs);
+}
+
+/**
+ * The time of a write while the clock is behind the key's newest version. A folder object is replaced also in a replicated
+ * bucket, and other sites order its writes by a listing, which has only milliseconds.
+ */
+export const modTimeAfter = (key: string, newestNs: bigint): bigint => newestNs + (key.endsWith('/') ? 1_000_000n : 1n);
+
+/** As locate; throws object-not-found or version-not-found. */
+export async function requireLocated(
+  context: StoreContext,
+  ref: ObjectRef,
+  options: LocateOptions,
+): Promise<FoundVersion> {
+  const found = await locate(context, ref, options);
+  if (found === undefined) throw notFoundError(ref);
+  return found;
+}
+
+/**
+ * The set for a write of this key, with its current drives: the set that holds the key, or else one in a pool chosen at
+ * random by free space. Throws storage-full, read-quorum.
+ */
+export async function setForWrite(
+  context: StoreContext,
+  ref: ObjectRef,
+  size: number | undefined,
+): Promise<ErasureSet> {
+  return withCurrentDrives(await chooseSet(context, ref, size));
+}
+
+/** The set for a delete marker, which may be stored with the versions that it hides. */
+export async function setForMarker(context: StoreContext, ref: ObjectRef): Promise<ErasureSet> {
+  const { bucket, key, path } = ref;
+  const found =
+    context.deployment.pools.length === 1 ? undefined : await locate(context, { bucket, key, path }, { inline: false });
+  if (found !== undefined) return withCurrentDrives(found.set);
+  // Deleting a key that does not exist writes nothing, and succeeds in full pools too.
+  return setForWrite(context, ref, 0).catch((error: unknown) => {
+    const first = setsOf(context, ref)[0];
+    if (!isStorageError(error, 'storage-full') || first === undefined) throw error;
+    return first;
+  });
+}
+
+async function chooseSet(context: StoreContext, ref: ObjectRef, size: number | undefined): Promise<ErasureSet> {
+  const { pools } = context.deployment;
+  const [only] = pools;
+  if (only !== undefined && pools.length === 1) return setFor(only, ref.path);
+  const { bucket, key, path } = ref;
+  const found = await locate(context, { bucket, key, path }, { inline: false });
+  const leaving = await context.leavingPools();
+  const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
+  // Servers look for their own objects in the first pool first.
+  const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
+  if (bucket !== SYSTEM_VOLUME || first === undefined) return holder ?? setWithSpace(context, ref, size);
+  const usual = holder ?? setFor(first, path);
+  if (leaving.has(usual.poolIndex)) return usual;
+  // They leave a full pool for one with space. If there is none, the drives' spare files may still take them.
+  return setWithSpace(context, ref, size ?? 0, { preferred: [usual.poolIndex] }).catch((error: unknown) => {
+    if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
+    return usual;
+  });
+}
+
+/**
+ * The key's set in a pool that takes new objects, chosen at random by free space. Throws storage-full, and
+ * write-quorum if a pool's space is unknown.
+ *
+ * @param move the first of the `preferred` pools that has space is chosen, and never the pool `except`
+ */
+export async function setWithSpace(
+  context: StoreContext,
+  { bucket, key, path }: ObjectRef,
+  size: number | undefined,
+  move?: {
+    readonly preferred: readonly number[];
+    readonly except?: number;
+    readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
+  },
+): Promise<ErasureSet> {
+  const { pools } = context.deployment;
+  const leaving = await context.leavingPools();
+  const open = pools.filter(({ index }) => !leaving.has(index) && index !== move?.except);
+  const spaces = await Promise.all(
+    open.map(async (pool) => {
+      const set = setFor(pool, path);
+      const infos = set.drives.map((drive) =>
+        outcomeOf<DriveInfo | undefined>(
+          drive === undefined ? Promise.resolve(undefined) : (move?.infoOf?.(drive) ?? drive.info()),
+        ),
+      );
+      const isWaitedFor = (slot: number): boolean =>
+        set.drives[slot] !== undefined && !context.driveQueues.isOverdue(set.drives[slot]);
+      const outcomes = await gather(infos, halfOf(set.size), { ...SHORT_GRACE, isWaitedFor });
+      const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));
+      return { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, drives, isSuspended: false };
+    }),
+  );
+  const preferred = (move?.preferred ?? []).map((index) => spaces.filter((space) => space.index === index));
+  for (const candidates of [...preferred, spaces]) {
+    const index = choosePool(candidates, size, context.random.fraction());
+    const chosen = pools.find((pool) => pool.index === index);
+    if (chosen !== undefined) return withCurrentDrives(setFor(chosen, path));
+  }
+  const isOffline = spaces.some(
+    ({ drives }) => drives.filter((drive) => drive !== undefined).length < halfOf(drives.length),
+  );
+  if (isOffline) {
+    const message =
+      `Too few drives are online in the pools that can take ${bucket}/${key}: ` +
+      'bring the offline drives back (`mts cluster status` lists them) and retry';
+    throw new StorageError('write-quorum', message, { bucket, key });
+  }
+  throw new StorageError('storage-full', `No pool has enough free space for ${bucket}/${key}`, { bucket, key });
+}
+
+/** The key's set in each pool that is `searched`, with its current drives. */
+export function setsOf(context: StoreContext, ref: ObjectRef): ErasureSet[] {
+  return searched(context).pools.map((pool) => withCurrentDrives(setFor(pool, ref.path)));
+}
+
+/**
+ * Calls a precondition with the latest version (undefined if absent or deleted). The caller holds the object's lock.
+ */
+export async function checkPrecondition(
+  context: StoreContext,
+  ref: ObjectRef,
+  precondition: (current: ObjectInfo | undefined) => void | Promise<void>,
+): Promise<void> {
+  const { bucket, key, path } = ref;
+  const current = await locate(context, { bucket, key, path }, { inline: false });
+  const version = current?.version;
+  const exists = version?.kind === 'object' && !isPurged(version.metaSys);
+  await precondition(exists ? { ...version, key, isLatest: true } : undefined);
+}

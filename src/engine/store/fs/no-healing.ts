@@ -1,0 +1,34 @@
+/** No-op healing for a read-only drive that has no other drives to heal from. */
+import { StorageError } from '../../../shared/base/index.js';
+import type { Healing } from '../heal/types.js';
+
+const reject = (): Promise<never> =>
+  Promise.reject(new StorageError('store-read-only', 'Healing is not supported on a drive without erasure coding'));
+
+export const NO_HEALING: Healing = {
+  // eslint-disable-next-line @typescript-eslint/require-await -- nothing is ever healed
+  async *heal() {
+    return;
+  },
+  driveHeals: () => [],
+  problems: () => [],
+  background: () => ({ itemsHealed: 0, bytesHealed: 0, itemsFailed: 0, queued: 0, failures: [] }),
+  scanner: () => ({
+    isLeader: false,
+    isRunning: false,
+    cycle: 0,
+    startedMs: undefined,
+    finishedMs: undefined,
+    bucket: '',
+    scanned: 0,
+    checked: 0,
+  }),
+  scannerJob: () => Promise.resolve(undefined),
+  wakeScanner: () => undefined,
+  usage: () => ({ lastUpdateMs: undefined, buckets: new Map() }),
+  journal: () => Promise.resolve([]),
+  quarantine: { list: () => Promise.resolve([]), restore: reject, empty: () => Promise.resolve(0) },
+  unreadable: { list: () => [], refresh: () => Promise.resolve() },
+  start: () => undefined,
+  close: () => Promise.resolve(),
+};

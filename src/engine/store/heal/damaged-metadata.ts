@@ -1,0 +1,98 @@
+/**
+ * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
+ */
+import { errorMessage } from '../../../shared/base/index.js';
+import { halfOf, type LockHandle } from '../../cluster/index.js';
+import { serializeXlMeta, type XlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
+import { outcomeOf } from '../outcomes.js';
+import { changeFor, inlineStreams } from './heal-version.js';
+import type { VersionResult } from './heal-items.js';
+import type { LockedHealOptions } from './heal-options.js';
+import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
+import { removeUnreadable } from './unreadable.js';
+
+/**
+ * Replaces an unreadable xl.meta with all versions at once: written one by one, the remaining versions would appear
+ * absent. Defers to a later heal if any version is undecided. Returns true if anything was written.
+ */
+export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: LockHandle): Promise<boolean> {
+  const { set, volume, path } = subject;
+  const damaged = look.responses.flatMap((response, slot) => (response.kind === 'corrupt' ? [slot] : []));
+  const agreed = look.versions.filter(({ state }) => state.kind === 'agreed');
+  if (damaged.length === 0 || agreed.length < 2 || look.versions.some(({ state }) => state.kind === 'undecided'))
+    return false;
+  await lock.check();
+  const written = await Promise.all(
+    damaged.map(async (slot) => {
+      const meta = completeMeta(agreed, slot);
+      const drive = set.drives[slot];
+      return (
+        meta !== undefined &&
+        drive !== undefined &&
+        (await outcomeOf(drive.writeFile(volume, `${path}/xl.meta`, serializeXlMeta(meta)))).ok
+      );
+    }),
+  );
+  return written.includes(true);
+}
+
+/** The xl.meta that a drive should have; undefined where inline data cannot be rebuilt. */
+function completeMeta(agreed: readonly SurveyedVersion[], slot: number): XlMeta | undefined {
+  const versions: XlVersionEntry[] = [];
+  const inline = new Map<string, Uint8Array>();
+  for (const one of agreed) {
+    if (one.state.kind !== 'agreed') continue;
+    const streams = inlineStreams(one, one.state);
+    if (streams === undefined) return undefined;
+    const change = changeFor(one, one.state, slot, streams);
+    versions.push(change.entry);
+    if (change.inline !== undefined) inline.set(one.state.versionId, change.inline);
+  }
+  return { versions, inline };
+}
+
+export const REMNANT: VersionResult = {
+  outcome: 'dangling',
+  reason: 'its metadata is unreadable, and all other drives confirm that it was deleted',
+};
+
+/** Slots with an unreadable xl.meta, if they are a minority and all other drives prove the object deleted. */
+export function remnantsOf({ responses }: Survey): number[] {
+  const damaged = responses.flatMap((response, slot) => (response.kind === 'corrupt' ? [slot] : []));
+  const isGone = responses.every(
+    (response) => response.kind === 'corrupt' || (response.kind === 'absent' && response.isProof),
+  );
+  return isGone && damaged.length < halfOf(responses.length) ? damaged : [];
+}
+
+/**
+ * Removes a deletion's remnants from drives that are known to have missed a change. Other remnants go to `onRemnant`,
+ * because the other drives may have lost the directory instead. Undefined if there is no remnant.
+ */
+export async function healRemnants(
+  subject: HealSubject,
+  { missedBy, lock, onRemnant }: LockedHealOptions,
+  look: Survey,
+): Promise<VersionResult | undefined> {
+  const slots = remnantsOf(look);
+  if (slots.length === 0) return undefined;
+  await lock.check();
+  const { set, volume, path } = subject;
+  const removals = await Promise.all(
+    slots.map(async (slot) => {
+      const drive = set.drives[slot];
+      return drive === undefined || missedBy?.has(slot) !== true
+        ? undefined
+        : outcomeOf(removeUnreadable(drive, volume, path));
+    }),
+  );
+  const failure = removals.find((removal) => removal?.ok === false);
+  if (failure?.ok === false)
+    return {
+      outcome: 'failed',
+      reason: 'the orphaned data of the deleted object cannot be removed: ' + `${errorMessage(failure.error)}`,
+    };
+  const holders = slots.filter((slot) => missedBy?.has(slot) !== true);
+  if (holders.length === 0) return { outcome: 'healed', reason: 'the orphaned data of the deleted object was removed' };
+  return onRemnant === undefined ? REMNANT : onRemnant({ subject, lock, holders, result: REMNANT });
+}

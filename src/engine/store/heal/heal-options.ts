@@ -1,0 +1,47 @@
+/** The options and callbacks of an object heal. */
+import type { LockHandle } from '../../cluster/index.js';
+import type { XlVersionEntry } from '../../../shared/format/index.js';
+import type { VersionResult } from './heal-items.js';
+import type { HealSubject } from './survey.js';
+import type { HealItem, HealScan } from './types.js';
+
+export interface ObjectHealOptions {
+  readonly isDryRun: boolean;
+  readonly scan: HealScan;
+  readonly signal?: AbortSignal | undefined;
+  /** The object probably needs healing: lock it immediately instead of checking it first. */
+  readonly isLikely?: boolean | undefined;
+  /** Called under the object's lock with the outcome, and the slots of drives that could not report their state. */
+  readonly confirm?: ((items: readonly HealItem[], silent: ReadonlySet<number>) => Promise<void>) | undefined;
+  /** Slots that are known to have missed a change of the object. */
+  readonly missedBy?: ReadonlySet<number> | undefined;
+  /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
+  readonly onDangling?:
+    | ((dangling: DanglingVersion) => Promise<Pick<VersionResult, 'outcome' | 'reason' | 'failures'>>)
+    | undefined;
+  /** Handles a deletion's remnant. The caller holds the object's lock. */
+  readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
+}
+
+/** A version that too few drives have, whole or in parts. */
+export interface DanglingVersion {
+  readonly subject: HealSubject;
+  /** The object's lock, to be checked before each change. */
+  readonly lock: LockHandle;
+  readonly entry: XlVersionEntry;
+  /** Slots that hold its metadata. */
+  readonly holders: readonly number[];
+  /** False while some drive is unreachable or inconclusive: it may still have what is missing. */
+  readonly isCertain: boolean;
+  /** The result to report if no action is taken. */
+  readonly result: Pick<VersionResult, 'outcome' | 'reason'>;
+}
+
+/** Unreadable metadata of an object that all other drives confirm as deleted. */
+export interface Remnant extends Pick<DanglingVersion, 'subject' | 'lock' | 'result'> {
+  /** Slots of the drives that have it. */
+  readonly holders: readonly number[];
+}
+
+/** The options while the object's lock is held. */
+export type LockedHealOptions = ObjectHealOptions & { readonly lock: LockHandle };

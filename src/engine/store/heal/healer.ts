@@ -1,0 +1,159 @@
+/**
+ * Heals one object or bucket, for all callers. Records drive failures, starts a rebuild of drives that lost data, and
+ * handles dangling versions.
+ */
+import { allSets, halfOf, type ErasureSet } from '../../cluster/index.js';
+import type { ChangedName } from '../../drive/index.js';
+import { encodeObjectPath } from '../../../shared/format/index.js';
+import type { StoreContext } from '../context.js';
+import { uploadsOfSet, type FoundUpload } from '../multipart/list-uploads.js';
+import { onEachDrive } from '../outcomes.js';
+import type { DriveProblems } from './drive-problems.js';
+import { healBucket } from './heal-bucket.js';
+import { healObject } from './heal-object.js';
+import type { ObjectHealOptions } from './heal-options.js';
+import { healMissedUpload, healUpload, isUploadDirectory } from './heal-upload.js';
+import type { MissedObject } from './journal.js';
+import type { OnLostBucket } from './lost-buckets.js';
+import type { DriveQuarantine } from './quarantine.js';
+import { removeStale } from './remove-stale.js';
+import type { HealSubject } from './survey.js';
+import { isListingCache } from './system-prefixes.js';
+import { healWholeDrive } from './tracker-file.js';
+import type { HealItem, HealOptions } from './types.js';
+import type { UnreadableObjects } from './unreadable-objects.js';
+
+export interface HealerOptions {
+  readonly context: StoreContext;
+  readonly quarantine: DriveQuarantine;
+  readonly problems: DriveProblems;
+  readonly unreadable: UnreadableObjects;
+}
+
+export class Healer {
+  constructor(private readonly options: HealerOptions) {}
+
+  /** A heal that an operator requested. */
+  async onRequest(
+    set: ErasureSet,
+    volume: string,
+    key: string,
+    { isDryRun, scan, remove, signal }: HealOptions,
+  ): Promise<HealItem[]> {
+    const { quarantine } = this.options;
+    const name = { volume, path: encodeObjectPath(key) };
+    const items = await this.#object(
+      { set, ...name },
+      {
+        isDryRun,
+        scan,
+        signal,
+        onDangling: async (dangling) => {
+          if (dangling.isCertain && (await missedRemoval(set, name, dangling.holders))) return removeStale(dangling);
+          return remove ? quarantine.put(dangling) : dangling.result;
+        },
+        ...(remove && { onRemnant: (remnant) => quarantine.putRemnant(remnant) }),
+      },
+    );
+    const shown = items.filter(({ isFreeVersion }) => isFreeVersion !== true);
+    return isDryRun ? Promise.all(shown.map((item) => withRemoval(set, name, item))) : shown;
+  }
+
+  /** A background heal: dangling versions are quarantined only after a delay. */
+  async inBackground(
+    subject: Omit<HealSubject, 'context'>,
+    options: Pick<ObjectHealOptions, 'scan' | 'signal' | 'isLikely'>,
+  ): Promise<HealItem[]> {
+    if (isListingCache(subject.volume, subject.path)) return [];
+    return this.#object(subject, {
+      isDryRun: false,
+      onDangling: (dangling) => this.options.quarantine.handleDangling(dangling),
+      ...options,
+    });
+  }
+
+  /** Heals a change that drives missed. If only they have a version, they missed its deletion. */
+  missed(missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>): Promise<HealItem[]> {
+    if (isUploadDirectory(missed)) return healMissedUpload(this.options.context, missed, confirm);
+    const { set, volume, path, slots } = missed;
+    const onDangling: ObjectHealOptions['onDangling'] = async (dangling) => {
+      const isStale =
+        dangling.holders.every((slot) => slots.has(slot)) &&
+        (dangling.isCertain || !(await mayBeLost(set, { volume, path }, dangling.holders)));
+      return isStale ? removeStale(dangling) : this.options.quarantine.handleDangling(dangling);
+    };
+    return this.#object(
+      { set, volume, path },
+      { isDryRun: false, scan: 'normal', missedBy: slots, onDangling, confirm },
+    );
+  }
+
+  /** Throws read-quorum. */
+  uploadsOf(set: ErasureSet): AsyncGenerator<FoundUpload> {
+    return uploadsOfSet(this.options.context, set);
+  }
+
+  /** Throws read-quorum, aborted, timed-out. */
+  upload(
+    set: ErasureSet,
+    directory: string,
+    options: Pick<ObjectHealOptions, 'isDryRun' | 'signal'>,
+  ): Promise<HealItem[]> {
+    return healUpload(this.options.context, set, directory, options);
+  }
+
+  async bucket(
+    bucket: string,
+    { isDryRun, remove }: Pick<HealOptions, 'isDryRun' | 'remove'> = { isDryRun: false, remove: false },
+  ): Promise<HealItem> {
+    const { context, problems } = this.options;
+    const item = await healBucket(context, bucket, { isDryRun, remove, onLostBucket: this.#onLostBucket });
+    if (!isDryRun) for (const set of allSets(context.deployment)) problems.recordItems(set, bucket, [item]);
+    return item;
+  }
+
+  /** Logs that a drive lost much data, and marks it for a rebuild. */
+  async losses(set: ErasureSet, slot: number, what: string): Promise<void> {
+    const drive = set.drives[slot];
+    if (drive === undefined || set.isHealing(drive)) return;
+    const { log, clock } = this.options.context;
+    log.warn(`drive ${drive.endpoint} lost ${what} and requires a full heal`, { drive: drive.endpoint });
+    await healWholeDrive(set, slot, clock);
+  }
+
+  readonly #onLostBucket: OnLostBucket = (set, slot, bucket) =>
+    this.losses(set, slot, `the directory of the bucket ${bucket}`);
+
+  async #object(location: Omit<HealSubject, 'context'>, options: ObjectHealOptions): Promise<HealItem[]> {
+    const { context, problems } = this.options;
+    const items = await healObject({ ...location, context, onLostBucket: this.#onLostBucket }, options);
+    if (!options.isDryRun) problems.recordItems(location.set, `${location.volume}/${location.path}`, items);
+    this.options.unreadable.record(location, options.scan, items);
+    return items;
+  }
+}
+
+/**
+ * True if the heal journal lists exactly these drives as having missed a change: all the others then lack the version
+ * because it was deleted. Another drive that also missed something may never have had it.
+ */
+async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
+  const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
+  const noted = new Set(notes.flatMap(({ value }) => value ?? []));
+  // A deletion is acknowledged once a majority of drives has applied it.
+  const isMinority = holders.length > 0 && holders.length < halfOf(set.size);
+  return isMinority && noted.size === holders.length && holders.every((slot) => noted.has(slot));
+}
+
+/** True if a drive without the version records that its own rebuild failed for the object: it may have lost it. */
+async function mayBeLost(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
+  const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
+  return notes.some(({ value }, slot) => !holders.includes(slot) && value?.includes(slot) === true);
+}
+
+/** What a heal would do about a version whose removal some drives missed. */
+async function withRemoval(set: ErasureSet, name: ChangedName, item: HealItem): Promise<HealItem> {
+  const holders = item.drives.filter(({ before }) => before === 'ok').map(({ slot }) => slot);
+  if (item.outcome !== 'dangling' || !(await missedRemoval(set, name, holders))) return item;
+  return { ...item, outcome: 'healable', reason: 'the drives that still have it missed its deletion' };
+}

@@ -1,0 +1,275 @@
+/** The store's healing: requested heals and background healing. */
+import { errorStack, StorageError, type Schedule } from '../../../shared/base/index.js';
+import { allSets, type Deployment } from '../../cluster/index.js';
+import type { Activity } from '../activity.js';
+import type { StoreContext } from '../context.js';
+import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
+import { DEFAULT_SPEEDS, type Speeds } from '../speeds.js';
+import type { SystemObjects } from '../system-objects.js';
+import { PeriodicTask, Throttle, type JobStatus } from '../../jobs/index.js';
+import { BackgroundHeals } from './background.js';
+import type { DamageNotices } from './damage-notices.js';
+import { DriveHeals } from './drive-heals.js';
+import { DriveProblems } from './drive-problems.js';
+import { Generations } from './generations.js';
+import { HealQueue } from './heal-queue.js';
+import { Healer } from './healer.js';
+import { Journal } from './journal.js';
+import { missingDirectories } from './lost-buckets.js';
+import { RequestedHeals } from './on-request.js';
+import { DriveQuarantine } from './quarantine.js';
+import { healWholeDrive } from './tracker-file.js';
+import type {
+  BackgroundHealStatus,
+  DataUsage,
+  DriveHealStatus,
+  DriveProblem,
+  HealItem,
+  HealOptions,
+  HealTarget,
+  Healing,
+  JournalStatus,
+  ScannerStatus,
+} from './types.js';
+import { UnreadableObjects } from './unreadable-objects.js';
+
+/** This node among the others. */
+export interface JobCluster {
+  /** `host:port`. */
+  readonly node: string;
+  /** Wakes the job runners or the scanners of the other nodes. Never rejects. */
+  readonly announce: (what: 'jobs' | 'scanner') => Promise<void>;
+}
+
+export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
+  /** A fixed pause between scan cycles. */
+  readonly cycleMs?: (() => number | undefined) | undefined;
+  readonly speeds?: (() => Speeds) | undefined;
+  /** True while foreground requests are being served; by default, those of this store. */
+  readonly isBusy?: (() => boolean) | undefined;
+  /** Shared with the throttle of the node's other jobs. */
+  readonly activeThrottles?: Set<Throttle>;
+  readonly cluster?: JobCluster | undefined;
+  readonly context: StoreContext;
+  /** Receives the damage that operations detect. */
+  readonly notices: DamageNotices;
+  /** Throws read-quorum. */
+  readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
+  readonly schedule: Schedule;
+  /** Small objects below `.minio.sys`. */
+  readonly objects: SystemObjects;
+  readonly activity: Activity;
+  /** Notifies other servers that a drive has been healed. Resolves when all reachable ones know. */
+  readonly announceDrives?: (() => Promise<void>) | undefined;
+}
+
+/** Concurrent heals per set. Small objects wait for their drive's journal, which handles many at once. */
+const SET_CONCURRENCY = 16;
+const DRIVES_PAUSE_MS = 10_000;
+/** An old copy of a drive is recognized when it is older than this. */
+const GENERATION_INTERVAL_MS = 60_000;
+/** The scanner pauses at most once for this many keys. */
+const SCAN_SLICE_KEYS = 200;
+
+export class StoreHealing implements Healing {
+  readonly quarantine: DriveQuarantine;
+  readonly unreadable: UnreadableObjects;
+  /** Heals the damage that operations detect. */
+  readonly noticed: BackgroundHeals;
+  readonly #deployment: Deployment;
+  readonly #queue = new HealQueue(SET_CONCURRENCY);
+  readonly #problems: DriveProblems;
+  readonly #healer: Healer;
+  readonly #requested: RequestedHeals;
+  readonly #generations: Generations;
+  readonly #scanner: Scanner;
+  readonly #driveHeals: DriveHeals;
+  readonly #journal: Journal;
+  readonly #rounds: readonly PeriodicTask[];
+  #boot: Promise<void> | undefined;
+
+  /** Each component is given the ones created before it. */
+  constructor(private readonly options: HealingOptions) {
+    const { context, notices, schedule, objects, activity, cycleMs, cluster } = options;
+    const { speeds = () => DEFAULT_SPEEDS, isBusy = () => activity.isBusy } = options;
+    const node = cluster?.node ?? '';
+    const { deployment, log, clock, random, locker } = context;
+    const pacing = { clock, schedule, isBusy, active: options.activeThrottles };
+    const queue = this.#queue;
+    const listBuckets = (): Promise<string[]> => this.#newestFirst();
+    // A bug in background work must not crash the server.
+    const onFailure = (error: unknown): void =>
+      log.error('a healing step failed; healing continues', {
+        error: errorStack(error),
+      });
+    this.#deployment = deployment;
+    this.quarantine = new DriveQuarantine(context);
+    const problems = (this.#problems = new DriveProblems(log));
+    const unreadable = (this.unreadable = new UnreadableObjects(context));
+    const healer = (this.#healer = new Healer({ context, quarantine: this.quarantine, problems, unreadable }));
+    this.#requested = new RequestedHeals(healer, deployment, listBuckets);
+    const noticed = (this.noticed = new BackgroundHeals({
+      notices,
+      queue,
+      schedule,
+      heal: ({ set, volume, path, scan }) => healer.inBackground({ set, volume, path }, { scan }),
+      onFailure,
+    }));
+    const generations = (this.#generations = new Generations({
+      deployment,
+      log,
+      clock,
+    }));
+    const scanner = (this.#scanner = new Scanner({
+      deployment,
+      inUse: context.inUse,
+      locker,
+      clock,
+      log,
+      queue,
+      schedule,
+      objects,
+      listBuckets,
+      heal: async (set, volume, path, scan, signal) => {
+        const items = await healer.inBackground({ set, volume, path }, { scan, signal });
+        noticed.count(items);
+        return items;
+      },
+      onLosses: (set, slot) => healer.losses(set, slot, 'many objects'),
+      changes: () => activity.changes,
+      throttle: new Throttle({ ...pacing, speed: () => speeds().scanner, sliceItems: SCAN_SLICE_KEYS }),
+      timing: () => ({ cycleMs: cycleMs?.(), pollMs: speeds().scanPollMs, restFactor: speeds().scanRestFactor }),
+      visitorsOf: options.visitorsOf,
+      random,
+      node,
+      announce: async () => cluster?.announce('scanner'),
+      onFailure,
+    }));
+    const driveHeals = (this.#driveHeals = new DriveHeals(deployment, {
+      clock,
+      random,
+      log,
+      locker,
+      queue,
+      problems,
+      listBuckets,
+      healBucket: (bucket) => healer.bucket(bucket),
+      heal: (set, volume, path, signal) =>
+        healer.inBackground({ set, volume, path }, { scan: 'normal', signal, isLikely: true }),
+      uploadsOf: (set) => healer.uploadsOf(set),
+      healUpload: (set, directory, signal) => healer.upload(set, directory, { isDryRun: false, signal }),
+      throttle: new Throttle({ ...pacing, speed: () => speeds().heal }),
+      workers: () => speeds().healWorkers,
+      schedule,
+      node,
+      onRebuilt: (set, slot, drive) => generations.catchUp(set, slot, drive),
+      onHealthy: async () => options.announceDrives?.(),
+      total: () => {
+        const { objects: versions, bytes } = totalOf(scanner.usage());
+        const setCount = allSets(deployment).length;
+        return { objects: Math.round(versions / setCount), bytes: Math.round(bytes / setCount) };
+      },
+    }));
+    const journal = (this.#journal = new Journal({
+      deployment,
+      queue,
+      locker,
+      log,
+      problems,
+      heal: async (missed, confirm) => noticed.count(await healer.missed(missed, confirm)),
+      healWholeDrive: (set, slot) => healWholeDrive(set, slot, clock),
+    }));
+    const rounds = (pauseMs: number | (() => number), round: (signal: AbortSignal) => Promise<void>): PeriodicTask =>
+      new PeriodicTask(schedule, pauseMs, round, onFailure);
+    this.#rounds = [
+      rounds(
+        () => journal.pauseMs,
+        async (signal) => {
+          await generations.checkDrives();
+          await journal.round(signal);
+        },
+      ),
+      rounds(DRIVES_PAUSE_MS, () => this.#findLostBuckets()),
+      rounds(GENERATION_INTERVAL_MS, () => generations.increment()),
+      ...allSets(deployment).map((set) => rounds(DRIVES_PAUSE_MS, (signal) => driveHeals.round(set, signal))),
+    ];
+  }
+
+  heal(target: HealTarget, options: HealOptions): AsyncGenerator<HealItem, void> {
+    return this.#requested.heal(target, options);
+  }
+
+  problems(): DriveProblem[] {
+    return allSets(this.#deployment).flatMap(({ drives }) =>
+      drives.flatMap((drive) => (drive && this.#problems.of(drive)) ?? []),
+    );
+  }
+
+  driveHeals(): DriveHealStatus[] {
+    return this.#driveHeals.status();
+  }
+
+  background(): BackgroundHealStatus {
+    return this.noticed.status();
+  }
+
+  scanner(): ScannerStatus {
+    return this.#scanner.status();
+  }
+
+  scannerJob(): Promise<JobStatus | undefined> {
+    return this.#scanner.job();
+  }
+
+  wakeScanner(): void {
+    this.#scanner.wake();
+  }
+
+  usage(): DataUsage {
+    return this.#scanner.usage();
+  }
+
+  journal(): Promise<JournalStatus[]> {
+    return this.#journal.status();
+  }
+
+  /** Checks the drives before the first request: a stale drive must not prove an object absent. */
+  async prepare(): Promise<void> {
+    await this.#scanner.loadLastResult();
+    await this.#generations.checkDrives();
+  }
+
+  start(): void {
+    this.#boot ??= this.#healBuckets();
+    for (const rounds of this.#rounds) rounds.start();
+    this.#scanner.start();
+  }
+
+  async close(): Promise<void> {
+    // Tasks are aborted first, so that they take the closed queue for an interruption.
+    const loops = [this.#scanner, ...this.#rounds].map((loop) => loop.close());
+    this.#queue.close();
+    await Promise.all([this.#boot, ...loops, this.noticed.close()]);
+  }
+
+  async #newestFirst(): Promise<string[]> {
+    const buckets = await this.options.listBuckets();
+    return [...buckets].sort((a, b) => b.createdMs - a.createdMs).map(({ name }) => name);
+  }
+
+  /** Bucket directories are cheap to check, and everything else depends on them. */
+  async #healBuckets(): Promise<void> {
+    try {
+      for (const bucket of await this.#newestFirst()) this.noticed.count([await this.#healer.bucket(bucket)]);
+    } catch (error) {
+      if (!(error instanceof StorageError)) throw error;
+      this.options.context.log.warn('checking the bucket directories failed', { reason: error.message });
+    }
+  }
+
+  /** Detects buckets that were manually deleted from a drive, without checking each object. */
+  async #findLostBuckets(): Promise<void> {
+    for (const set of allSets(this.#deployment))
+      for (const bucket of await missingDirectories(set)) await this.#healer.bucket(bucket);
+  }
+}

@@ -1,0 +1,95 @@
+/** Requested heals of the deployment, a bucket, a prefix or one object, with an item for each version. */
+import { mapInOrder, StorageError } from '../../../shared/base/index.js';
+import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster/index.js';
+import { SYSTEM_VOLUME, encodeObjectPath } from '../../../shared/format/index.js';
+import { keysOfSet } from '../list/set-keys.js';
+import type { Healer } from './healer.js';
+import { isListingCache, systemPrefixes } from './system-prefixes.js';
+import type { HealItem, HealOptions, HealTarget } from './types.js';
+
+/** Objects healed concurrently per request: enough to keep the drives busy. */
+const OBJECT_CONCURRENCY = 4;
+
+export class RequestedHeals {
+  constructor(
+    private readonly healer: Healer,
+    private readonly deployment: Deployment,
+    /** Throws read-quorum. */
+    private readonly listBuckets: () => Promise<readonly string[]>,
+  ) {}
+
+  async *heal(target: HealTarget, options: HealOptions): AsyncGenerator<HealItem, void> {
+    const sets = allSets(this.deployment).filter((set) => isOf(target, set));
+    const { bucket, prefix = '' } = target;
+    if (bucket === undefined) for (const set of sets) yield* this.#system(set, options);
+    const buckets = bucket === undefined ? await this.listBuckets() : [bucket];
+    for (const name of buckets) {
+      stopIfAborted(options);
+      yield await this.healer.bucket(name, options);
+      if (options.recursive) yield* this.#named(sets, name, prefix, options);
+      else if (prefix !== '') yield* this.#one(target, name, prefix, options);
+    }
+  }
+
+  async *#system(set: ErasureSet, options: HealOptions): AsyncGenerator<HealItem, void> {
+    for (const prefix of await systemPrefixes(set)) yield* this.#below([set], SYSTEM_VOLUME, prefix, options);
+    for await (const { directory, version } of this.healer.uploadsOf(set)) {
+      stopIfAborted(options);
+      if (version !== undefined) yield* await this.healer.upload(set, directory, options);
+    }
+  }
+
+  /** Heals the object and the directory with this name; if neither exists, all keys with this prefix. */
+  async *#named(
+    sets: readonly ErasureSet[],
+    bucket: string,
+    prefix: string,
+    options: HealOptions,
+  ): AsyncGenerator<HealItem, void> {
+    let exists = false;
+    if (prefix !== '' && !prefix.endsWith('/')) {
+      const isNamed = (key: string): boolean => key === prefix || key.startsWith(`${prefix}/`);
+      for await (const item of this.#below(sets, bucket, prefix, options, isNamed)) {
+        exists = true;
+        yield item;
+      }
+    }
+    if (!exists) yield* this.#below(sets, bucket, prefix, options);
+  }
+
+  async *#below(
+    sets: readonly ErasureSet[],
+    volume: string,
+    prefix: string,
+    options: HealOptions,
+    isMeant: (key: string) => boolean = () => true,
+  ): AsyncGenerator<HealItem, void> {
+    for (const set of sets) {
+      const keys = keysOfSet(set, volume, { prefix, from: '', signal: options.signal });
+      const heals = mapInOrder(keys, OBJECT_CONCURRENCY, async ({ key }) =>
+        isMeant(key) && !isListingCache(volume, key) ? this.healer.onRequest(set, volume, key, options) : [],
+      );
+      for await (const items of heals) {
+        yield* items;
+        stopIfAborted(options);
+      }
+    }
+  }
+
+  async *#one(target: HealTarget, bucket: string, key: string, options: HealOptions): AsyncGenerator<HealItem, void> {
+    for (const pool of this.deployment.pools) {
+      const set = setFor(pool, encodeObjectPath(key));
+      if (isOf(target, set)) yield* await this.healer.onRequest(set, bucket, key, options);
+    }
+  }
+}
+
+function isOf({ poolIndex, setIndex }: HealTarget, set: ErasureSet): boolean {
+  return (
+    (poolIndex === undefined || set.poolIndex === poolIndex) && (setIndex === undefined || set.setIndex === setIndex)
+  );
+}
+
+function stopIfAborted({ signal }: HealOptions): void {
+  if (signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
+}

@@ -1,0 +1,345 @@
+/**
+ * Quarantines dangling versions instead of deleting them. Each drive that holds part of one gets the directory
+ * `.minio.sys/mts/quarantine/<id>` with the version's own xl.meta, its data dir, and `about.json`. The id is derived
+ * from the version's name and mod time, so that a retry after a crash resumes. MinIO ignores this directory.
+ */
+import { createHash } from 'node:crypto';
+
+import { errorMessage, isStorageError, StorageError, toError } from '../../../shared/base/index.js';
+import { allSets, type ErasureSet } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import {
+  SYSTEM_VOLUME,
+  decodeObjectPath,
+  decodeVersion,
+  encodeObjectPath,
+  entryDataDir,
+  parseXlMeta,
+  serializeXlMeta,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import { withLock, type StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { changeDrive, type LockedObject } from './change-drive.js';
+import type { Remnant, DanglingVersion } from './heal-options.js';
+import type { HealSubject } from './survey.js';
+import type { HealFailure, Quarantine, QuarantinedObject } from './types.js';
+import { dataDirsBeside } from './unreadable.js';
+
+const DIRECTORY = 'mts/quarantine';
+/** Two checks at least this far apart must agree, on a version at least this old. */
+const RECHECK_MS = 10 * 60_000;
+const AGE_MIN_MS = 60 * 60_000;
+/** The most dangling versions remembered between checks; forgotten ones only wait longer. */
+const SEEN_MAX = 100_000;
+
+/** `versionId` is empty where the metadata cannot be read. */
+interface EntryInfo extends HealFailure {
+  readonly size: number;
+  readonly quarantinedMs: number;
+}
+
+const entryInfoDocument = storedDocument<EntryInfo>({
+  name: 'quarantine record',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      bucket: v.pipe(v.string(), v.nonEmpty()),
+      object: v.pipe(v.string(), v.nonEmpty()),
+      versionId: v.string(),
+      size: v.number(),
+      quarantinedMs: v.number(),
+      reason: v.string(),
+    }),
+});
+
+/** Listed for an entry whose record cannot be read. */
+const UNKNOWN = { bucket: '', object: '', versionId: '', size: 0, quarantinedMs: 0 };
+
+const entryInfoPath = (id: string): string => `${DIRECTORY}/${id}/about.json`;
+
+type DanglingResult = DanglingVersion['result'];
+
+export class DriveQuarantine implements Quarantine {
+  /** When each dangling version was first seen, in monotonic time. */
+  readonly #seen = new Map<string, number>();
+
+  constructor(private readonly context: Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'>) {}
+
+  /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
+  async handleDangling(dangling: DanglingVersion): Promise<DanglingResult> {
+    const { clock } = this.context;
+    if (!isCertainlyDangling(dangling)) return dangling.result;
+    const id = idOf(dangling);
+    const nowMs = clock.monotonicMs();
+    const firstMs = this.#seen.get(id);
+    if (firstMs === undefined) {
+      if (this.#seen.size >= SEEN_MAX) this.#seen.clear();
+      this.#seen.set(id, nowMs);
+      return dangling.result;
+    }
+    const ageMs = clock.now() - Number(dangling.entry.header.modTimeNs / 1_000_000n);
+    return nowMs - firstMs < RECHECK_MS || ageMs < AGE_MIN_MS ? dangling.result : this.put(dangling);
+  }
+
+  /** Quarantines a version if it is certain to be dangling. The caller holds the object's lock. */
+  async put(dangling: DanglingVersion): Promise<DanglingResult> {
+    if (!isCertainlyDangling(dangling)) return dangling.result;
+    const { subject, entry } = dangling;
+    const id = idOf(dangling);
+    const info: EntryInfo = {
+      bucket: subject.volume,
+      object: decodeObjectPath(subject.path),
+      versionId: entry.header.versionId,
+      size: sizeOf(entry),
+      quarantinedMs: this.context.clock.now(),
+      reason: dangling.result.reason,
+    };
+    this.#seen.delete(id);
+    return this.#moveAll(dangling, id, info, (drive) => this.#move(dangling, drive, entry.header.versionId, id, info));
+  }
+
+  /** Quarantines a deletion's remnant. The caller holds the object's lock. */
+  async putRemnant(remnant: Remnant): Promise<DanglingResult> {
+    const {
+      subject: { volume, path },
+      result,
+    } = remnant;
+    const quarantinedMs = this.context.clock.now();
+    const info: EntryInfo = {
+      bucket: volume,
+      object: decodeObjectPath(path),
+      versionId: '',
+      size: 0,
+      quarantinedMs,
+      reason: result.reason,
+    };
+    const id = hashOf(`${volume}/${path}\0\0${quarantinedMs}`);
+    return this.#moveAll(remnant, id, info, (drive) => this.#moveUnreadable(remnant, drive, id, info));
+  }
+
+  async #moveAll(
+    { subject, holders }: Pick<DanglingVersion, 'subject' | 'holders'>,
+    id: string,
+    info: EntryInfo,
+    move: (drive: Drive) => Promise<void>,
+  ): Promise<DanglingResult> {
+    // A retry continues the entry that has its ID.
+    const earlier = await readEntryInfo(
+      holders.flatMap((slot) => subject.set.drives[slot] ?? []),
+      id,
+    );
+    if (isStorageError(earlier, 'state-unreadable'))
+      return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${earlier.message}` };
+    for (const slot of holders) {
+      const drive = subject.set.drives[slot];
+      const moved = drive && (await outcomeOf(move(drive)));
+      if (moved?.ok === false)
+        return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${errorMessage(moved.error)}` };
+    }
+    this.context.log.warn('an unreadable object was moved to quarantine', { ...info, id });
+    return { outcome: 'quarantined', reason: `${info.reason}; quarantined as ${id}` };
+  }
+
+  async list(): Promise<QuarantinedObject[]> {
+    const found: QuarantinedObject[] = [];
+    for (const set of allSets(this.context.deployment)) {
+      for (const [id, drives] of await entriesOf(set)) {
+        const info = await readEntryInfo(drives, id);
+        if (info === undefined) continue;
+        found.push({
+          ...(info instanceof Error ? { ...UNKNOWN, reason: info.message } : info),
+          id,
+          poolIndex: set.poolIndex,
+          setIndex: set.setIndex,
+          drives: drives.map(({ endpoint }) => endpoint),
+        });
+      }
+    }
+    return found.sort((a, b) => b.quarantinedMs - a.quarantinedMs);
+  }
+
+  async restore(id: string): Promise<void> {
+    for (const set of allSets(this.context.deployment)) {
+      const drives = (await entriesOf(set)).get(id);
+      const info = drives && (await readEntryInfo(drives, id));
+      if (drives === undefined || info === undefined) continue;
+      if (info instanceof Error) throw info;
+      if (info.versionId === '') {
+        throw new StorageError(
+          'precondition-failed',
+          `${info.bucket}/${info.object} cannot be restored because its metadata is unreadable; its files ` +
+            `are in ${DIRECTORY}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
+        );
+      }
+      const subject = { volume: info.bucket, path: encodeObjectPath(info.object) };
+      await withLock(this.context, `${subject.volume}/${subject.path}`, async (lock) => {
+        await rejectIfExists(set, subject, info, { id, drives });
+        for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id);
+      });
+      return;
+    }
+    throw new StorageError(
+      'object-not-found',
+      `The quarantine has no entry ${id}: list the quarantine to see the available IDs`,
+    );
+  }
+
+  async empty({ olderThanMs }: { readonly olderThanMs: number }): Promise<number> {
+    let count = 0;
+    for (const set of allSets(this.context.deployment)) {
+      for (const [id, drives] of await entriesOf(set)) {
+        const info = await readEntryInfo(drives, id);
+        if (info instanceof Error) {
+          // It may be recent.
+          this.context.log.warn('a quarantine entry was not deleted', { id, reason: info.message });
+          continue;
+        }
+        if (info !== undefined && this.context.clock.now() - info.quarantinedMs < olderThanMs) continue;
+        await Promise.all(drives.map((drive) => drive.remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`)));
+        count++;
+      }
+    }
+    return count;
+  }
+
+  /** Copies the metadata, moves the data, then removes the version: a crash loses nothing and can be retried. */
+  async #move(locked: LockedObject, drive: Drive, versionId: string, id: string, info: EntryInfo): Promise<void> {
+    const { volume, path } = locked.subject;
+    const meta = parseXlMeta(await drive.readXlMeta(volume, path, { inline: true }));
+    const entry = meta.versions.find(({ header }) => header.versionId === versionId);
+    if (entry === undefined) return;
+    // Without the lock, what was just read may be a newer object.
+    await locked.lock.check();
+    const inline = meta.inline.get(versionId);
+    const own = { versions: [entry], inline: new Map(inline === undefined ? [] : [[versionId, inline]]) };
+    await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, serializeXlMeta(own));
+    await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
+    const dataDir = entryDataDir(entry);
+    const isShared = meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir);
+    if (dataDir !== undefined && !isShared && inline === undefined) {
+      const moved = await outcomeOf(drive.moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`));
+      if (!moved.ok && !isStorageError(moved.error, 'file-not-found')) throw moved.error;
+    }
+    await changeDrive(drive, this.context.random.uuid(), locked, { kind: 'remove', versionId });
+  }
+
+  async #moveUnreadable({ subject, lock }: LockedObject, drive: Drive, id: string, info: EntryInfo): Promise<void> {
+    const { volume, path } = subject;
+    await drive.writeFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`, await drive.readFile(volume, `${path}/xl.meta`));
+    await drive.writeFile(SYSTEM_VOLUME, entryInfoPath(id), entryInfoDocument.encode(info));
+    const dataDirs = await dataDirsBeside(drive, volume, path);
+    await lock.check();
+    for (const dataDir of dataDirs) await drive.moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`);
+    await lock.check();
+    await drive.remove(volume, `${path}/xl.meta`);
+  }
+
+  async #restoreOnDrive(locked: LockedObject, drive: Drive, id: string): Promise<void> {
+    const directory = `${DIRECTORY}/${id}`;
+    const { versions, inline } = parseXlMeta(await drive.readFile(SYSTEM_VOLUME, `${directory}/xl.meta`));
+    const [entry] = versions;
+    if (entry !== undefined) {
+      const data = inline.get(entry.header.versionId);
+      const dataDir = entryDataDir(entry);
+      const hasParts = dataDir !== undefined && (await drive.listDir(SYSTEM_VOLUME, directory)).includes(`${dataDir}/`);
+      await changeDrive(drive, this.context.random.uuid(), locked, {
+        kind: 'put',
+        entry,
+        ...(data && { inline: data }),
+        ...(hasParts && { dataFrom: `${directory}/${dataDir}` }),
+      });
+    }
+    await drive.remove(SYSTEM_VOLUME, directory);
+  }
+}
+
+/** True if all drives of the set are online, none is being healed, and each gave a conclusive response. */
+function isCertainlyDangling({ isCertain, subject }: DanglingVersion): boolean {
+  const { set } = subject;
+  return isCertain && set.drives.every((drive) => drive?.state === 'online' && !set.isHealing(drive));
+}
+
+function idOf({ subject, entry }: { subject: Pick<HealSubject, 'volume' | 'path'>; entry: XlVersionEntry }): string {
+  const { versionId, modTimeNs } = entry.header;
+  return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
+}
+
+function hashOf(name: string): string {
+  return createHash('sha256').update(name).digest('hex').slice(0, 32);
+}
+
+function sizeOf(entry: XlVersionEntry): number {
+  try {
+    const version = decodeVersion(entry);
+    return version.kind === 'object' ? version.size : 0;
+  } catch {
+    return 0;
+  }
+}
+
+/** Entries of a set's drives: id -> the drives that have it. */
+async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
+  const entries = new Map<string, Drive[]>();
+  await Promise.all(
+    set.drives.map(async (drive) => {
+      if (drive?.state !== 'online') return;
+      const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, DIRECTORY));
+      if (!names.ok) return;
+      for (const name of names.value)
+        entries.set(name.replace(/\/$/, ''), [...(entries.get(name.replace(/\/$/, '')) ?? []), drive]);
+    }),
+  );
+  return entries;
+}
+
+/**
+ * The first readable copy, or else why there is none. Undefined if no drive has about.json: the entry is from a crash
+ * before anything was moved.
+ */
+async function readEntryInfo(drives: readonly Drive[], id: string): Promise<EntryInfo | Error | undefined> {
+  const path = entryInfoPath(id);
+  let failure: Error | undefined;
+  for (const drive of drives) {
+    const read = await outcomeOf(
+      drive.readFile(SYSTEM_VOLUME, path).then((bytes) => entryInfoDocument.decode(bytes, path)),
+    );
+    if (read.ok) return read.value;
+    if (isStorageError(read.error, 'file-not-found') || isStorageError(failure, 'state-unreadable')) continue;
+    failure = toError(read.error);
+  }
+  return failure;
+}
+
+async function rejectIfExists(
+  set: ErasureSet,
+  { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
+  info: EntryInfo,
+  remaining: { readonly id: string; readonly drives: readonly Drive[] },
+): Promise<void> {
+  for (const drive of set.drives) {
+    if (drive?.state !== 'online') continue;
+    const read = await outcomeOf(drive.readXlMeta(volume, path, { inline: false }).then(parseXlMeta));
+    if (!read.ok && isStorageError(read.error, 'volume-not-found'))
+      throw new StorageError(
+        'bucket-not-found',
+        `The bucket ${volume} does not exist: create it to restore ${info.object}`,
+        {
+          bucket: volume,
+        },
+      );
+    const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === info.versionId) : undefined;
+    if (entry === undefined) continue;
+    // An earlier restore may have reached only some of the drives.
+    const isRestored = !remaining.drives.includes(drive) && idOf({ subject: { volume, path }, entry }) === remaining.id;
+    if (!isRestored) {
+      throw new StorageError(
+        'precondition-failed',
+        `${volume}/${info.object} was written again after it was quarantined: delete or rename the new object ` +
+          'to restore the old one',
+        { bucket: volume, key: info.object },
+      );
+    }
+  }
+}

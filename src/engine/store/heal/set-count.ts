@@ -1,0 +1,34 @@
+/** Counts what a rebuild has to copy, where the scanner's last count is missing or too small to trust. */
+import { StorageError } from '../../../shared/base/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
+import { keysOfSet } from '../list/set-keys.js';
+import { countKey, emptyCount } from '../scan/bucket-count.js';
+
+/** Below this many versions, one drive is listed in seconds, and the writes since the last scan can outnumber them. */
+export const RECOUNT_BELOW = 100_000;
+
+export interface SetCount {
+  readonly objectsTotal: number;
+  readonly bytesTotal: number;
+}
+
+/** Lists one complete drive of the set. Returns undefined if that fails or is aborted. */
+export async function countSet(
+  set: ErasureSet,
+  listBuckets: () => Promise<readonly string[]>,
+  signal: AbortSignal,
+): Promise<SetCount | undefined> {
+  const drive = set.drives.find((one) => one?.state === 'online' && !set.isHealing(one));
+  if (drive === undefined) return undefined;
+  const count = emptyCount('');
+  try {
+    for (const bucket of await listBuckets())
+      for await (const key of keysOfSet(set, bucket, { prefix: '', from: '', drives: [drive], drivesMin: 1, signal }))
+        countKey(count, key, undefined);
+  } catch (error) {
+    if (error instanceof StorageError) return undefined;
+    throw error;
+  }
+  // Every set has some of the server's own objects, so that even an empty one has a progress.
+  return { objectsTotal: Math.max(1, count.versions + count.deleteMarkers), bytesTotal: count.size };
+}

@@ -1,0 +1,38 @@
+/** The counters of a drive's rebuild, from the results of object heals. */
+import type { HealingCounter } from '../../../shared/format/index.js';
+import type { HealFailure, HealItem } from './types.js';
+
+type Count = Partial<Record<HealingCounter, number>>;
+
+export interface Tally {
+  /** One entry for each version. */
+  readonly counts: readonly Count[];
+  /** Those of `counts` that failed or changed the drive. */
+  readonly changes: readonly Count[];
+  readonly failures: readonly HealFailure[];
+}
+
+export const NOTHING: Tally = { counts: [], changes: [], failures: [] };
+
+/** What the heal of one key did for the drive in `slot`. */
+export function tally(result: readonly HealItem[] | HealFailure, slot: number): Tally {
+  if ('reason' in result) return { counts: [{ ItemsFailed: 1 }], changes: [{ ItemsFailed: 1 }], failures: [result] };
+  const [unchanged, changes]: [Count[], Count[]] = [[], []];
+  const failures: HealFailure[] = [];
+  for (const { drives, outcome, size, bucket, object, versionId, reason } of result) {
+    const drive = drives[slot];
+    if (outcome === 'skipped' || outcome === 'dangling') unchanged.push({ ItemsSkipped: 1, BytesSkipped: size });
+    else if (drive?.after === 'ok' && (outcome !== 'failed' || drive.before !== 'ok'))
+      (drive.before === 'ok' ? unchanged : changes).push({ ItemsHealed: 1, BytesDone: size });
+    else {
+      changes.push({ ItemsFailed: 1, BytesFailed: size });
+      failures.push({ bucket, object, versionId, reason: drive?.reason ?? reason });
+    }
+  }
+  return { counts: [...unchanged, ...changes], changes, failures };
+}
+
+/** For a key that may have been counted before. */
+export function withoutUnchanged(result: Tally): Tally {
+  return { ...result, counts: result.changes };
+}

@@ -1,0 +1,25 @@
+/** CreateMultipartUpload. */
+import { encodeUploadId, uploadName, uploadsFolder } from '../../../shared/format/index.js';
+import { isClosedPool, objectRef, setForWrite, type StoreContext } from '../context.js';
+import { moveUpload } from '../transfer/move-upload.js';
+import type { UploadInfo } from '../types.js';
+import { beginUpload, uploadInfoOf, type CreateOptions } from './upload.js';
+
+/** Throws write-quorum, storage-full, and what the checks of names throw. */
+export async function createUpload(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+  options: CreateOptions,
+): Promise<UploadInfo> {
+  const ref = objectRef(bucket, key);
+  const set = await setForWrite(context, ref, undefined);
+  // One UUID for both, so that the object's data directory identifies its upload.
+  const dataDir = context.random.uuid();
+  const name = uploadName(dataDir, context.clock.nextModTimeNs());
+  const directory = `${uploadsFolder(bucket, ref.path)}/${name}`;
+  const version = await beginUpload(context, { ref, set, directory, dataDir }, options);
+  // A decommission began meanwhile, and may have moved the pool's uploads already.
+  if (isClosedPool(await context.leavingPools(), set.poolIndex)) await moveUpload(context, { set, directory });
+  return uploadInfoOf(key, encodeUploadId(context.deployment.id, name), version);
+}

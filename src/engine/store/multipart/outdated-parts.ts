@@ -1,0 +1,72 @@
+/**
+ * A drive that missed the replacement of a part still has the shard of the earlier upload, with valid bitrot hashes. It
+ * must not become a part of the object.
+ */
+import { forEachParallel, isStorageError, StorageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { partIdentity, readMeta, READS_MAX, type AgreedPart } from './part-metas.js';
+import type { Upload } from './upload.js';
+
+/**
+ * Before the commit: removes the drive's files of listed parts unless they are proven to be of the listed upload.
+ * Returns false if it has none of the parts left. Throws drive errors; the drive must then be left out.
+ */
+export async function removeOutdatedParts(
+  { driveQueues }: StoreContext,
+  { set, directory, version }: Upload,
+  chosen: readonly AgreedPart[],
+  slot: number,
+): Promise<boolean> {
+  const uncertain = chosen.filter(({ slots }) => !slots.includes(slot));
+  if (uncertain.length === 0) return true;
+  const drive = set.drives[slot];
+  const refusal = driveQueues.refuse(drive);
+  if (drive === undefined || refusal !== undefined) throw refusal ?? new StorageError('drive-not-found', 'No drive');
+  const dataDirectory = `${directory}/${version.dataDir}`;
+  const listed = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataDirectory));
+  if (!listed.ok && !isStorageError(listed.error, 'file-not-found')) throw listed.error;
+  const names = new Set(listed.ok ? listed.value : []);
+  const identify = partIdentity(version);
+  let hasParts = uncertain.length < chosen.length;
+  const present = uncertain.filter(({ meta }) => names.has(`part.${meta.number}`));
+  await forEachParallel(present, READS_MAX, async ({ meta }) => {
+    const path = `${dataDirectory}/part.${meta.number}`;
+    // The drive may only have been too slow to report the part.
+    const own = await readMeta(drive, SYSTEM_VOLUME, `${path}.meta`);
+    if (own === 'unresponsive')
+      throw new StorageError('drive-faulty', `Cannot read ${path}.meta`, { drive: drive.endpoint });
+    if (own !== undefined && identify(own) === identify(meta)) hasParts = true;
+    else {
+      if (names.has(`part.${meta.number}.meta`)) await drive.remove(SYSTEM_VOLUME, `${path}.meta`);
+      await drive.remove(SYSTEM_VOLUME, path);
+    }
+  });
+  return hasParts;
+}
+
+/**
+ * After the commit: removes the part metadata and the unlisted parts from the object's data directory. A delayed
+ * UploadPart may have replaced a listed part on this drive in the meantime; it is removed too, and true is returned.
+ */
+export async function removeUnlistedFiles(
+  drive: Drive,
+  { ref, version }: Upload,
+  chosen: readonly AgreedPart[],
+): Promise<boolean> {
+  const directory = `${ref.path}/${version.dataDir}`;
+  const listed = await outcomeOf(drive.listDir(ref.bucket, directory));
+  const names = new Set(listed.ok ? listed.value.filter((name) => name.startsWith('part.')) : []);
+  const identify = partIdentity(version);
+  let isReplaced = false;
+  await forEachParallel(chosen, READS_MAX, async ({ meta }) => {
+    const name = `part.${meta.number}`;
+    const own = names.has(`${name}.meta`) ? await readMeta(drive, ref.bucket, `${directory}/${name}.meta`) : undefined;
+    if (typeof own === 'object' && identify(own) !== identify(meta)) isReplaced = true;
+    else names.delete(name);
+  });
+  await Promise.all([...names].map((name) => outcomeOf(drive.remove(ref.bucket, `${directory}/${name}`))));
+  return isReplaced;
+}

@@ -1,0 +1,244 @@
+/** The parts of an upload, as the `part.N.meta` files of a quorum of drives have them. */
+import { forEachParallel, isStorageError, StorageError } from '../../../shared/base/index.js';
+import { readQuorum, writeQuorum } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import {
+  LEGACY_DATA_DIR,
+  SYSTEM_VOLUME,
+  decodePartMeta,
+  decodeVersion,
+  parseXlMeta,
+  type ObjectVersion,
+  type PartMeta,
+} from '../../../shared/format/index.js';
+import type { StoreContext } from '../context.js';
+import { LONG_GRACE, decideInTime, outcomeOf } from '../outcomes.js';
+import type { Outcome } from '../quorum.js';
+import { acrossCommits } from '../read/during-commit.js';
+import { isEncoded } from '../read/etag-check.js';
+import type { PartInfo } from '../types.js';
+import type { Upload } from './upload.js';
+
+const ALL_PARTS: PartRange = { first: 1, last: Infinity };
+
+/** Files read at once on each drive. */
+export const READS_MAX = 256;
+
+export interface AgreedPart {
+  readonly info: PartInfo;
+  readonly meta: PartMeta;
+  /** Slots whose drive has this part. */
+  readonly slots: readonly number[];
+}
+
+/** Part numbers, both included. */
+export interface PartRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/**
+ * A drive's part metadata by part number; undefined for a corrupted file, so that the drive does not vote for the part.
+ */
+type HeldParts = ReadonlyMap<number, PartMeta | undefined | 'unresponsive'>;
+
+/**
+ * The parts that a read quorum of drives agrees on, by number. Throws read-quorum if too few drives respond, or if the
+ * unresponsive drives could complete a part's write quorum.
+ */
+export function readParts(
+  context: StoreContext,
+  upload: Upload,
+  range: PartRange = ALL_PARTS,
+): Promise<Map<number, AgreedPart>> {
+  return acrossCommits(async () => {
+    const requests = upload.set.drives.map(async (drive): Promise<Outcome<HeldParts>> => {
+      const refusal = context.driveQueues.refuse(drive);
+      if (drive === undefined || refusal !== undefined) return { ok: false, error: refusal };
+      return outcomeOf(partsOn(drive, upload, range));
+    });
+    let held: readonly (HeldParts | undefined)[] = [];
+    // A drive that is left out here gets no part of the object.
+    const agreed = await outcomeOf(
+      decideInTime(requests, readQuorum(upload.version.erasure.dataShards), LONG_GRACE, (responses) => {
+        held = responses.map((response) => (response?.ok === true ? response.value : undefined));
+        return agreeOnParts(upload, held);
+      }),
+    );
+    const conclude = (): Map<number, AgreedPart> => {
+      if (!agreed.ok) throw agreed.error;
+      return new Map([...partsOfOldUpload(upload, range), ...agreed.value]);
+    };
+    return { split: splitOfParts(upload, held, agreed.ok ? agreed.value : undefined), conclude };
+  });
+}
+
+/** Describes the parts that a read quorum of drives has, but not from one upload: they may be being replaced. */
+function splitOfParts(
+  { version }: Upload,
+  held: readonly (HeldParts | undefined)[],
+  agreed: ReadonlyMap<number, AgreedPart> | undefined,
+): string | undefined {
+  const quorum = readQuorum(version.erasure.dataShards);
+  const identify = partIdentity(version);
+  const split = numbersIn(held).flatMap((number) => {
+    if (agreed?.has(number) === true) return [];
+    const metas = held.flatMap((parts) => (parts?.has(number) === true ? [parts.get(number)] : []));
+    const states = metas.flatMap((meta) => (meta === 'unresponsive' ? [] : [meta && identify(meta)]));
+    const isAgreed = states.some((state) => state && states.filter((other) => other === state).length >= quorum);
+    return states.length >= quorum && !isAgreed ? [`${number}: ${states.join()}`] : [];
+  });
+  return split.length > 0 ? split.join(';') : undefined;
+}
+
+function numbersIn(held: readonly (HeldParts | undefined)[]): number[] {
+  return [...new Set(held.flatMap((parts) => [...(parts?.keys() ?? [])]))].sort((a, b) => a - b);
+}
+
+/** @param held by slot; undefined if the drive did not respond */
+function agreeOnParts({ ref, version }: Upload, held: readonly (HeldParts | undefined)[]): Map<number, AgreedPart> {
+  const { dataShards, parityShards } = version.erasure;
+  const quorum = readQuorum(dataShards);
+  if (held.filter((parts) => parts !== undefined).length < quorum) {
+    throw new StorageError(
+      'read-quorum',
+      `Too few drives responded to list the parts of the upload of ${ref.key}; ${quorum} are required`,
+      ref,
+    );
+  }
+  const agreed = new Map<number, AgreedPart>();
+  const identify = partIdentity(version);
+  for (const number of numbersIn(held)) {
+    const responses = held.map((parts) => (parts === undefined ? 'unresponsive' : parts.get(number)));
+    const metas = responses.map((response) => (response === 'unresponsive' ? undefined : response));
+    const part = agreeOnPart(metas, quorum, identify);
+    if (part !== undefined) agreed.set(number, part);
+    else if (
+      agreeOnPart(
+        metas,
+        writeQuorum(dataShards, parityShards) - responses.filter((response) => response === 'unresponsive').length,
+        identify,
+      ) !== undefined
+    ) {
+      throw new StorageError(
+        'read-quorum',
+        `Too few drives responded to determine whether part ${number} of the upload of ${ref.key} exists`,
+        ref,
+      );
+    }
+  }
+  return agreed;
+}
+
+async function partsOn(drive: Drive, { directory, version }: Upload, range: PartRange): Promise<HeldParts> {
+  const dataDirectory = `${directory}/${version.dataDir}`;
+  const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, dataDirectory));
+  if (!names.ok && !isStorageError(names.error, 'file-not-found')) throw names.error;
+  const numbers = names.ok ? partNumbersOf(names.value).filter((number) => isIn(range, number)) : [];
+  const recorded = await recordedOn(drive, { directory, version });
+  const listed = new Set(names.ok ? names.value : []);
+  const held = new Map<number, PartMeta | undefined | 'unresponsive'>();
+  await forEachParallel(numbers, READS_MAX, async (number) => {
+    const name = `part.${number}.meta`;
+    const meta = listed.has(name)
+      ? await readMeta(drive, SYSTEM_VOLUME, `${dataDirectory}/${name}`)
+      : recorded.get(number);
+    held.set(number, meta);
+  });
+  return held;
+}
+
+function isIn({ first, last }: PartRange, number: number): boolean {
+  return number >= first && number <= last;
+}
+
+/** Includes parts without metadata: a replacement removes it for a moment. */
+function partNumbersOf(names: readonly string[]): number[] {
+  return names.flatMap((name) => {
+    const number = /^part\.([1-9]\d{0,4})$/.exec(name)?.[1];
+    return number === undefined ? [] : [Number(number)];
+  });
+}
+
+/** undefined for a missing or corrupted file; `unresponsive` if the drive failed. */
+export async function readMeta(
+  drive: Drive,
+  volume: string,
+  path: string,
+): Promise<PartMeta | undefined | 'unresponsive'> {
+  const file = await outcomeOf(drive.readFile(volume, path).then(decodePartMeta));
+  if (file.ok) return file.value;
+  return isStorageError(file.error, 'file-not-found', 'metadata-corrupt') ? undefined : 'unresponsive';
+}
+
+/** Equal for two uploads of a part only if they stored the same bytes. */
+type PartIdentity = (meta: PartMeta) => string;
+
+/** Encryption and compression can store the same content differently each time, so the time of the upload counts too. */
+export function partIdentity(upload: ObjectVersion): PartIdentity {
+  return isEncoded(upload) ? (meta) => `${contentOf(meta)} ${meta.modTimeNs}` : contentOf;
+}
+
+function contentOf({ etag, size, actualSize }: PartMeta): string {
+  return `${etag} ${size} ${actualSize}`;
+}
+
+/** The part that most drives have, by slot; undefined below the quorum. */
+export function agreeOnPart(
+  metas: readonly (PartMeta | undefined)[],
+  quorum: number,
+  identify: PartIdentity = contentOf,
+): AgreedPart | undefined {
+  const groups = new Map<string, { readonly meta: PartMeta; readonly slots: number[] }>();
+  metas.forEach((meta, slot) => {
+    if (meta === undefined) return;
+    const name = identify(meta);
+    const group = groups.get(name);
+    if (group === undefined) groups.set(name, { meta, slots: [slot] });
+    else group.slots.push(slot);
+  });
+  const [largest] = [...groups.values()].sort(
+    (a, b) => b.slots.length - a.slots.length || (b.meta.modTimeNs > a.meta.modTimeNs ? 1 : -1),
+  );
+  if (largest === undefined || largest.slots.length < quorum) return undefined;
+  return { ...largest, info: partInfo(largest.meta) };
+}
+
+export function partInfo({ number, etag, size, actualSize, modTimeNs, checksums }: PartMeta): PartInfo {
+  return { number, etag, size, actualSize, modTimeNs, checksums };
+}
+
+/** Uploads that servers of 2020 to 2022 began keep their parts in the record, which a drive updates with each part. */
+async function recordedOn(
+  drive: Drive,
+  { directory, version }: Pick<Upload, 'directory' | 'version'>,
+): Promise<ReadonlyMap<number, PartMeta>> {
+  if (version.parts.length === 0 || version.dataDir === LEGACY_DATA_DIR) return new Map();
+  const read = await outcomeOf(
+    drive
+      .readXlMeta(SYSTEM_VOLUME, directory, { inline: false })
+      .then((bytes) => parseXlMeta(bytes).versions.map((entry) => decodeVersion(entry))),
+  );
+  if (!read.ok && !isStorageError(read.error, 'file-not-found', 'metadata-corrupt')) throw read.error;
+  const own = read.ok ? read.value[0] : undefined;
+  return recordedParts(own?.kind === 'object' ? own.parts : [], version.modTimeNs);
+}
+
+/** The parts of an upload from before 2021. Each is verified by its ETag when it is rewritten, whichever drives have it. */
+function partsOfOldUpload({ version, set }: Upload, range: PartRange): [number, AgreedPart][] {
+  if (version.dataDir !== LEGACY_DATA_DIR) return [];
+  return [...recordedParts(version.parts, version.modTimeNs)]
+    .filter(([number]) => isIn(range, number))
+    .map(([number, meta]) => [number, { meta, info: partInfo(meta), slots: set.drives.map((_, slot) => slot) }]);
+}
+
+function recordedParts(parts: ObjectVersion['parts'], modTimeNs: bigint): Map<number, PartMeta> {
+  const metas = new Map<number, PartMeta>();
+  for (const { number, size, actualSize, etag } of parts) {
+    if (etag === undefined || etag === '') continue;
+    // Releases before 2018 did not record the client's size, because they encrypted nothing.
+    const clientSize = actualSize < 0 ? size : actualSize;
+    metas.set(number, { number, etag, size, actualSize: clientSize, modTimeNs, checksums: new Map() });
+  }
+  return metas;
+}

@@ -1,0 +1,243 @@
+/**
+ * The job that empties pools. `pool.bin` holds the state that MinIO shares; the job holds checkpoints and counters.
+ *
+ * Once every process knows that a pool is closed, a write that still lands there moves itself before it is acknowledged.
+ * Uploads are moved before keys, so one that is completed in the pool becomes an object that the walk finds.
+ */
+import { isStorageError, mapInOrder, StorageError } from '../../../shared/base/index.js';
+import { allSets, type ErasureSet } from '../../cluster/index.js';
+import {
+  NO_DECOMMISSION,
+  SYSTEM_VOLUME,
+  ZERO_TIME_NS,
+  decommissionRecord,
+  encodeDecommission,
+  isDecommissioning,
+  msToNs,
+  rebalancingPools,
+  type DecommissionRecord,
+  type PoolState,
+} from '../../../shared/format/index.js';
+import { isTransient, type JobKind, type JobStatus, type Task } from '../../jobs/index.js';
+import { inUse } from '../context.js';
+import { remainingRanges, walkRange } from '../list/walk-set.js';
+import { uploadsOfSet } from '../multipart/list-uploads.js';
+import { outcomeOf } from '../outcomes.js';
+import { storedBytes, type MoveOptions } from '../transfer/move-key.js';
+import { moveUpload } from '../transfer/move-upload.js';
+import { movableDirectory } from '../transfer/old-upload.js';
+import { recentDriveInfo } from '../transfer/recent-drive-info.js';
+import { capacityOf, usable } from './move-plan.js';
+import { isToBeMoved, keysToMove, rangesToMove } from './pool-contents.js';
+import { readNewestPoolList, readRebalance, updatePoolList } from './pool-list.js';
+import { copyQueueFiles } from './queue-files.js';
+import {
+  ATTEMPTS,
+  MOVE_CONCURRENCY,
+  drainKey,
+  isForLackOfSpace,
+  prepareBuckets,
+  propagateState,
+  recordFailures,
+  withAttempts,
+  type Failure,
+  type MoveContext,
+} from './set-drain.js';
+import { PoolError } from './types.js';
+
+export interface DecommissionParams {
+  /** The drive arguments of the pools. */
+  readonly pools: readonly string[];
+}
+
+/** The start time of the decommission that a task's checkpoint belongs to. */
+type TaskState = string;
+
+const UPLOAD_CONCURRENCY = 4;
+
+export function isRunning({ decommission }: PoolState): boolean {
+  return decommission !== undefined && !decommission.isComplete && !decommission.isFailed && !decommission.isCanceled;
+}
+
+export function decommissionJob(context: MoveContext): JobKind<DecommissionParams, TaskState> {
+  return {
+    paramsSchema: (v) => v.openFields({ pools: v.array(v.string()) }),
+    stateSchema: (v) => v.string(),
+    begin: ({ id, params }) => closePools(context, params.pools, context.adopting.has(id)),
+    run: (task) => drainSet(context, task),
+    async finish({ params }, status) {
+      const checked = await outcomeOf(status.state === 'completed' ? verifyEmpty(context, params) : Promise.resolve());
+      if (!checked.ok && isTransient(checked.error)) throw checked.error;
+      await recordEnd(context, params, checked.ok ? status : { ...status, state: 'failed' });
+      if (!checked.ok) throw checked.error;
+    },
+  };
+}
+
+/** Throws a PoolError unless these pools can be decommissioned now. */
+export async function checkDecommission(context: MoveContext, names: readonly string[]): Promise<void> {
+  if (rebalancingPools(await readRebalance(context)).length > 0)
+    throw new PoolError('rebalance-running', 'A rebalance is running; stop it or wait for it to end');
+  const pools = await readNewestPoolList(context);
+  const running = pools.find(isRunning);
+  if (running !== undefined)
+    throw new PoolError('not-allowed', `Pool ${running.commandLine} is already being decommissioned`);
+  const missing = names.find((name) => !pools.some(({ commandLine }) => commandLine === name));
+  if (missing !== undefined) throw new PoolError('not-allowed', `Pool ${missing} is no longer part of the deployment`);
+  if (pools.every((pool) => names.includes(pool.commandLine) || isDecommissioning(pool)))
+    throw new PoolError('not-allowed', 'No active pool would remain to take the objects; add a pool first');
+}
+
+async function closePools(context: MoveContext, names: readonly string[], isAdopting: boolean): Promise<void> {
+  const { deployment, clock } = context;
+  if (isAdopting) {
+    const named = (await readNewestPoolList(context)).filter(({ commandLine }) => names.includes(commandLine));
+    if (!named.every(isRunning)) throw new PoolError('not-allowed', 'The decommission has ended');
+    return;
+  }
+  await checkDecommission(context, names);
+  const buckets = (await context.listBuckets()).map(({ name }) => name);
+  const sizes = (await Promise.all(deployment.pools.map(capacityOf))).map(usable);
+  const nowNs = msToNs(clock.now());
+  let before: readonly PoolState[] | undefined;
+  const close = (pool: PoolState): PoolState => {
+    const { index, commandLine } = pool;
+    // MinIO writes to no pool that has a record, even of a canceled decommission.
+    if (!names.includes(commandLine))
+      return isDecommissioning(pool) ? pool : { index, commandLine, lastUpdateNs: nowNs };
+    const { totalBytes = 0, freeBytes = 0 } = sizes[index] ?? {};
+    const queuedBuckets = [`${SYSTEM_VOLUME}/config`, `${SYSTEM_VOLUME}/buckets`, ...buckets];
+    const record = { startedNs: nowNs, totalBytes, freeBytes, startFreeBytes: freeBytes, queuedBuckets };
+    return { ...pool, lastUpdateNs: nowNs, decommission: encodeDecommission({ ...NO_DECOMMISSION, ...record }) };
+  };
+  try {
+    await updatePoolList(context, 'every', (pools) => (before = pools).map(close));
+  } catch (error) {
+    await outcomeOf(updatePoolList(context, 'any', (pools) => before ?? pools));
+    throw error;
+  } finally {
+    await context.announce();
+  }
+}
+
+async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<void> {
+  const { set, signal } = task;
+  const [pool] = (await readNewestPoolList(context)).filter(({ index }) => index === set.poolIndex);
+  if (pool === undefined || !isDecommissioning(pool))
+    throw new StorageError(
+      'precondition-failed',
+      `pool.bin no longer marks pool ${set.poolIndex + 1} for decommission`,
+    );
+  // The pool took new objects between a cancellation and the resumption.
+  const run = String(pool.decommission?.startedNs);
+  if (task.state !== run) task.position = undefined;
+  task.state = run;
+  await propagateState(context, signal);
+
+  const onMoved: MoveOptions['onMoved'] = (version) => task.done({ objects: 1, bytes: storedBytes(version) });
+  // The first pass moves what it can; the second retries the rest and reports what stays.
+  for (const [pass, attempts] of [1, ATTEMPTS].entries()) {
+    if (pass < (task.position?.pass ?? 0)) continue;
+    const report = (failures: readonly Failure[]): void =>
+      recordFailures(task, pass === 0 ? failures.filter(isForLackOfSpace) : failures);
+    const buckets = await prepareBuckets(context);
+    for await (const failures of drainUploads(context, set, attempts, task)) report(failures);
+    const options = { signal, attempts, onMoved, pace: () => task.pace(), infoOf: recentDriveInfo(context.clock) };
+    for (const range of remainingRanges(task, await rangesToMove(context, set, buckets), pass)) {
+      const { bucket } = range;
+      await walkRange(task, range, {
+        ...MOVE_CONCURRENCY,
+        work: async ({ key }) => {
+          if (isToBeMoved(bucket, key)) report(await drainKey(context, { set, bucket, key }, options));
+        },
+      });
+    }
+  }
+}
+
+function drainUploads(
+  context: MoveContext,
+  set: ErasureSet,
+  attempts: number,
+  task?: Task<TaskState>,
+): AsyncIterable<readonly Failure[]> {
+  const signal = task?.signal;
+  const move = (directory: string): Promise<readonly Failure[]> =>
+    withAttempts(allSets(inUse(context)), { attempts, signal }, async () => {
+      try {
+        const movable = await movableDirectory(context, { set, directory });
+        const bytes =
+          movable === undefined ? undefined : await moveUpload(context, { set, directory: movable }, signal);
+        if (bytes !== undefined) task?.done({ bytes });
+        if (bytes !== undefined) task?.count('uploads');
+        return [];
+      } catch (error) {
+        if (!isStorageError(error) || error.code === 'aborted' || error.code === 'timed-out') throw error;
+        return [{ bucket: SYSTEM_VOLUME, key: directory, reason: error.message, error, bytes: 0 }];
+      }
+    });
+  return mapInOrder(
+    uploadsOfSet(context, set),
+    UPLOAD_CONCURRENCY,
+    ({ directory }) => task?.paced(() => move(directory)) ?? move(directory),
+  );
+}
+
+/** Tasks that ended before a cancellation, or before MinIO served the drives, prove nothing. Throws if anything stays. */
+async function verifyEmpty(context: MoveContext, { pools: names }: DecommissionParams): Promise<void> {
+  const { pools } = context.deployment;
+  const states = await readNewestPoolList(context);
+  const sources = pools.filter(({ commandLine }) => names.includes(commandLine));
+  const reopened = states.find((pool) => names.includes(pool.commandLine) && !isDecommissioning(pool));
+  if (reopened !== undefined)
+    throw new StorageError('precondition-failed', `pool.bin no longer marks ${reopened.commandLine} for decommission`);
+  const buckets = await prepareBuckets(context);
+  const refuse = ([failure]: readonly Failure[]): void => {
+    if (failure === undefined) return;
+    const { bucket, key, reason } = failure;
+    throw new StorageError('precondition-failed', `${bucket}/${key} is still in the pool: ${reason}`);
+  };
+  for (const set of sources.flatMap(({ sets }) => sets)) {
+    for await (const failures of drainUploads(context, set, ATTEMPTS)) refuse(failures);
+    const keys = keysToMove(set, await rangesToMove(context, set, buckets));
+    const { concurrency, weightOf } = MOVE_CONCURRENCY;
+    const moves = mapInOrder(
+      keys,
+      concurrency,
+      (key) => drainKey(context, { ...key, set }, { attempts: ATTEMPTS }),
+      weightOf,
+    );
+    for await (const failures of moves) refuse(failures);
+  }
+  const staying = pools.filter(({ index }) => states[index] !== undefined && !isDecommissioning(states[index]));
+  await copyQueueFiles(sources, staying);
+}
+
+async function recordEnd(context: MoveContext, { pools: names }: DecommissionParams, job: JobStatus): Promise<void> {
+  const isComplete = job.state === 'completed';
+  const end = (pool: PoolState): PoolState => {
+    if (pool.decommission === undefined || !names.includes(pool.commandLine) || !isRunning(pool)) return pool;
+    const record = withProgress(decommissionRecord(pool.decommission), job, pool.index);
+    const outcome = isComplete
+      ? { isComplete, queuedBuckets: [], doneBuckets: [...record.doneBuckets, ...record.queuedBuckets] }
+      : { isFailed: job.state === 'failed', isCanceled: job.state === 'canceled', startedNs: ZERO_TIME_NS };
+    const lastUpdateNs = msToNs(context.clock.now());
+    return { ...pool, lastUpdateNs, decommission: encodeDecommission({ ...record, ...outcome }) };
+  };
+  await updatePoolList(context, isComplete ? 'every' : 'any', (pools) => pools.map(end));
+  await context.announce();
+}
+
+/** A running decommission's record, which has the counters from before the job, with the job's added. */
+export function withProgress(record: DecommissionRecord, job: JobStatus, poolIndex: number): DecommissionRecord {
+  const tasks = job.tasks.filter((task) => task.poolIndex === poolIndex);
+  const sum = (kind: 'done' | 'failed', unit: 'objects' | 'bytes'): number =>
+    tasks.reduce((total, task) => total + task[kind][unit], 0);
+  return {
+    ...record,
+    movedVersions: record.movedVersions + sum('done', 'objects'),
+    movedBytes: record.movedBytes + sum('done', 'bytes'),
+    failedVersions: sum('failed', 'objects'),
+    failedBytes: sum('failed', 'bytes'),
+  };
+}

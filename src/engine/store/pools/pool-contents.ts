@@ -1,0 +1,54 @@
+/** Everything in an erasure set that a decommission has to move. */
+import { sum, unlessStorageError } from '../../../shared/base/index.js';
+import { halfOf, type ErasureSet } from '../../cluster/index.js';
+import { SYSTEM_VOLUME, decodeVersion, type XlVersionEntry } from '../../../shared/format/index.js';
+import type { StoreContext } from '../context.js';
+import { WITHOUT_OBJECTS, isListingCache } from '../heal/system-prefixes.js';
+import { keysOfSet, type SetKey } from '../list/set-keys.js';
+import type { WalkRange } from '../list/walk-set.js';
+import { directoriesIn } from '../multipart/list-uploads.js';
+import { storedBytes } from '../transfer/move-key.js';
+import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
+
+/** Directories below `.minio.sys` that belong to a drive or a pool, or that are moved in another way. */
+const NOT_WALKED = [...WITHOUT_OBJECTS, POOL_LIST_PATH, REBALANCE_PATH];
+
+/** The buckets, and whatever the set has below `.minio.sys`. Throws read-quorum. */
+export async function rangesToMove(
+  context: StoreContext,
+  set: ErasureSet,
+  buckets: readonly string[],
+): Promise<WalkRange[]> {
+  const [top, own] = await Promise.all([directoriesIn(context, set, ''), directoriesIn(context, set, 'mts')]);
+  const prefixes = [...top.filter((name) => name !== 'mts'), ...own.map((name) => `mts/${name}`)];
+  return [
+    ...prefixes.filter((name) => !NOT_WALKED.includes(name)).map((prefix) => ({ bucket: SYSTEM_VOLUME, prefix })),
+    ...buckets.map((bucket) => ({ bucket })),
+  ];
+}
+
+/** False for the caches that MinIO keeps in each set and rebuilds by itself. */
+export function isToBeMoved(bucket: string, key: string): boolean {
+  if (bucket !== SYSTEM_VOLUME) return true;
+  if (isListingCache(bucket, key) || /^buckets\/(.*\/)?\.usage-cache\.bin(\.bkp)?$/.test(key)) return false;
+  return !NOT_WALKED.some((name) => key === name || key.startsWith(`${name}/`));
+}
+
+/** Every key that a drive of the set has. Throws read-quorum. */
+export async function* keysToMove(
+  set: ErasureSet,
+  ranges: readonly WalkRange[],
+): AsyncGenerator<SetKey & { readonly bucket: string }, void> {
+  for (const { bucket, prefix = '' } of ranges) {
+    const drives = set.drives.flatMap((drive) => (drive?.state === 'online' && !set.isHealing(drive) ? [drive] : []));
+    const options = { prefix, from: '', drives, drivesMin: halfOf(set.size) };
+    for await (const key of keysOfSet(set, bucket, options)) if (isToBeMoved(bucket, key.key)) yield { ...key, bucket };
+  }
+}
+
+/** The stored bytes of a key's versions. A record that cannot be decoded counts as empty. */
+export function listedBytes(versions: readonly XlVersionEntry[]): number {
+  return sum(
+    versions.map((entry) => unlessStorageError(() => storedBytes(decodeVersion(entry)), 'metadata-corrupt') ?? 0),
+  );
+}

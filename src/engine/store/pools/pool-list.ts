@@ -1,0 +1,159 @@
+/**
+ * MinIO's records of the pools. `.minio.sys/pool.bin` has the drive arguments and the decommission state of each pool,
+ * and every pool has a copy. `.minio.sys/rebalance.bin` is in the first pool only.
+ */
+import { assert, isStorageError, orUndefined } from '../../../shared/base/index.js';
+import { LocalLocker, type Pool, type PoolList } from '../../cluster/index.js';
+import {
+  SYSTEM_VOLUME,
+  decodePoolBin,
+  decodeRebalanceBin,
+  encodePoolBin,
+  encodeRebalanceBin,
+  msToNs,
+  type PoolState,
+  type Rebalance,
+} from '../../../shared/format/index.js';
+import { inUse, withLock, type StoreContext } from '../context.js';
+import { LockTime } from '../lock-time.js';
+import { outcomeOf } from '../outcomes.js';
+import { Latency } from '../read/latency.js';
+import { systemObjects } from '../system-objects.js';
+import { DriveQueues } from '../write/drive-queues.js';
+import { RunningUploads } from '../write/running-uploads.js';
+
+export const POOL_LIST_PATH = 'pool.bin';
+export const REBALANCE_PATH = 'rebalance.bin';
+
+/** The copy of a pool that is not being served yet; undefined if it has none, or none that can be read. */
+export async function readPoolList(
+  pool: Pool,
+  tools: Pick<StoreContext, 'clock' | 'random' | 'log'>,
+): Promise<PoolList | undefined> {
+  const context = {
+    ...tools,
+    locker: new LocalLocker(),
+    driveQueues: new DriveQueues(),
+    uploads: new RunningUploads(),
+    metaLatency: new Latency(),
+    dataLatency: new Latency(),
+    notices: { damaged: () => undefined, healNow: () => Promise.resolve() },
+    lockTime: new LockTime(tools.clock),
+  };
+  return orUndefined(readCopy(withPool(context, pool)));
+}
+
+/** Records the current arguments in each pool. A single pool needs no list, unless it is the last of several. */
+export async function rememberPools(context: StoreContext): Promise<void> {
+  const { pools } = context.deployment;
+  const names = JSON.stringify(pools.map(({ commandLine }) => commandLine));
+  const readAll = (): Promise<(PoolList | undefined)[]> =>
+    Promise.all(pools.map((pool) => orUndefined(readCopy(withPool(context, pool)))));
+  const isCurrent = (copy: PoolList | undefined): boolean =>
+    JSON.stringify(copy?.pools.map(({ commandLine }) => commandLine)) === names;
+  const warn = ({ commandLine, index }: Pool, error: unknown): void => {
+    if (!isStorageError(error)) throw error;
+    context.log.warn(
+      `the pool list cannot be saved on "${commandLine}", so a missing pool may go undetected at the next start: ` +
+        error.message,
+      { pool: index + 1 },
+    );
+  };
+  const before = await readAll();
+  if ((pools.length === 1 && before[0] === undefined) || before.every(isCurrent)) return;
+  const saved = await outcomeOf(
+    withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async () => {
+      const copies = await readAll();
+      const bytes = encodePoolBin(statesOf(context, newestOf(copies)?.pools ?? []));
+      const stale = pools.filter((_, index) => !isCurrent(copies[index]));
+      await Promise.all(
+        stale.map((pool) => writeCopy(context, pool, bytes).catch((error: unknown) => warn(pool, error))),
+      );
+    }),
+  );
+  if (!saved.ok) for (const pool of pools) warn(pool, saved.error);
+}
+
+/** One entry for each pool of the deployment, from the newest readable copy. Throws if no pool responds. */
+export async function readNewestPoolList(context: StoreContext): Promise<PoolState[]> {
+  const reads = await Promise.all(context.deployment.pools.map((pool) => outcomeOf(readCopy(withPool(context, pool)))));
+  const [first] = reads;
+  const isUnknown = reads.every((read) => !read.ok && !isStorageError(read.error, 'metadata-corrupt'));
+  if (first?.ok === false && isUnknown) throw first.error;
+  return statesOf(context, newestOf(reads.map((read) => (read.ok ? read.value : undefined)))?.pools ?? []);
+}
+
+/**
+ * Changes the list under a cluster-wide lock. Throws what `change` throws, and the error of a write.
+ *
+ * @param required `every` for a change that allows data to move or a pool to be removed: each pool in use must have it
+ */
+export function updatePoolList(
+  context: StoreContext,
+  required: 'every' | 'any',
+  change: (pools: readonly PoolState[]) => readonly PoolState[],
+): Promise<void> {
+  return withLock(context, `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`, async (lock) => {
+    const { pools } = inUse(context);
+    const bytes = encodePoolBin(change(await readNewestPoolList(context)));
+    await lock.check();
+    const writes = await Promise.all(
+      context.deployment.pools.map((pool) => outcomeOf(writeCopy(context, pool, bytes))),
+    );
+    const failure = pools.map(({ index }) => writes[index]).find((write) => write?.ok === false);
+    if (failure?.ok === false && (required === 'every' || !writes.some(({ ok }) => ok))) throw failure.error;
+  });
+}
+
+/** Undefined if no rebalance was ever started. Throws read-quorum, metadata-corrupt. */
+export async function readRebalance(context: StoreContext): Promise<Rebalance | undefined> {
+  const stored = await systemObjects(firstPool(context)).readDated(REBALANCE_PATH);
+  return stored && decodeRebalanceBin(stored.bytes);
+}
+
+/** Changes the record under a cluster-wide lock and returns it. Nothing is written if `change` returns its argument. */
+export function updateRebalance(
+  context: StoreContext,
+  change: (current: Rebalance | undefined) => Rebalance | undefined,
+): Promise<Rebalance | undefined> {
+  return withLock(context, `${SYSTEM_VOLUME}/${REBALANCE_PATH}.lock`, async (lock) => {
+    const current = await orUndefined(readRebalance(context), 'metadata-corrupt');
+    const next = change(current);
+    await lock.check();
+    if (next !== undefined && next !== current)
+      await systemObjects(firstPool(context)).write(REBALANCE_PATH, encodeRebalanceBin(next));
+    return next;
+  });
+}
+
+function statesOf({ deployment, clock }: StoreContext, known: readonly PoolState[]): PoolState[] {
+  return deployment.pools.map(({ commandLine }, index): PoolState => {
+    const before = known.find((pool) => pool.commandLine === commandLine);
+    return before === undefined ? { index, commandLine, lastUpdateNs: msToNs(clock.now()) } : { ...before, index };
+  });
+}
+
+function newestOf(copies: readonly (PoolList | undefined)[]): PoolList | undefined {
+  return copies.filter((copy) => copy !== undefined).sort((a, b) => (a.writtenNs > b.writtenNs ? -1 : 1))[0];
+}
+
+async function readCopy(context: StoreContext): Promise<PoolList | undefined> {
+  const copy = await systemObjects(context).readDated(POOL_LIST_PATH);
+  return copy && { pools: decodePoolBin(copy.bytes), writtenNs: copy.modTimeNs };
+}
+
+function writeCopy(context: StoreContext, pool: Pool, bytes: Uint8Array): Promise<void> {
+  return systemObjects(withPool(context, pool)).write(POOL_LIST_PATH, bytes);
+}
+
+function firstPool(context: StoreContext): StoreContext {
+  const [first] = context.deployment.pools;
+  assert(first !== undefined, 'a deployment has a pool');
+  return withPool(context, first);
+}
+
+/** A context in which one pool is the whole deployment. */
+function withPool(context: Omit<StoreContext, 'deployment' | 'leavingPools'>, pool: Pool): StoreContext {
+  const deployment = { id: '', pools: [pool] };
+  return { ...context, deployment, inUse: undefined, leavingPools: () => Promise.resolve(new Map()) };
+}

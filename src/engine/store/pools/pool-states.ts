@@ -1,0 +1,94 @@
+/**
+ * Which pools objects are being moved out of, as this process knows it. Reads and writes depend on it, so a job moves
+ * nothing until every process has confirmed the state or its cached copy has expired.
+ */
+import { orUndefined } from '../../../shared/base/index.js';
+import type { Deployment } from '../../cluster/index.js';
+import { isDecommissioning, rebalancingPools } from '../../../shared/format/index.js';
+import { movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
+import { readNewestPoolList, readRebalance } from './pool-list.js';
+
+/** No request uses a state that is older than this. After half of it, the state is reloaded in the background. */
+export const STATE_AGE_MAX_MS = 10_000;
+
+const NONE: LeavingPools = new Map();
+
+export class PoolStates {
+  #known: LeavingPools = NONE;
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  #loading: Promise<LeavingPools> | undefined;
+  #generation = 0;
+  readonly #listings = new Set<Promise<unknown>>();
+
+  constructor(private readonly context: () => StoreContext) {}
+
+  /** The result is the same object for as long as the state does not change. */
+  current(): Promise<LeavingPools> {
+    const { deployment, clock } = this.context();
+    if (deployment.pools.length === 1) return Promise.resolve(NONE);
+    const ageMs = clock.monotonicMs() - this.#readAtMs;
+    if (ageMs < STATE_AGE_MAX_MS / 2) return Promise.resolve(this.#known);
+    this.#loading ??= this.#load();
+    if (ageMs >= STATE_AGE_MAX_MS) return this.#loading;
+    this.#loading.catch(() => undefined);
+    return Promise.resolve(this.#known);
+  }
+
+  /** As last read. A complete decommission is final, so an outdated state only includes a pool too many. */
+  inUse(): Deployment {
+    const { deployment } = this.context();
+    if (this.#known.size === 0) return deployment;
+    return { ...deployment, pools: deployment.pools.filter(({ index }) => this.#known.get(index) !== 'emptied') };
+  }
+
+  /** Runs a listing, which reads the given pools before the others. */
+  async listing<T>(list: (readFirst: readonly number[]) => Promise<T>): Promise<T> {
+    if (this.context().deployment.pools.length === 1) return list([]);
+    const listing = this.current().then((leaving) => list(movingPools(leaving)));
+    this.#listings.add(listing);
+    return listing.finally(() => this.#listings.delete(listing));
+  }
+
+  /** Reloads the state. Resolves when no listing that began with the earlier state is running. */
+  async refresh(): Promise<void> {
+    this.#generation++;
+    this.#readAtMs = Number.NEGATIVE_INFINITY;
+    this.#loading = undefined;
+    await Promise.allSettled([this.current(), ...this.#listings]);
+  }
+
+  async #load(): Promise<LeavingPools> {
+    const context = this.context();
+    const generation = this.#generation;
+    const startedMs = context.clock.monotonicMs();
+    let loaded: LeavingPools | undefined;
+    try {
+      loaded = await readStates(context, this.#known);
+    } finally {
+      if (generation === this.#generation) this.#loading = undefined;
+    }
+    if (generation !== this.#generation) return this.current();
+    // If no copy is readable, the next request tries again.
+    if (loaded === undefined) return this.#known;
+    if (JSON.stringify([...loaded]) !== JSON.stringify([...this.#known])) this.#known = loaded;
+    this.#readAtMs = startedMs;
+    return this.#known;
+  }
+}
+
+async function readStates(context: StoreContext, before: LeavingPools): Promise<LeavingPools | undefined> {
+  const [list, rebalancing = [...before.keys()].filter((index) => before.get(index) === 'rebalancing')] =
+    await Promise.all([
+      orUndefined(readNewestPoolList(context)),
+      orUndefined(readRebalance(context).then(rebalancingPools)),
+    ]);
+  if (list === undefined) return undefined;
+  const states = new Map<number, LeavingState>();
+  for (const { commandLine, index } of context.deployment.pools) {
+    const listed = list.find((pool) => pool.commandLine === commandLine);
+    if (listed !== undefined && isDecommissioning(listed))
+      states.set(index, listed.decommission?.isComplete === true ? 'emptied' : 'emptying');
+    else if (rebalancing.includes(index)) states.set(index, 'rebalancing');
+  }
+  return states;
+}

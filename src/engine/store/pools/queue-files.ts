@@ -1,0 +1,38 @@
+/**
+ * Event queues are plain files on one drive of each node. A node moves its own to another of its drives. What is left
+ * when a decommission ends belongs to a node that is offline or is being retired; it is copied to a drive that stays,
+ * whose node delivers it after its next start.
+ */
+import { orUndefined } from '../../../shared/base/index.js';
+import type { Pool } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { QUEUES_DIRECTORY } from '../heal/system-prefixes.js';
+
+/** Throws what the drives throw. */
+export async function copyQueueFiles(from: readonly Pool[], to: readonly Pool[]): Promise<void> {
+  const online = (pools: readonly Pool[]): Drive[] =>
+    pools.flatMap(({ sets }) =>
+      sets.flatMap(({ drives }) => drives.flatMap((d) => (d?.state === 'online' ? [d] : []))),
+    );
+  const targets = online(to);
+  for (const source of online(from)) {
+    const target = targets.find((drive) => hostOf(drive) === hostOf(source)) ?? targets[0];
+    if (target !== undefined) await copyDirectory(source, target, QUEUES_DIRECTORY);
+  }
+}
+
+async function copyDirectory(source: Drive, target: Drive, directory: string): Promise<void> {
+  for (const name of (await orUndefined(source.listDir(SYSTEM_VOLUME, directory), 'file-not-found')) ?? []) {
+    const path = `${directory}/${name.replace(/\/$/, '')}`;
+    if (name.endsWith('/')) await copyDirectory(source, target, path);
+    else {
+      const bytes = await orUndefined(source.readFile(SYSTEM_VOLUME, path), 'file-not-found');
+      if (bytes !== undefined) await target.writeFile(SYSTEM_VOLUME, path, bytes);
+    }
+  }
+}
+
+function hostOf({ endpoint }: Drive): string {
+  return /^https?:\/\/([^/]+)/.exec(endpoint)?.[1] ?? '';
+}

@@ -1,0 +1,122 @@
+/** The work that decommission and rebalance share: moving the keys of one erasure set to other pools. */
+import { isStorageError, pause, StorageError, type Schedule } from '../../../shared/base/index.js';
+import { majorityOf, type ErasureSet } from '../../cluster/index.js';
+import { encodeObjectPath } from '../../../shared/format/index.js';
+import type { FailedItem, Jobs, Task } from '../../jobs/index.js';
+import { setsOf, type StoreContext } from '../context.js';
+import { healBucket } from '../heal/heal-bucket.js';
+import type { SetKey } from '../list/set-keys.js';
+import { moveKey, storedBytes, type MoveOptions } from '../transfer/move-key.js';
+import type { BucketInfo } from '../types.js';
+import { listedBytes } from './pool-contents.js';
+import { STATE_AGE_MAX_MS } from './pool-states.js';
+
+export interface MoveContext extends StoreContext {
+  readonly jobs: Jobs;
+  readonly schedule: Schedule;
+  readonly listBuckets: () => Promise<readonly BucketInfo[]>;
+  /** Makes every process reload the state of the pools. False if one of them did not confirm it. */
+  readonly announce: () => Promise<boolean>;
+  /** IDs of the jobs that this node is starting in order to continue a recorded decommission or rebalance. */
+  readonly adopting: Set<string>;
+}
+
+/**
+ * Small keys of one set that are moved at a time. They share messages to the drives and directory syncs. Twice as many
+ * double the time spent in garbage collection.
+ */
+const KEY_CONCURRENCY = 32;
+/** Large ones gain nothing from that, and each holds stripes in memory. */
+const LARGE_KEY_CONCURRENCY = 8;
+const LARGE_BYTES = 1024 * 1024;
+/** Attempts before a failure is final. They outlast the time that it takes to notice an offline node. */
+export const ATTEMPTS = 3;
+const RETRY_PAUSE_MS = 700;
+/** Covers requests that read the earlier state just before it expired. */
+const EXPIRY_MARGIN_MS = 2000;
+
+export interface Failure extends FailedItem {
+  readonly bytes: number;
+  readonly error: StorageError;
+}
+
+/** How many keys a walk moves at a time. */
+export const MOVE_CONCURRENCY = {
+  concurrency: KEY_CONCURRENCY,
+  weightOf: ({ versions }: SetKey): number =>
+    Math.ceil(
+      (Math.min(listedBytes(versions) + 1, LARGE_BYTES) / LARGE_BYTES) * (KEY_CONCURRENCY / LARGE_KEY_CONCURRENCY),
+    ),
+} as const;
+
+/** Resolves when no process works with an earlier state of the pools. Throws aborted. */
+export async function propagateState(context: MoveContext, signal: AbortSignal): Promise<void> {
+  if (!(await context.announce())) {
+    await pause(STATE_AGE_MAX_MS + EXPIRY_MARGIN_MS, signal, context.schedule);
+    if (signal.aborted) throw new StorageError('aborted', 'The operation was stopped');
+  }
+}
+
+/** The names of all buckets. Each then has its directory in every set, which a new pool may still lack. */
+export async function prepareBuckets(context: MoveContext): Promise<string[]> {
+  const names = (await context.listBuckets()).map(({ name }) => name);
+  for (const name of names) await healBucket(context, name, { isDryRun: false, remove: false });
+  return names;
+}
+
+/**
+ * Returns the versions that stay in the set. Throws a transient error, after which the job waits and continues, if
+ * drives or locks are unavailable.
+ */
+export function drainKey(
+  context: StoreContext,
+  { set, bucket, key }: { readonly set: ErasureSet; readonly bucket: string; readonly key: string },
+  options: MoveOptions & { readonly attempts: number },
+): Promise<readonly Failure[]> {
+  const ref = { bucket, key, path: encodeObjectPath(key) };
+  return withAttempts([set, ...setsOf(context, ref)], options, async () => {
+    try {
+      return (await moveKey(context, ref, set, options)).map(({ version, error }) => {
+        return { bucket, key, versionId: version.versionId, reason: error.message, error, bytes: storedBytes(version) };
+      });
+    } catch (error) {
+      if (isStorageError(error, 'bucket-not-found')) return [];
+      if (!isStorageError(error, 'read-quorum')) throw error;
+      return [{ bucket, key, reason: error.message, error, bytes: 0 }];
+    }
+  });
+}
+
+/** Repeats `move` while it reports failures. Throws write-quorum if one of the sets has too few drives online. */
+export async function withAttempts(
+  sets: readonly ErasureSet[],
+  { attempts, signal }: { readonly attempts: number; readonly signal?: AbortSignal | undefined },
+  move: () => Promise<readonly Failure[]>,
+): Promise<readonly Failure[]> {
+  for (let attempt = 1; ; attempt++) {
+    const failures = await move();
+    if (failures.length === 0) return failures;
+    const offline = sets.find(
+      ({ drives, size }) => drives.filter((drive) => drive?.state === 'online').length < majorityOf(size),
+    );
+    if (offline !== undefined)
+      throw new StorageError(
+        'write-quorum',
+        `Too few drives of set ${offline.setIndex + 1} in pool ${offline.poolIndex + 1} are online`,
+      );
+    if (attempt >= attempts || failures.some(isForLackOfSpace)) return failures;
+    await pause(RETRY_PAUSE_MS, signal);
+  }
+}
+
+/** Records the failures. Throws if the destination is full, because the remaining objects would fail too. */
+export function recordFailures(task: Task, failures: readonly Failure[]): void {
+  for (const failure of failures) task.fail(failure, failure.bytes);
+  const full = failures.find(isForLackOfSpace);
+  if (full !== undefined)
+    throw new StorageError('storage-full', `${full.reason}. Free some space or add a pool, then start again`);
+}
+
+export function isForLackOfSpace({ error }: Failure): boolean {
+  return error.code === 'storage-full';
+}

@@ -1,0 +1,88 @@
+/** The API of pool decommission and rebalance. See docs/internals/pools.md. */
+import type { Deployment } from '../../cluster/index.js';
+import type { DecommissionRecord, Rebalance } from '../../../shared/format/index.js';
+import type { JobStatus } from '../../jobs/index.js';
+import type { LeavingPools } from '../context.js';
+
+export interface PoolCapacity {
+  /** Raw bytes of all drives. Offline drives count with the average of their set. */
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  /** The share of raw bytes that holds data rather than parity. */
+  readonly dataShare: number;
+  /** False if no drive of some set responded. */
+  readonly isKnown: boolean;
+}
+
+export interface PoolStatus {
+  readonly index: number;
+  readonly commandLine: string;
+  readonly lastUpdateNs: bigint;
+  /** With current sizes and counters, also for a pool that is not being decommissioned. */
+  readonly decommission: DecommissionRecord;
+  /** The job of the latest decommission, unless only MinIO ran it. */
+  readonly job: JobStatus | undefined;
+}
+
+export interface RebalanceStatus {
+  readonly rebalance: Rebalance;
+  /** By pool index. */
+  readonly capacities: readonly PoolCapacity[];
+  readonly job: JobStatus | undefined;
+}
+
+/** The result of a dry run. Sizes are usable bytes, without parity. */
+export interface MovePlan {
+  readonly pools: readonly {
+    readonly id: number;
+    readonly cmdline: string;
+    readonly role: 'source' | 'destination' | 'none';
+    readonly totalBytes: number;
+    readonly freeBytes: number;
+    readonly moveBytes: number;
+  }[];
+  /** Absent if the sizes come from the drives' usage, not from a count of the objects. */
+  readonly counted?: { readonly objects: number; readonly versions: number; readonly uploads: number };
+  readonly bytes: number;
+  /** `bytes` and the space that the metadata takes. */
+  readonly requiredBytes: number;
+  readonly availableBytes: number;
+  readonly fits: boolean;
+}
+
+/** All methods work on any node. They throw PoolError, JobError and quorum errors. */
+export interface PoolMoves {
+  readonly status: () => Promise<PoolStatus[]>;
+  readonly planDecommission: (pools: readonly number[], signal?: AbortSignal) => Promise<MovePlan>;
+  readonly startDecommission: (pools: readonly number[], startedBy: string) => Promise<void>;
+  /** Also cancels the other pools that were started with it. They take new objects again. */
+  readonly cancelDecommission: (pool: number) => Promise<void>;
+  readonly planRebalance: () => Promise<MovePlan>;
+  /** Returns its ID. */
+  readonly startRebalance: (startedBy: string) => Promise<string>;
+  readonly rebalanceStatus: () => Promise<RebalanceStatus>;
+  readonly stopRebalance: () => Promise<void>;
+  /** Starts a job for a decommission or rebalance that is recorded as running but has none, because MinIO began it. */
+  readonly adopt: (options: { readonly retriesFailed: boolean }) => Promise<void>;
+}
+
+export interface Pools {
+  readonly leaving: () => Promise<LeavingPools>;
+  /** The deployment without the pools whose decommission is complete. Undefined where there can be none. */
+  readonly inUse?: () => Deployment;
+  /** Reloads which pools are leaving, because another process has changed that. */
+  readonly refresh: () => Promise<void>;
+  /** Loaded on first use. */
+  readonly moves: () => Promise<PoolMoves>;
+}
+
+export class PoolError extends Error {
+  override readonly name = 'PoolError';
+
+  constructor(
+    readonly code: 'single-pool' | 'not-allowed' | 'rebalance-running' | 'rebalance-not-started',
+    message: string,
+  ) {
+    super(message);
+  }
+}

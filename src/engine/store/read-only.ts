@@ -1,0 +1,100 @@
+/** A store that serves reads and rejects all changes, with an error that gives the reason and the remedy. */
+import { StorageError } from '../../shared/base/index.js';
+import { readOnlyJobs, type Jobs } from '../jobs/index.js';
+import type { PoolMoves } from './pools/types.js';
+import type { Store } from './store.js';
+
+/** The members that can modify the store. */
+type Changes = Pick<
+  Store,
+  | 'makeBucket'
+  | 'updateBucket'
+  | 'deleteBucket'
+  | 'put'
+  | 'spool'
+  | 'updateMetadata'
+  | 'setLock'
+  | 'updateReplica'
+  | 'delete'
+  | 'requestRestore'
+  | 'tiering'
+  | 'createUpload'
+  | 'putPart'
+  | 'completeUpload'
+  | 'abortUpload'
+  | 'importBucket'
+  | 'importVersion'
+  | 'recover'
+  | 'rememberPools'
+  | 'expireUploads'
+  | 'jobs'
+  | 'records'
+  | 'quotas'
+  | 'addScanHook'
+>;
+
+/** `reason` completes the refusal, e.g. "the server was started with --read-only; ...". */
+export function readOnlyStore(store: Store, reason: string): Store {
+  const changes = rejectedChanges(reason, store.jobs);
+  const refuse = readOnlyError(reason);
+  const refused = {
+    startDecommission: refuse,
+    cancelDecommission: refuse,
+    startRebalance: refuse,
+    stopRebalance: refuse,
+  };
+  const moves = async (): Promise<PoolMoves> => ({ ...(await store.pools.moves()), ...refused, adopt: refuse });
+  return {
+    ...store,
+    ...changes,
+    pools: { ...store.pools, moves },
+    records: { ...store.records, update: (...change) => changes.records.update(...change) },
+  };
+}
+
+/** Rejects every change with `store-read-only`; background tasks become no-ops. */
+export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
+  const refuse = readOnlyError(reason);
+  return {
+    // An FS drive has no versions.
+    records: {
+      ofKey: () => Promise.resolve([]),
+      list: () => Promise.resolve({ keys: [], isTruncated: false }),
+      update: refuse,
+    },
+    quotas: { open: refuse, find: () => undefined, bucketDeleted: () => undefined },
+    makeBucket: refuse,
+    updateBucket: refuse,
+    deleteBucket: refuse,
+    put: refuse,
+    spool: refuse,
+    updateMetadata: refuse,
+    setLock: refuse,
+    updateReplica: refuse,
+    delete: refuse,
+    requestRestore: refuse,
+    tiering: {
+      start: () => undefined,
+      notify: () => undefined,
+      recall: refuse,
+      recentTransitions: () => [],
+      activity: () => undefined,
+      close: () => Promise.resolve(),
+    },
+    createUpload: refuse,
+    putPart: refuse,
+    completeUpload: refuse,
+    abortUpload: refuse,
+    importBucket: refuse,
+    importVersion: refuse,
+    jobs: readOnlyJobs(refuse, jobs),
+    addScanHook: () => undefined,
+    recover: () => Promise.resolve({ completed: 0, dropped: 0, unread: [] }),
+    rememberPools: () => Promise.resolve(),
+    expireUploads: () => Promise.resolve(0),
+  };
+}
+
+function readOnlyError(reason: string): () => Promise<never> {
+  return () => Promise.reject(new StorageError('store-read-only', `The server is read-only: ${reason}`));
+}

@@ -1,0 +1,146 @@
+/** GetObject and HeadObject: the version that the drives agree on, and its bytes. */
+import { StorageError } from '../../../shared/base/index.js';
+import type { ErasureSet } from '../../cluster/index.js';
+import { LEGACY_DATA_DIR, tierOf, type ObjectVersion } from '../../../shared/format/index.js';
+import { locate, objectRef, requireLocated, type ObjectRef, type StoreContext } from '../context.js';
+import { objectInfo } from '../object-info.js';
+import { notFoundError } from '../quorum.js';
+import type { ByteRange, ObjectInfo, OpenedObject, OpenOptions } from '../types.js';
+import { checkRange } from './block-plan.js';
+import type { StoredVersion } from './drive-shard.js';
+import { storedVersionOf } from './identify-shards.js';
+import { decodeInline } from './inline-reader.js';
+import type { FoundVersion } from './read-version.js';
+import { StripeReader } from './stripe-reader.js';
+import { tierReader } from './tier-reader.js';
+import { lostCopyError, describeTier } from './tiers.js';
+
+/** The most attempts to open a version that is being overwritten concurrently. */
+const OPEN_TRIES_MAX = 50;
+
+/** Throws object-not-found, version-not-found, delete-marker, read-quorum. */
+export async function statObject(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+  options: { readonly versionId?: string },
+): Promise<ObjectInfo> {
+  const ref = objectRef(bucket, key, options.versionId);
+  return objectInfo(ref, await requireLocated(context, ref, { inline: false }));
+}
+
+/** Like statObject. The opened object stays readable if it is overwritten or deleted meanwhile. */
+export async function openObject(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+  options: OpenOptions,
+): Promise<OpenedObject> {
+  const ref = objectRef(bucket, key, options.versionId);
+  let found = await requireLocated(context, ref, { inline: true });
+  // Only each drive's own record has the hash of its legacy part file.
+  if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
+  for (let tries = 1; ; tries++) {
+    const info = objectInfo(ref, found);
+    if (describeTier(info) !== undefined) return openOnTier(context, info, options.signal);
+    const stored = await storedVersionOf(found, info, ref.bucket, ref.path);
+    const opened =
+      openInline(context, found.set, stored, info, options.signal) ??
+      (await openStriped(context, found.set, stored, info, options));
+    if (opened !== undefined) return opened;
+    // Shards are missing or corrupted on the queried drives, or the version was just replaced: query all drives.
+    const next = await locate(context, ref, { inline: true, queryAll: true });
+    if (next === undefined) throw notFoundError(ref);
+    const isSame =
+      next.version.modTimeNs === found.version.modTimeNs && next.version.versionId === found.version.versionId;
+    if ((isSame && tries > 1) || tries === OPEN_TRIES_MAX) {
+      // The restored copy is lost, but the tier still has the data.
+      if (tierOf(info) !== undefined) return openOnTier(context, info, options.signal);
+      throw unreadable(ref, info);
+    }
+    found = next;
+  }
+}
+
+/** Opens an object whose metadata is on the drives and whose data is on a tier. */
+function openOnTier({ tiers }: StoreContext, info: ObjectInfo, signal: AbortSignal | undefined): OpenedObject {
+  const read = tiers && tierReader(tiers, info, signal);
+  return {
+    info,
+    read: (range = { start: 0, length: info.size }) => {
+      checkRange(info.size, range);
+      if (read === undefined) throw lostCopyError(info) ?? new Error('assertion failed: its data is on a tier');
+      return read(range);
+    },
+    close: () => undefined,
+  };
+}
+
+function isLegacy({ version }: FoundVersion): boolean {
+  return version.kind === 'object' && version.dataDir === LEGACY_DATA_DIR;
+}
+
+function unreadable({ bucket, key }: ObjectRef, { versionId, erasure }: ObjectVersion): StorageError {
+  return new StorageError(
+    'read-quorum',
+    `Fewer than ${erasure.dataShards} drives have intact data for ${bucket}/${key}`,
+    {
+      bucket,
+      key,
+      versionId,
+    },
+  );
+}
+
+/** Decodes the object from the inline data already received; undefined if that is not enough. */
+function openInline(
+  context: StoreContext,
+  set: ErasureSet,
+  stored: StoredVersion,
+  info: ObjectInfo,
+  signal: AbortSignal | undefined,
+): OpenedObject | undefined {
+  const body = decodeInline(stored, () => context.notices.damaged(set, stored.volume, stored.path, 'normal'));
+  if (body === undefined) return undefined;
+  return {
+    info,
+    read: (range) => readInline(body, range ?? { start: 0, length: body.length }, signal),
+    close: () => undefined,
+  };
+}
+
+// eslint-disable-next-line @typescript-eslint/require-await -- an async generator like that of larger objects
+async function* readInline(
+  body: Uint8Array,
+  { start, length }: ByteRange,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Uint8Array, void> {
+  checkRange(body.length, { start, length });
+  if (signal?.aborted === true) throw new StorageError('aborted', 'The client disconnected');
+  if (length > 0) yield body.subarray(start, start + length);
+}
+
+async function openStriped(
+  context: StoreContext,
+  set: ErasureSet,
+  stored: StoredVersion,
+  info: ObjectInfo,
+  { signal, readsAll = false }: OpenOptions,
+): Promise<OpenedObject | undefined> {
+  const reader = new StripeReader(stored, context.dataLatency, {
+    onDamage: (scan) => context.notices.damaged(set, stored.volume, stored.path, scan),
+    isHealing: (drive) => set.isHealing(drive),
+  });
+  try {
+    await reader.check(readsAll);
+  } catch (error) {
+    reader.close();
+    if (error instanceof StorageError && error.code === 'read-quorum') return undefined;
+    throw error;
+  }
+  return {
+    info,
+    read: (range) => reader.read(range ?? { start: 0, length: info.size }, signal),
+    close: () => reader.close(),
+  };
+}

@@ -1,0 +1,104 @@
+/**
+ * MinIO and earlier releases of mts could complete an upload with the shard of a replaced part on some drives. Its
+ * bitrot hashes are valid. Before a part is used, a sample of every shard is therefore compared with the parity.
+ */
+import { StorageError } from '../../../shared/base/index.js';
+import { readQuorum } from '../../cluster/index.js';
+import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
+import { planBlocks, type BlockRead } from './block-plan.js';
+import { compareShards, type ShardComparison } from './compare-shards.js';
+import { distinctShards, type StoredVersion } from './drive-shard.js';
+import type { Shards } from './good-shards.js';
+import { heldStripes } from './held-stripes.js';
+import { isLate, markLate } from './late-drives.js';
+import { firstMismatch } from './parity.js';
+import { ShardReader } from './shard-reader.js';
+import type { ShardSource } from './shard-source.js';
+
+type Sampled = Pick<ShardSource, 'drive' | 'shard' | 'isSlow' | 'sample'>;
+
+/** Selects the sources of one read, part by part. */
+export class PartCheck {
+  readonly #checks = new Map<number, Promise<readonly ShardSource[]>>();
+  #comparison: Promise<ShardComparison> | undefined;
+
+  constructor(
+    private readonly stored: StoredVersion,
+    private readonly sources: readonly ShardSource[],
+    private readonly onMismatch: () => void,
+  ) {}
+
+  /** The sources that hold this block's part of the object. Throws read-quorum if they cannot be identified. */
+  sourcesOf(block: BlockRead): Promise<readonly ShardSource[]> {
+    const check = this.#checks.get(block.partNumber) ?? this.#check(block);
+    this.#checks.set(block.partNumber, check);
+    return check;
+  }
+
+  async #check(block: BlockRead): Promise<readonly ShardSource[]> {
+    const { stored, sources } = this;
+    if (this.#comparison === undefined) {
+      const usable = sources.filter(({ failure }) => failure === undefined);
+      if (await samplesAgree(stored, usable, block)) return sources;
+      this.onMismatch();
+      // Samples are not verified, so bitrot can cause a mismatch too.
+      if (await stripeAgrees(stored, block)) return sources;
+    }
+    const { trusted, certainty } = await (this.#comparison ??= compareShards(stored));
+    if (certainty === 'none')
+      throw new StorageError(
+        'read-quorum',
+        `The shards of ${stored.volume}/${stored.path} pass the bitrot check but contradict each other, and the ` +
+          'correct ones cannot be identified. Bring any offline drives back, or upload the object again',
+      );
+    const group = trusted.get(block.partNumber);
+    return sources.filter(({ shard }) => group?.includes(shard) ?? true);
+  }
+}
+
+/** True if the samples from the start of every part agree. */
+export async function partsAgree(stored: StoredVersion): Promise<boolean> {
+  const { version, volume, path } = stored;
+  const sources = distinctShards(stored.shards).map((held) => {
+    const reader = new ShardReader(held, volume, path);
+    const sample: Sampled['sample'] = (block) => reader.sample(block);
+    return { drive: held.drive, shard: held.index, isSlow: false, sample, reader };
+  });
+  try {
+    for (const part of version.parts) {
+      const [block] = planBlocks({ ...version, parts: [part] }, { start: 0, length: part.size });
+      if (block !== undefined && !(await samplesAgree(stored, sources, block))) return false;
+    }
+    return true;
+  } finally {
+    for (const { reader } of sources) reader.close();
+  }
+}
+
+/** A source that does not respond in time is marked as slow, so that it is read only if the others fail. */
+async function samplesAgree(
+  { version }: StoredVersion,
+  sources: readonly Sampled[],
+  block: BlockRead,
+): Promise<boolean> {
+  const { dataShards, parityShards } = version.erasure;
+  if (sources.length <= dataShards) return true;
+  const reads = sources.map((source) => outcomeOf(source.sample(block)));
+  const isWaitedFor = (at: number): boolean => !isLate(sources[at]?.drive);
+  const outcomes = await gather(reads, readQuorum(dataShards), { ...SHORT_GRACE, isWaitedFor });
+  const samples: Shards = new Array<Uint8Array | undefined>(dataShards + parityShards).fill(undefined);
+  sources.forEach((source, at) => {
+    const [outcome, read] = [outcomes[at], reads[at]];
+    if (outcome?.ok === true) samples[source.shard] = outcome.value;
+    if (outcome !== undefined || read === undefined) return;
+    source.isSlow = true;
+    markLate(source.drive, read);
+  });
+  return firstMismatch(samples, [...samples.keys()], dataShards) === undefined;
+}
+
+async function stripeAgrees(stored: StoredVersion, block: BlockRead): Promise<boolean> {
+  for await (const { shards } of heldStripes(stored, [block]))
+    if (firstMismatch(shards, [...shards.keys()], stored.version.erasure.dataShards) !== undefined) return false;
+  return true;
+}

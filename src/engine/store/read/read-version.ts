@@ -1,0 +1,356 @@
+/**
+ * Resolves which version of an object a set holds. A read quorum of drives (at least half) decides if it agrees;
+ * otherwise all are queried (docs/internals/reads.md).
+ */
+import { StorageError, isStorageError, withLimit } from '../../../shared/base/index.js';
+import { halfOf, hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import { entryShardIndex, parseXlMeta, type XlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
+import { outcomeOf } from '../outcomes.js';
+import {
+  decideVersion,
+  hasNewerVersion,
+  skipsListedVersion,
+  splitOf,
+  versionsOfError,
+  type AgreedVersion,
+  type Decision,
+  type DriveVersions,
+  type Named,
+} from '../quorum.js';
+import { sameHeader, sameVersions } from '../same-version.js';
+import { completeInterrupted } from '../write/interrupted.js';
+import { acrossCommits, type Reading } from './during-commit.js';
+import { isLate, markLate } from './late-drives.js';
+import type { Latency } from './latency.js';
+import { withoutUnhealed } from './missed-by.js';
+
+export interface VersionQuery extends Named {
+  readonly set: ErasureSet;
+  readonly volume: string;
+  readonly path: string;
+  /** True to get inline data along with the metadata. */
+  readonly inline: boolean;
+  /** True to query every drive. */
+  readonly queryAll?: boolean;
+  /**
+   * True if the version will be updated on the drives that report it: waits for late drives until those form a write
+   * quorum.
+   */
+  readonly isForChange?: boolean;
+  /** Called with the drives that responded but lack the found version or have it in a different state. */
+  readonly onDamage?: (slots: readonly number[]) => void;
+}
+
+export interface FoundVersion extends AgreedVersion {
+  readonly set: ErasureSet;
+  readonly isLatest: boolean;
+  /**
+   * The set's drives as queried: a drive that has since appeared under another path is in another slot, with another
+   * shard.
+   */
+  readonly queried: ErasureSet;
+  /** Parsed xl.meta by slot, for the drives that responded. */
+  readonly metas: readonly (XlMeta | undefined)[];
+}
+
+/** How long a lookup for an update waits for drives that it needs. Hung drives soon go offline. */
+const CHANGE_WAIT_MS = 4000;
+
+type DriveResponse = XlMeta | 'absent' | { readonly failure: unknown };
+
+/** The version, or undefined where it is proven absent. Throws read-quorum. */
+export function findVersion(query: VersionQuery, latency: Latency): Promise<FoundVersion | undefined> {
+  const read = async (): Promise<Reading<FoundVersion | undefined>> => {
+    const lookup = new VersionLookup(query, latency);
+    try {
+      const quick = query.queryAll === true || query.isForChange === true ? 'undecided' : await lookup.queryFew();
+      return quick === 'undecided' ? await lookup.queryAll() : { split: undefined, conclude: () => quick };
+    } finally {
+      lookup.isFinished = true;
+    }
+  };
+  return acrossCommits(read, () => completeInterrupted(query.set, query));
+}
+
+/**
+ * Slots in query order: drives that should hold data shards first, healing and late drives last. The order is the same
+ * on every node: if each preferred its own drives, a change in progress could be visible through one node and then not
+ * yet through another.
+ */
+function readingOrder(set: ErasureSet, volume: string, path: string): number[] {
+  const distribution = hashOrder(`${volume}/${path}`, set.size);
+  const rank = (slot: number): number => {
+    const drive = set.drives[slot];
+    if (drive?.state !== 'online') return 3000;
+    return (isLate(drive) ? 1000 : 0) + (set.isHealing(drive) ? 500 : 0) + (distribution[slot] ?? 0);
+  };
+  return set.drives.map((_, slot) => slot).sort((a, b) => rank(a) - rank(b));
+}
+
+/** The requests and responses of one lookup. */
+class VersionLookup {
+  readonly #responses: (DriveResponse | undefined)[];
+  readonly #queried: ErasureSet;
+  readonly #drives: readonly (Drive | undefined)[];
+  readonly #pending = new Map<number, Promise<void>>();
+  readonly #order: readonly number[];
+  readonly #few: number;
+  /** Responses that arrive afterwards are not sampled for latency. */
+  isFinished = false;
+
+  constructor(
+    readonly query: VersionQuery,
+    readonly latency: Latency,
+  ) {
+    const { set } = query;
+    this.#queried = withCurrentDrives(set);
+    this.#drives = this.#queried.drives;
+    this.#responses = new Array<DriveResponse | undefined>(set.size).fill(undefined);
+    this.#order = readingOrder(set, query.volume, query.path);
+    this.#few = Math.max(halfOf(set.size), set.size - set.defaultParity);
+  }
+
+  /**
+   * Queries the fewest drives that can decide. They stand for the whole set if all respond in time and agree on a
+   * version. If they agree that there is none, the others are queried too: drives that lost their data look the same.
+   */
+  async queryFew(): Promise<FoundVersion | 'undecided'> {
+    const slots = this.#order.slice(0, this.#few);
+    if (slots.some((slot) => this.#drives[slot]?.state !== 'online' || isLate(this.#drives[slot]))) return 'undecided';
+    for (const slot of slots) this.#query(slot);
+    await this.#respondsInTime();
+
+    const reports = slots.map((slot): DriveVersions => this.#versionsOf(slot));
+    const first = reports[0];
+    if (
+      typeof first !== 'object' ||
+      !reports.every((report) => typeof report === 'object' && sameVersions(report, first))
+    )
+      return 'undecided';
+    // Decided for the whole set: a version that these drives lack, or that needs more drives, requires querying all.
+    const decision = this.#decide();
+    if (decision.kind !== 'found') return 'undecided';
+    const { agreed } = decision;
+    // An unexpected shard index can only be assessed with the records of all drives.
+    if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
+    if (this.query.inline && !agreed.entry.header.isInline) await this.#queryLocal(slots);
+    const latest = first.find(({ header }) => !header.isFreeVersion);
+    return this.#found(agreed, agreed.entry.header.versionId === latest?.header.versionId);
+  }
+
+  /** Queries local drives to read data from instead of remote ones: only their own records name their shards. */
+  async #queryLocal(requested: readonly number[]): Promise<void> {
+    const remoteCount = requested.filter((slot) => this.#drives[slot]?.isLocal === false).length;
+    const near = this.#order
+      .filter(
+        (slot) => !requested.includes(slot) && this.#drives[slot]?.isLocal === true && !isLate(this.#drives[slot]),
+      )
+      .slice(0, remoteCount);
+    if (near.length === 0) return;
+    for (const slot of near) this.#query(slot);
+    await this.#respondsInTime();
+  }
+
+  /** Queries all remaining drives. */
+  async queryAll(): Promise<Reading<FoundVersion | undefined>> {
+    for (const slot of this.#order) this.#query(slot);
+    const startedMs = performance.now();
+    for (;;) {
+      const decision = this.#decide();
+      const isSettled =
+        this.#pending.size === 0 ||
+        this.#responses.filter((response) => response !== undefined).length === this.query.set.size;
+      const elapsedMs = performance.now() - startedMs;
+      if (elapsedMs >= this.latency.lateMs) this.#markLate();
+      const inTime = [...this.#pending].flatMap(([slot, request]) => (isLate(this.#drives[slot]) ? [] : [request]));
+      const isCertain = decision.kind === 'found' || (decision.kind === 'absent' && decision.isFinal);
+      const needsMore = decision.kind === 'found' && elapsedMs < CHANGE_WAIT_MS && this.#needsMore(decision.agreed);
+      if (isSettled || (inTime.length === 0 && isCertain && !needsMore)) return this.#reading(decision);
+      const next = Promise.race(this.#pending.values());
+      if (inTime.length > 0) await withLimit(Promise.all(inTime), Math.max(this.latency.lateMs - elapsedMs, 1));
+      else if (needsMore) await withLimit(next, CHANGE_WAIT_MS - elapsedMs);
+      else await next;
+    }
+  }
+
+  async #respondsInTime(): Promise<void> {
+    await withLimit(Promise.all(this.#pending.values()), this.latency.lateMs);
+    this.#markLate();
+  }
+
+  #markLate(): void {
+    for (const [slot, request] of this.#pending) {
+      const drive = this.#drives[slot];
+      if (drive !== undefined && !isLate(drive)) markLate(drive, request);
+    }
+  }
+
+  /** True if the drives that have responded so far are too few for an update's write quorum. */
+  #needsMore({ slots, version }: AgreedVersion): boolean {
+    if (this.query.isForChange !== true || version.kind !== 'object') return false;
+    return slots.length < writeQuorum(version.erasure.dataShards, version.erasure.parityShards);
+  }
+
+  #decide(): Decision {
+    const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
+    return decideVersion(reports, this.query.versionId);
+  }
+
+  async #reading(decided: Decision): Promise<Reading<FoundVersion | undefined>> {
+    const { volume, path, versionId, isForChange } = this.query;
+    const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
+    const hasNewer = hasNewerVersion(reports, versionId, decided);
+    // A newer version on too few drives is ignored only if the other drives cannot have lost it.
+    const verified = hasNewer
+      ? decideVersion(await withoutUnhealed(reports, this.#drives, { volume, path }), versionId)
+      : decided;
+    const decision = verified.kind === 'unknown' ? verified : decided;
+    const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(reports, versionId, decision));
+    // A change holds the key's lock, so no commit is in progress. One may have been interrupted.
+    const split = (isForChange === true ? decision.kind === 'unknown' : isOpen)
+      ? splitOf(reports, versionId)
+      : undefined;
+    return { split, conclude: () => this.#conclude(decision) };
+  }
+
+  #conclude(decision: Decision): FoundVersion | undefined {
+    if (decision.kind === 'found') {
+      const latest =
+        this.query.versionId === undefined
+          ? decision
+          : decideVersion(
+              this.#responses.map((_, slot) => this.#versionsOf(slot)),
+              undefined,
+            );
+      const isLatest =
+        latest.kind === 'found' && latest.agreed.entry.header.versionId === decision.agreed.entry.header.versionId;
+      this.#reportDamage(decision.agreed);
+      return this.#found(decision.agreed, isLatest);
+    }
+    const { bucket, key, versionId, set } = this.query;
+    if (decision.kind === 'absent') {
+      if (this.#bucketIsAbsent())
+        throw new StorageError('bucket-not-found', `The bucket ${bucket} does not exist`, { bucket });
+      return undefined;
+    }
+    const failures = this.#responses.flatMap((response): unknown[] => (isFailure(response) ? [response.failure] : []));
+    throw new StorageError(
+      'read-quorum',
+      `No read quorum for ${bucket}/${key}: ${decision.reason} (set ${set.setIndex + 1})`,
+      {
+        bucket,
+        key,
+        versionId,
+        cause: new AggregateError(failures),
+      },
+    );
+  }
+
+  #reportDamage(agreed: AgreedVersion): void {
+    const { onDamage } = this.query;
+    if (onDamage === undefined) return;
+    // MinIO's numbering by slot needs no heal as long as all drives have it.
+    const isBySlot = agreed.slots.every((slot) => this.#recordedNumber(slot, agreed) === slot + 1);
+    const damaged = this.#responses.flatMap((response, slot) => {
+      if (
+        response === undefined ||
+        (isFailure(response) &&
+          !isStorageError(response.failure, 'metadata-corrupt', 'file-access-denied', 'volume-not-found'))
+      )
+        return [];
+      const held = this.#held(slot, agreed);
+      const isSame = held !== undefined && sameHeader(held, agreed.entry);
+      return isSame && (isBySlot || this.#namesOwnShard(slot, agreed)) ? [] : [slot];
+    });
+    if (damaged.length > 0) onDamage(damaged);
+  }
+
+  /** True where the drives that prove the object absent lack its whole bucket, and none has the bucket. */
+  #bucketIsAbsent(): boolean {
+    const gone = this.#responses.filter(
+      (response) => isFailure(response) && isStorageError(response.failure, 'volume-not-found'),
+    ).length;
+    return (
+      gone >= halfOf(this.query.set.size) &&
+      !this.#responses.some((response) => response === 'absent' || isMeta(response))
+    );
+  }
+
+  #held(slot: number, { entry }: AgreedVersion): XlVersionEntry | undefined {
+    const response = this.#responses[slot];
+    return isMeta(response)
+      ? response.versions.find(({ header }) => header.versionId === entry.header.versionId)
+      : undefined;
+  }
+
+  /** The 1-based shard index in the drive's record; 0 where it has none. */
+  #recordedNumber(slot: number, agreed: AgreedVersion): number {
+    const held = this.#held(slot, agreed);
+    return held === undefined ? 0 : entryShardIndex(held);
+  }
+
+  #namesOwnShard(slot: number, agreed: AgreedVersion): boolean {
+    const { version } = agreed;
+    return version.kind !== 'object' || this.#recordedNumber(slot, agreed) === version.erasure.distribution[slot];
+  }
+
+  #found(agreed: AgreedVersion, isLatest: boolean): FoundVersion {
+    return {
+      set: this.query.set,
+      ...agreed,
+      isLatest,
+      queried: this.#queried,
+      metas: this.#responses.map((response) => (isMeta(response) ? response : undefined)),
+    };
+  }
+
+  #versionsOf(slot: number): DriveVersions {
+    const response = this.#responses[slot];
+    if (response === undefined) return 'unknown';
+    const drive = this.#drives[slot];
+    const isHealing = drive !== undefined && this.query.set.isHealing(drive);
+    if (isMeta(response)) return response.versions.length === 0 && isHealing ? 'unknown' : response.versions;
+    const report = response === 'absent' ? 'absent' : versionsOfError(response.failure);
+    return report === 'absent' && isHealing ? 'unknown' : report;
+  }
+
+  #query(slot: number): void {
+    const drive = this.#drives[slot];
+    if (this.#pending.has(slot) || this.#responses[slot] !== undefined) return;
+    if (drive?.state !== 'online') {
+      this.#responses[slot] = {
+        failure: new StorageError('drive-not-found', `The drive is ${drive?.state ?? 'missing'}`, {
+          drive: drive?.endpoint,
+        }),
+      };
+      return;
+    }
+    const request = this.#queryDrive(drive).then((response) => {
+      this.#responses[slot] = response;
+      this.#pending.delete(slot);
+    });
+    this.#pending.set(slot, request);
+  }
+
+  async #queryDrive(drive: Drive): Promise<DriveResponse> {
+    const { volume, path, inline } = this.query;
+    const startedMs = performance.now();
+    const outcome = await outcomeOf(drive.readXlMeta(volume, path, { inline }));
+    if (!this.isFinished) this.latency.add(performance.now() - startedMs);
+    if (!outcome.ok) return isStorageError(outcome.error, 'file-not-found') ? 'absent' : { failure: outcome.error };
+    try {
+      return parseXlMeta(outcome.value);
+    } catch (failure) {
+      return { failure };
+    }
+  }
+}
+
+function isMeta(response: DriveResponse | undefined): response is XlMeta {
+  return typeof response === 'object' && 'versions' in response;
+}
+
+function isFailure(response: DriveResponse | undefined): response is { readonly failure: unknown } {
+  return typeof response === 'object' && 'failure' in response;
+}

@@ -1,0 +1,101 @@
+/** Hedged reads of any k of n shards: preferred shards go first, and each failed or late read starts the next. */
+import { StorageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import { isLate, markLate } from './late-drives.js';
+import type { Latency } from './latency.js';
+
+/** The longest that a large read waits for drives that are all late. */
+const OVERLOADED_MS_MAX = 500;
+
+export interface RaceParticipant {
+  readonly drive: Drive;
+  /** Set after a late or corrupted read: other participants are preferred from then on. */
+  isSlow: boolean;
+  /** Set by the attempt on a permanent failure: the participant is not tried again. */
+  failure: unknown;
+}
+
+/**
+ * Runs `attempt` on participants in order until `needed` have succeeded, and returns their results. Attempts still in
+ * progress continue and keep their memory. Throws read-quorum, with each failure, when too few are left.
+ * @param isLarge each attempt takes much memory. A burst of requests delays all drives alike, and hedging every read would
+ * double that memory. So once a drive is late, further reads of it are late only in relation to the first result.
+ */
+export function raceShards<Entrant extends RaceParticipant, Result>(
+  needed: number,
+  participants: readonly Entrant[],
+  attempt: (participant: Entrant) => Promise<Result>,
+  latency: Latency,
+  isLarge = false,
+): Promise<Result[]> {
+  const usable = participants.filter((participant) => participant.failure === undefined);
+  const isSlow = (participant: Entrant): boolean => participant.isSlow || isLate(participant.drive);
+  const queue = [...usable.filter((participant) => !isSlow(participant)), ...usable.filter(isSlow)];
+  const good: Result[] = [];
+  const failures = participants.flatMap(({ failure }): unknown[] => (failure === undefined ? [] : [failure]));
+  const running = new Map<Entrant, Promise<Result>>();
+  const begunMs = performance.now();
+  let firstResultMs = Infinity;
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise((resolve, reject) => {
+    let isOver = false;
+    const finish = (act: () => void): void => {
+      isOver = true;
+      clearTimeout(timer);
+      act();
+    };
+    const start = (): boolean => {
+      const participant = queue.shift();
+      if (participant === undefined) return false;
+      const startedMs = performance.now();
+      const piece = attempt(participant);
+      running.set(participant, piece);
+      piece.then(
+        (result) => {
+          running.delete(participant);
+          if (isOver) return;
+          latency.add(performance.now() - startedMs);
+          if (good.push(result) === 1) firstResultMs = performance.now();
+          if (good.length === needed) finish(() => resolve(good));
+        },
+        (error: unknown) => {
+          failures.push(error);
+          running.delete(participant);
+          if (!isOver && !start() && good.length + running.size < needed)
+            finish(() => reject(tooFew(needed, participants.length, failures)));
+        },
+      );
+      return true;
+    };
+    const watch = (waitMs = latency.lateMs): void => {
+      timer = setTimeout(() => {
+        const { lateMs } = latency;
+        const dueMs = Math.min(firstResultMs + lateMs, begunMs + OVERLOADED_MS_MAX);
+        const leftMs = Math.ceil(dueMs - performance.now());
+        const mayWait = isLarge && needed > 1 && [...running.keys()].every(({ drive }) => isLate(drive));
+        if (mayWait && leftMs > 0) return watch(Math.min(leftMs, lateMs));
+        for (const [participant, piece] of running) {
+          participant.isSlow = true;
+          markLate(participant.drive, piece);
+        }
+        for (let late = running.size; late > 0 && start(); late--);
+        if (queue.length > 0) watch();
+      }, waitMs);
+    };
+    for (let i = 0; i < needed; i++) start();
+    if (running.size < needed) {
+      isOver = true;
+      reject(tooFew(needed, participants.length, failures));
+    } else if (queue.length > 0) watch();
+  });
+}
+
+function tooFew(needed: number, count: number, failures: readonly unknown[]): StorageError {
+  return new StorageError(
+    'read-quorum',
+    `${needed} shards are required to continue reading; ${failures.length} of ${count} are missing or corrupted`,
+    {
+      cause: new AggregateError(failures),
+    },
+  );
+}

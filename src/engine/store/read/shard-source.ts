@@ -1,0 +1,120 @@
+/** One drive's shard of a version, and the failures seen while reading it. */
+import { isStorageError } from '../../../shared/base/index.js';
+import type { Drive } from '../../drive/index.js';
+import type { BlockMemory } from './read-memory.js';
+import type { RaceParticipant } from './shard-race.js';
+import type { PartBlock, ShardReader } from './shard-reader.js';
+
+/** Damage to a part file: a hash mismatch, a missing file, or denied access. */
+export type Damage = 'frame-corrupt' | 'file-not-found' | 'file-access-denied';
+
+export interface ShardSourceOptions {
+  readonly drive: Drive;
+  /** From 0; data shards first. */
+  readonly shard: number;
+  readonly reader: ShardReader;
+  /** Called once per kind of damage. */
+  readonly onDamage: (damage: Damage) => void;
+  /**
+   * Reads the drive's record before its data. Resolves with another reader where the record describes another form of
+   * the shard, and rejects where the drive cannot be used.
+   */
+  readonly checkRecord?: (() => Promise<ShardReader | undefined>) | undefined;
+}
+
+export class ShardSource implements RaceParticipant {
+  readonly drive: Drive;
+  readonly shard: number;
+  isSlow = false;
+  failure: unknown = undefined;
+  readonly #options: ShardSourceOptions;
+  /** Drives that were offline during an upload may lack different parts. */
+  #lacks: Set<number> | undefined;
+  #reported: Set<Damage> | undefined;
+  #checked: Promise<void> | undefined;
+  #reader: ShardReader;
+  #isClosed = false;
+
+  constructor(options: ShardSourceOptions) {
+    this.#options = options;
+    this.drive = options.drive;
+    this.shard = options.shard;
+    this.#reader = options.reader;
+  }
+
+  mayHave(partNumber: number): boolean {
+    return this.#lacks?.has(partNumber) !== true;
+  }
+
+  /**
+   * The drive's verified pieces of consecutive blocks of a part, from `block` on, one for each memory. Throws
+   * frame-corrupt, and what the drive throws.
+   */
+  async read(
+    block: PartBlock,
+    memories: readonly BlockMemory[],
+  ): Promise<{ readonly shard: number; readonly pieces: readonly Uint8Array[] }> {
+    const { checkRecord } = this.#options;
+    if (checkRecord !== undefined) await this.#check(checkRecord);
+    const pieces = memories.map((memory) => memory.lend(this.shard));
+    let failure: unknown;
+    try {
+      await this.#reader.read(block, pieces);
+    } catch (error) {
+      this.#note((failure = error), block.partNumber);
+      throw error;
+    } finally {
+      for (const memory of memories) memory.readEnded(failure);
+    }
+    return { shard: this.shard, pieces };
+  }
+
+  /** As `ShardReader.sample`. A failure does not count against the source. */
+  sample(block: PartBlock): Promise<Uint8Array> {
+    return this.#reader.sample(block);
+  }
+
+  /** Checks that a part exists. */
+  async find(partNumber: number): Promise<void> {
+    const { checkRecord } = this.#options;
+    if (checkRecord !== undefined) await this.#check(checkRecord);
+    try {
+      await this.#reader.check(partNumber);
+    } catch (error) {
+      this.#note(error, partNumber);
+      throw error;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#reader.close();
+  }
+
+  #check(checkRecord: () => Promise<ShardReader | undefined>): Promise<void> {
+    this.#checked ??= checkRecord().then(
+      (reader) => {
+        if (reader === undefined) return;
+        (this.#isClosed ? reader : this.#reader).close();
+        this.#reader = reader;
+      },
+      (error: unknown) => {
+        this.failure = error;
+        throw error;
+      },
+    );
+    return this.#checked;
+  }
+
+  /** A corrupted piece or a missing part does not rule out the others; any other failure disables the source. */
+  #note(error: unknown, partNumber: number): void {
+    if (isStorageError(error, 'frame-corrupt')) this.isSlow = true;
+    else if (isStorageError(error, 'file-not-found')) (this.#lacks ??= new Set()).add(partNumber);
+    else this.failure = error;
+    if (!isStorageError(error, 'frame-corrupt', 'file-not-found', 'file-access-denied')) return;
+    const damage = error.code as Damage;
+    if (this.#reported?.has(damage) === true) return;
+    (this.#reported ??= new Set()).add(damage);
+    this.#options.onDamage(damage);
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Chooses between the records that drives hold of one version, after some of them missed a change in place
+ * (docs/internals/reads.md).
+ */
+import { groupBy, unlessStorageError } from '../../shared/base/index.js';
+import {
+  changeTimeNs,
+  lockOf,
+  weakensLock,
+  withLock,
+  type Retention,
+  type VersionLock,
+} from '../../shared/bucket/index.js';
+import { majorityOf } from '../cluster/index.js';
+import {
+  LEGACY_DATA_DIR,
+  decodeVersion,
+  encodeVersion,
+  entryIdentity,
+  entryShardIndex,
+  revisionOf,
+  supersedes,
+  withLegacyMetadata,
+  type Revision,
+  type Version,
+  type XlVersionEntry,
+} from '../../shared/format/index.js';
+
+export interface ChosenRecord {
+  readonly entry: XlVersionEntry;
+  readonly version: Version;
+  /** Set if the order of the records is unknown and none is on a majority, so that more drives may change the choice. */
+  readonly isDisputed?: true;
+}
+
+interface Candidate extends ChosenRecord {
+  readonly revision: Revision;
+  /** Drives that hold it. */
+  readonly count: number;
+}
+
+const LOCK_PROPERTIES = ['retention', 'legalHold'] as const;
+
+/**
+ * The latest record, however few drives hold it. Where revisions do not order the records, the most frequent one with
+ * the strongest lock. undefined if none can be decoded.
+ *
+ * @param entries one for each drive that holds the version
+ */
+export function latestRecord(entries: readonly XlVersionEntry[], setSize: number): ChosenRecord | undefined {
+  const all = candidatesOf(entries);
+  const open = all
+    .filter(({ revision }) => !all.some((other) => supersedes(other.revision, revision)))
+    .sort((a, b) => b.count - a.count || b.revision.number - a.revision.number);
+  const [most] = open;
+  if (most === undefined) return undefined;
+  // Signatures also differ if an old release wrote the version, and xl.json has no checksum.
+  const isMatching = open.every(({ revision }) => revision.digest === most.revision.digest);
+  // Two revisions have one number only if a change failed.
+  if (isMatching || open.every(({ revision }) => revision.isNumbered))
+    return { entry: most.entry, version: most.version };
+  const isOnMajority = most.count >= majorityOf(setSize);
+  const lock = strongestLock(most, open, isOnMajority);
+  const hasLock = ({ version }: Candidate): boolean =>
+    LOCK_PROPERTIES.every((property) => !weakensLock(lock, lockIn(version), property));
+  const { entry, version } = (isOnMajority ? [most] : open).find(hasLock) ?? relocked(most, lock);
+  return { entry, version, ...(!isOnMajority && { isDisputed: true }) };
+}
+
+function candidatesOf(entries: readonly XlVersionEntry[]): Candidate[] {
+  return [...groupBy(entries, (entry) => entryIdentity(entry).join()).values()].flatMap((matching) => {
+    for (const entry of matching) {
+      const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+      if (version !== undefined) return { entry, version, revision: revisionOf(version), count: matching.length };
+    }
+    return [];
+  });
+}
+
+/** A lock gives way only if a majority of the set holds the weaker one and MinIO recorded a later time for it. */
+function strongestLock(most: Candidate, all: readonly Candidate[], isOnMajority: boolean): VersionLock {
+  const locksFor = (property: keyof VersionLock): VersionLock[] =>
+    all
+      .filter(({ version }) => !isOnMajority || changeTimeNs(version, property) >= changeTimeNs(most.version, property))
+      .map(({ version }) => lockIn(version));
+  const retentions = locksFor('retention').flatMap(({ retention }) => retention ?? []);
+  const isCompliance = ({ mode, untilMs }: Retention): number => Number(mode === 'COMPLIANCE' && untilMs >= Date.now());
+  const [retention] = retentions.sort((a, b) => isCompliance(b) - isCompliance(a) || b.untilMs - a.untilMs);
+  const isHeld = locksFor('legalHold').some(({ legalHold }) => legalHold === 'ON');
+  return { retention, legalHold: isHeld ? 'ON' : lockIn(most.version).legalHold };
+}
+
+function lockIn(version: Version): VersionLock {
+  return version.kind === 'object' ? lockOf(version.metaUser) : {};
+}
+
+/** A record that no drive holds yet. */
+function relocked({ entry, version: before }: ChosenRecord, lock: VersionLock): ChosenRecord {
+  if (before.kind !== 'object') return { entry, version: before };
+  const version = { ...before, metaUser: withLock(before.metaUser, lock) };
+  if (version.dataDir === LEGACY_DATA_DIR) return { entry: withLegacyMetadata(entry, version), version };
+  return { entry: encodeVersion(version, { shardIndex: entryShardIndex(entry) }), version };
+}

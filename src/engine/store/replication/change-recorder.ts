@@ -1,0 +1,161 @@
+/** Marks a change for replication in the commit that makes it, and reports it afterwards. */
+import type { Clock } from '../../../shared/base/index.js';
+import {
+  afterCreation,
+  afterDeletion,
+  afterMarking,
+  afterSiteDeletion,
+  afterUpdate,
+  awaitsDeletion,
+  isPendingFor,
+  isReplica,
+  logsDeletions,
+  notForwarded,
+  replicationRules,
+  tagsOf,
+  type BucketSettings,
+} from '../../../shared/bucket/index.js';
+import {
+  isPurged,
+  msToNs,
+  nsToMs,
+  type DeleteMarker,
+  type ObjectVersion,
+  type Version,
+} from '../../../shared/format/index.js';
+import type { DeleteOptions } from '../types.js';
+
+/** A committed change that concerns replication. */
+export interface RecordedChange {
+  readonly bucket: string;
+  readonly key: string;
+  /** For each target that lacks the change: how much its backlog has grown. */
+  readonly targets: readonly { readonly arn: string; readonly count: number; readonly bytes: number }[];
+  /** The size of the version, where it is a replica from another server. */
+  readonly receivedBytes?: number;
+  /** The version that a client has permanently deleted, on this site or on another. */
+  readonly deleted?: { readonly versionId: string; readonly modifiedMs: number };
+}
+
+export interface RecorderOptions {
+  readonly settings: { read(bucket: string): Promise<BucketSettings> };
+  readonly clock: Clock;
+  /** The request waits for it, holding no lock. Never rejects. */
+  readonly onRecorded: ((change: RecordedChange) => Promise<void>) | undefined;
+}
+
+/** For one operation on one key. Its methods are called under the object's lock, with the bucket's current rules. */
+export class ChangeRecorder {
+  #change: RecordedChange | undefined;
+  #deleted: RecordedChange['deleted'];
+
+  constructor(
+    private readonly options: RecorderOptions,
+    private readonly bucket: string,
+    private readonly key: string,
+  ) {}
+
+  /** Reports the change also if the operation fails, because a failed commit may still become visible. */
+  async reporting<T>(operation: Promise<T>): Promise<T> {
+    try {
+      const result = await operation;
+      if (this.#deleted !== undefined)
+        this.#change = { bucket: this.bucket, key: this.key, targets: [], ...this.#change, deleted: this.#deleted };
+      return result;
+    } finally {
+      if (this.#change !== undefined) await this.options.onRecorded?.(this.#change);
+    }
+  }
+
+  async recordsDeletions(): Promise<boolean> {
+    const settings = await this.options.settings.read(this.bucket);
+    return replicationRules(settings).length > 0 || logsDeletions(settings);
+  }
+
+  async created(version: ObjectVersion): Promise<ObjectVersion> {
+    if (isReplica(version))
+      this.#change = { bucket: this.bucket, key: this.key, targets: [], receivedBytes: version.size };
+    const settings = await this.#settings();
+    if (settings === undefined) return version;
+    return this.#track(settings, undefined, afterCreation(settings, this.key, version, this.#nowNs));
+  }
+
+  /** @param latest reads the version that the marker hides; only rules with tags need it */
+  async marked(marker: DeleteMarker, latest: () => Promise<Version | undefined>): Promise<DeleteMarker> {
+    const settings = await this.#settings();
+    if (settings === undefined) return marker;
+    const hasTags = replicationRules(settings).some(({ tags, deleteMarkers }) => deleteMarkers && tags.length > 0);
+    const hidden = hasTags ? await latest() : undefined;
+    const location = { key: this.key, tags: hidden === undefined ? '' : tagsOf(hidden) };
+    return this.#track(settings, undefined, afterMarking(settings, location, marker, this.#nowNs));
+  }
+
+  /** A delete marker that is not replicated. */
+  async markedLocally(marker: DeleteMarker): Promise<DeleteMarker> {
+    const settings = await this.#settings();
+    return settings === undefined ? marker : notForwarded(settings, this.key, marker);
+  }
+
+  async updated(before: ObjectVersion, after: ObjectVersion): Promise<ObjectVersion> {
+    const settings = await this.#settings();
+    if (settings === undefined) return after;
+    const marked = afterUpdate(settings, this.key, { before, after }, this.#nowNs);
+    return marked === after ? after : this.#track(settings, before, marked);
+  }
+
+  /**
+   * What becomes of a version that is deleted: a tombstone takes its place, it is removed, or it is a tombstone already
+   * and is kept.
+   */
+  async deleted(
+    version: Version,
+    { isLocal, isReplicated }: Pick<DeleteOptions, 'isLocal' | 'isReplicated'>,
+  ): Promise<DeleteMarker | 'remove' | 'keep'> {
+    const settings = await this.options.settings.read(this.bucket);
+    if (isPurged(version.metaSys)) return awaitsDeletion(settings, version) ? 'keep' : 'remove';
+    if (isLocal === true && isReplicated !== true) return 'remove';
+    if (logsDeletions(settings))
+      this.#deleted = { versionId: version.versionId, modifiedMs: nsToMs(version.modTimeNs || this.#nowNs) };
+    if (replicationRules(settings).length === 0) return 'remove';
+    const tombstone =
+      isLocal === true
+        ? afterSiteDeletion(settings, version, this.#nowNs)
+        : afterDeletion(settings, this.key, version, this.#nowNs);
+    return tombstone === undefined ? 'remove' : this.#track(settings, version, tombstone);
+  }
+
+  /** The tombstone of a version that only the targets may have; undefined if no rule replicates its deletion. */
+  async deletedAbsent(versionId: string): Promise<DeleteMarker | undefined> {
+    const unknown = { kind: 'delete-marker', versionId, modTimeNs: 0n, metaSys: new Map(), isFree: false } as const;
+    const outcome = await this.deleted(unknown, {});
+    return typeof outcome === 'object' ? outcome : undefined;
+  }
+
+  /** The operation turned out to change nothing. */
+  discard(): void {
+    this.#change = undefined;
+  }
+
+  get #nowNs(): bigint {
+    return msToNs(this.options.clock.now());
+  }
+
+  /** Undefined for a bucket without rules. */
+  async #settings(): Promise<BucketSettings | undefined> {
+    const settings = await this.options.settings.read(this.bucket);
+    return replicationRules(settings).length === 0 ? undefined : settings;
+  }
+
+  #track<V extends Version>(settings: BucketSettings, before: Version | undefined, after: V): V {
+    const sizeOf = (version: Version): number => (version.kind === 'object' ? version.size : 0);
+    const targets = [...new Set(replicationRules(settings).map(({ arn }) => arn))]
+      .filter((arn) => isPendingFor(after, arn))
+      .map((arn) =>
+        before !== undefined && isPendingFor(before, arn)
+          ? { arn, count: 0, bytes: sizeOf(after) - sizeOf(before) }
+          : { arn, count: 1, bytes: sizeOf(after) },
+      );
+    if (targets.length > 0) this.#change = { bucket: this.bucket, key: this.key, targets };
+    return after;
+  }
+}

@@ -1,0 +1,42 @@
+/** Compares version records across drives. */
+import { compareHeaders, entryIdentity, type XlVersionEntry } from '../../shared/format/index.js';
+
+/**
+ * Two drives hold the same version if these fields agree, as in MinIO. Signatures may still differ if an old release
+ * wrote them or a drive missed a metadata update.
+ */
+export function identityOf({ header }: XlVersionEntry): string {
+  return `${header.versionId} ${header.type} ${header.modTimeNs} ${header.dataShards} ${header.parityShards}`;
+}
+
+/** True if two drives hold the same state of a version. Signatures of legacy versions cover per-drive fields. */
+export function sameHeader(a: XlVersionEntry, b: XlVersionEntry): boolean {
+  return (
+    sameBytes(a.headerBytes, b.headerBytes) ||
+    (a.header.type === 'legacy' &&
+      b.header.type === 'legacy' &&
+      a.header.modTimeNs === b.header.modTimeNs &&
+      sameBytes(entryIdentity(a), entryIdentity(b)))
+  );
+}
+
+/** True if two drives list the same version headers in the same order. */
+export function sameVersions(a: readonly XlVersionEntry[], b: readonly XlVersionEntry[]): boolean {
+  return a.length === b.length && a.every((entry, i) => b[i] !== undefined && sameHeader(entry, b[i]));
+}
+
+/** A key's versions in several pools, newest first. Of two copies, reads use the newer, or the earlier pool's. */
+export function mergedVersions(byPool: readonly (readonly XlVersionEntry[])[]): XlVersionEntry[] {
+  const byId = new Map<string, XlVersionEntry>();
+  for (const entry of byPool.flat()) {
+    const known = byId.get(entry.header.versionId);
+    if (known === undefined || entry.header.modTimeNs > known.header.modTimeNs) byId.set(entry.header.versionId, entry);
+  }
+  return [...byId.values()].sort((a, b) => compareHeaders(a.header, b.header));
+}
+
+export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false;
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
+  return true;
+}

@@ -1,0 +1,126 @@
+/** Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint. */
+import { unlessStorageError } from '../../../shared/base/index.js';
+import {
+  decodeVersion,
+  sizeRange,
+  tieredObject,
+  tierOf,
+  versionRange,
+  type BucketUsage,
+  type TierUsage,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import type { StoredSchema } from '../../../shared/encoding/index.js';
+import type { HealItem } from '../heal/types.js';
+import type { SetKey } from '../list/set-keys.js';
+
+export interface BucketCount {
+  readonly bucket: string;
+  size: number;
+  objects: number;
+  versions: number;
+  deleteMarkers: number;
+  readonly sizes: Record<string, number>;
+  readonly versionCounts: Record<string, number>;
+  /** The share of each tier. */
+  tiers?: Record<string, TierUsage> | undefined;
+}
+
+export const bucketCountsSchema: StoredSchema<BucketCount[]> = (v) => {
+  const totals = { size: v.number(), objects: v.number(), versions: v.number() };
+  return v.array(
+    v.openFields({
+      bucket: v.string(),
+      ...totals,
+      deleteMarkers: v.number(),
+      sizes: v.recordOf(v.number()),
+      versionCounts: v.recordOf(v.number()),
+      tiers: v.optional(v.recordOf(v.openFields(totals))),
+    }),
+  );
+};
+
+export function emptyCount(bucket: string): BucketCount {
+  return { bucket, size: 0, objects: 0, versions: 0, deleteMarkers: 0, sizes: {}, versionCounts: {} };
+}
+
+/**
+ * Adds a key and returns its share. Free versions do not count.
+ * @param items the result of the key's heal, if any; it is used where the drives disagree
+ */
+export function countKey(
+  count: BucketCount,
+  { isSame, versions }: SetKey,
+  items: readonly HealItem[] | undefined,
+): { readonly objects: number; readonly bytes: number } {
+  // Undefined for delete markers and unreadable records.
+  const sizes =
+    items === undefined || isSame
+      ? versions.filter(({ header }) => !header.isFreeVersion).map(sizeOf)
+      : items
+          .filter(({ isFreeVersion }) => isFreeVersion !== true)
+          .filter(({ outcome }) => outcome === 'ok' || outcome === 'healed' || outcome === 'failed')
+          .map(({ isDeleteMarker, size }) => (isDeleteMarker ? undefined : size));
+  const objects = sizes.filter((size) => size !== undefined);
+  const bytes = objects.reduce((sum, size) => sum + size, 0);
+  if (objects.length > 0) count.objects++;
+  count.versions += objects.length;
+  count.deleteMarkers += sizes.length - objects.length;
+  count.size += bytes;
+  for (const size of objects) increment(count.sizes, sizeRange(size), 1);
+  if (sizes.length > 0) increment(count.versionCounts, versionRange(sizes.length), 1);
+  countTiered(count, versions);
+  return { objects: sizes.length, bytes };
+}
+
+function countTiered(count: BucketCount, versions: readonly XlVersionEntry[]): void {
+  const objects = versions.filter(({ header }) => header.type !== 'delete-marker');
+  for (const [index, entry] of objects.entries()) {
+    const version = tieredObject(entry) === undefined ? undefined : decodeVersion(entry);
+    if (version?.kind === 'object')
+      addToTier(count, tierOf(version) ?? '', { size: version.size, versions: 1, objects: index === 0 ? 1 : 0 });
+  }
+}
+
+function addToTier(count: BucketCount, tier: string, added: TierUsage): void {
+  const { size = 0, versions = 0, objects = 0 } = count.tiers?.[tier] ?? {};
+  (count.tiers ??= {})[tier] = {
+    size: size + added.size,
+    versions: versions + added.versions,
+    objects: objects + added.objects,
+  };
+}
+
+/** The usage of these buckets, from the counts of all sets. */
+export function usageOf(buckets: readonly string[], counts: readonly BucketCount[]): Map<string, BucketUsage> {
+  const sums = new Map(buckets.map((bucket) => [bucket, emptyCount(bucket)]));
+  for (const count of counts) {
+    const sum = sums.get(count.bucket);
+    if (sum === undefined) continue;
+    for (const field of ['size', 'objects', 'versions', 'deleteMarkers'] as const) sum[field] += count[field];
+    for (const field of ['sizes', 'versionCounts'] as const)
+      for (const [range, value] of Object.entries(count[field])) increment(sum[field], range, value);
+    for (const [tier, usage] of Object.entries(count.tiers ?? {})) addToTier(sum, tier, usage);
+  }
+  return new Map(
+    [...sums.values()].map(({ bucket, sizes, versionCounts, tiers, ...totals }) => [
+      bucket,
+      {
+        ...totals,
+        ...(tiers && { tiers: new Map(Object.entries(tiers)) }),
+        sizeHistogram: new Map(Object.entries(sizes)),
+        versionHistogram: new Map(Object.entries(versionCounts)),
+      },
+    ]),
+  );
+}
+
+function sizeOf(entry: XlVersionEntry): number | undefined {
+  if (entry.header.type === 'delete-marker') return undefined;
+  const version = unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
+  return version?.kind === 'object' ? version.size : undefined;
+}
+
+function increment(counts: Record<string, number>, name: string, by: number): void {
+  counts[name] = (counts[name] ?? 0) + by;
+}

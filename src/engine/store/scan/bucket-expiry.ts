@@ -1,0 +1,239 @@
+/**
+ * Lifecycle expiration. The scan only nominates versions. Each deletion is decided again under the object's lock, from
+ * the bucket's current settings and the versions that a quorum of drives holds at that moment.
+ */
+import { errorMessage, isStorageError, StorageError } from '../../../shared/base/index.js';
+import {
+  awaitsReplication,
+  datedVersion,
+  dueNow,
+  expiryRules,
+  keptUntilMs,
+  midnightAfter,
+  DAY_MS,
+  type BucketSettings,
+  type DatedVersion,
+  type Expiry,
+} from '../../../shared/bucket/index.js';
+import { decodeVersion, isHidden, nsToMs, type Version, type XlVersionEntry } from '../../../shared/format/index.js';
+import type { BucketSettingsFile } from '../buckets/bucket-settings.js';
+import { searched, objectRef, type StoreContext } from '../context.js';
+import type { SetKey } from '../list/set-keys.js';
+import type { DeleteOptions, ObjectStore, VersionInfo } from '../types.js';
+import { keyVersions } from '../write/key-versions.js';
+import type { BucketScan, ScanVisitor } from './hooks.js';
+import { noScanTotals, type ScanTotals } from './totals.js';
+
+/** Keys whose versions are deleted concurrently. */
+const CONCURRENCY = 8;
+
+interface BucketExpiryOptions {
+  readonly bucket: string;
+  /** When the scan of the bucket began. */
+  readonly nowMs: number;
+  readonly remove: ObjectStore['delete'];
+  readonly settings: Pick<BucketSettingsFile, 'read'>;
+  readonly context: StoreContext;
+  readonly fail: BucketScan['fail'] | undefined;
+  readonly totals: ScanTotals;
+}
+
+/** The visitor that expires a bucket's objects; undefined where the bucket has no lifecycle rules. */
+export function expiryIn(
+  context: StoreContext,
+  settings: BucketExpiryOptions['settings'],
+  remove: ObjectStore['delete'],
+): (
+  bucket: string,
+  nowMs: number,
+  fail?: BucketScan['fail'],
+  totals?: ScanTotals,
+) => Promise<BucketExpiry | undefined> {
+  return async (bucket, nowMs, fail, totals = noScanTotals()) => {
+    try {
+      const current = await settings.read(bucket);
+      if (expiryRules(current).length === 0) return undefined;
+      return new BucketExpiry(current, { context, bucket, nowMs, remove, settings, fail, totals });
+    } catch (error) {
+      if (!isStorageError(error)) throw error;
+      const { message: reason } = error;
+      context.log.warn('lifecycle expiration is skipped for a bucket whose rules cannot be read', { bucket, reason });
+      fail?.({ bucket, key: '', reason });
+      return undefined;
+    }
+  };
+}
+
+class BucketExpiry implements ScanVisitor {
+  readonly #inFlight = new Set<Promise<void>>();
+  /** As last read: once a rule is gone, the rest of the scan nominates nothing for it. */
+  #settings: BucketSettings;
+  #removed = 0;
+  #failed = 0;
+  #reason = '';
+
+  constructor(
+    settings: BucketSettings,
+    private readonly options: BucketExpiryOptions,
+  ) {
+    this.#settings = settings;
+  }
+
+  visit({ key, versions, isSame }: SetKey): Promise<void> | undefined {
+    this.options.totals.lifecycleVersions += versions.length;
+    const listed = this.#listed(versions);
+    const due = this.#due(key, listed);
+    const isOnlyPool = searched(this.options.context).pools.length === 1;
+    if (due.length === 0 && (isOnlyPool || !this.#mayBeDueAsNoncurrent(key, listed))) return undefined;
+    const isWhole = isSame && isOnlyPool;
+    const work = this.#expireKey(key, isWhole ? due : undefined).finally(() => this.#inFlight.delete(work));
+    this.#inFlight.add(work);
+    return this.#inFlight.size < CONCURRENCY ? undefined : Promise.race(this.#inFlight);
+  }
+
+  /** Waits for the deletions in progress and logs the totals. */
+  async end(): Promise<void> {
+    await Promise.all(this.#inFlight);
+    const { bucket, context } = this.options;
+    const { log } = context;
+    if (this.#removed > 0) log.info('lifecycle rules expired objects', { bucket, versions: this.#removed });
+    if (this.#failed > 0)
+      log.warn('some expired versions could not be deleted; the next scan cycle retries', {
+        bucket,
+        versions: this.#failed,
+        reason: this.#reason,
+      });
+  }
+
+  #listed(versions: readonly XlVersionEntry[]): ListedVersion[] {
+    return versions
+      .filter((entry) => !isHidden(entry))
+      .map((entry, index) => new ListedVersion(entry, index === 0, this.#settings));
+  }
+
+  #due(key: string, versions: readonly ListedVersion[]): Expiry<ListedVersion>[] {
+    const { nowMs, context } = this.options;
+    // The clock may have been set back since the scan began.
+    const earliestMs = Math.min(nowMs, context.clock.now());
+    return dueNow(expiryRules(this.#settings), key, versions, earliestMs, context.lifecycleDayMs);
+  }
+
+  /** Another pool can have newer versions of the key. At the earliest, they replaced a version when it was written. */
+  #mayBeDueAsNoncurrent(key: string, versions: readonly ListedVersion[]): boolean {
+    const { nowMs, context } = this.options;
+    const oldestMs = versions.at(-1)?.modTimeMs ?? Infinity;
+    return expiryRules(this.#settings).some(
+      ({ isEnabled, filter, noncurrent }) =>
+        isEnabled &&
+        noncurrent !== undefined &&
+        key.startsWith(filter.prefix ?? '') &&
+        midnightAfter(oldestMs, noncurrent.days ?? 0, context.lifecycleDayMs ?? DAY_MS) < nowMs,
+    );
+  }
+
+  /** Reads the bucket's settings and the key's versions again. */
+  async #currentVersions(key: string): Promise<ListedVersion[]> {
+    const { bucket, context, settings } = this.options;
+    const versions = await keyVersions(context, objectRef(bucket, key));
+    const current = await settings.read(bucket);
+    // Throws for rules that cannot be parsed, which must not reach `visit`.
+    expiryRules(current);
+    this.#settings = current;
+    return this.#listed(versions);
+  }
+
+  /** @param nominated what is due, where the scan saw all versions of the key */
+  async #expireKey(key: string, nominated: readonly Expiry<ListedVersion>[] | undefined): Promise<void> {
+    this.options.totals.expiring++;
+    try {
+      for (const expiry of nominated ?? this.#due(key, await this.#currentVersions(key)))
+        await this.#expireVersion(key, expiry);
+    } catch (error) {
+      // The next cycle evaluates the key again.
+      if (isStorageError(error, 'precondition-failed')) return;
+      this.#failed++;
+      this.#reason = errorMessage(error);
+      this.options.fail?.({ bucket: this.options.bucket, key, reason: this.#reason });
+    } finally {
+      this.options.totals.expiring--;
+    }
+  }
+
+  async #expireVersion(key: string, expiry: Expiry<ListedVersion>): Promise<void> {
+    const { bucket, remove } = this.options;
+    const { versionId } = expiry.version.entry.header;
+    const precondition: DeleteOptions['precondition'] = async (current) => {
+      if (!(await this.#isStillDue(key, expiry, current)))
+        throw new StorageError('precondition-failed', `${bucket}/${key} is no longer due to expire`);
+    };
+    try {
+      await remove(bucket, key, expiry.takes === 'object' ? { precondition } : { versionId, precondition });
+      this.#removed++;
+      this.options.totals[expiry.takes === 'object' ? 'expiredObjects' : 'expiredVersions']++;
+    } catch (error) {
+      // The version stays due until its object lock ends.
+      if (!isStorageError(error, 'object-locked')) throw error;
+    }
+  }
+
+  /** The caller holds the object's lock. `target` is the version that the deletion would affect. */
+  async #isStillDue(key: string, nominated: Expiry<ListedVersion>, target: VersionInfo | undefined): Promise<boolean> {
+    if (target === undefined || !nominated.version.is(target)) return false;
+    const versions = await this.#currentVersions(key);
+    // Its role comes from all pools: `target.isLatest` is true for the newest version in each of them.
+    const current = versions.find((version) => version.is(target));
+    if (current?.isLatest !== nominated.version.isLatest) return false;
+    current.useRecord(target);
+    const expiry = this.#due(key, versions).find(({ version }) => version === current);
+    if (expiry === undefined || (expiry.takes === 'object') !== (nominated.takes === 'object')) return false;
+    // Permanently deleting the latest version while an older one remains would make that one current again.
+    return expiry.takes === 'object' || !current.isLatest || versions.length === 1;
+  }
+}
+
+/** A version as a scan sees it. Its record is decoded only once it is old enough for a rule. */
+class ListedVersion implements DatedVersion {
+  readonly modTimeMs: number;
+  readonly isDeleteMarker: boolean;
+  #decoded: Version | undefined;
+  #dated: DatedVersion | undefined;
+
+  constructor(
+    readonly entry: XlVersionEntry,
+    readonly isLatest: boolean,
+    private readonly settings: BucketSettings,
+  ) {
+    this.modTimeMs = nsToMs(entry.header.modTimeNs);
+    this.isDeleteMarker = entry.header.type === 'delete-marker';
+  }
+
+  is({ versionId, modTimeNs }: VersionInfo): boolean {
+    const { header } = this.entry;
+    return versionId === header.versionId && modTimeNs === header.modTimeNs;
+  }
+
+  /** Takes tags and replication state from the record that reads of this version return. */
+  useRecord(version: Version): void {
+    this.#decoded = version;
+  }
+
+  get size(): number {
+    return (this.#dated ??= datedVersion(this.#version)).size;
+  }
+
+  get tags(): ReadonlyMap<string, string> {
+    return (this.#dated ??= datedVersion(this.#version)).tags;
+  }
+
+  get keptUntilMs(): number {
+    return keptUntilMs(this.#version);
+  }
+
+  get awaitsReplication(): boolean {
+    return this.settings.documents.has('ReplicationConfigXML') && awaitsReplication(this.#version, this.settings);
+  }
+
+  get #version(): Version {
+    return (this.#decoded ??= decodeVersion(this.entry));
+  }
+}

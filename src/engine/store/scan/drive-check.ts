@@ -1,0 +1,84 @@
+/**
+ * The scanner's check of each object on the drives of a set. Keys on which the drives disagree are checked immediately,
+ * and a share of the others in each cycle. This covers every object in CHECK_CYCLES cycles and every bitrot hash in
+ * DEEP_STEPS hours.
+ */
+import { crc32 } from 'node:zlib';
+import type { ErasureSet } from '../../cluster/index.js';
+import { encodeObjectPath } from '../../../shared/format/index.js';
+import type { HealQueue } from '../heal/heal-queue.js';
+import type { HealItem, HealScan } from '../heal/types.js';
+import type { SetKey } from '../list/set-keys.js';
+import { isBehind } from '../read/missed-by.js';
+
+/** Cycles needed to check every object on all drives. */
+const CHECK_CYCLES = 16;
+/** Hours after which every bitrot hash was checked. */
+export const DEEP_STEPS = 30 * 24;
+/** Number of objects missing on a drive in one scan that triggers its rebuild. */
+const LOSSES_MAX = 100;
+
+/** What a cycle checks. */
+export interface CyclePlan {
+  readonly cycle: number;
+  readonly firstDeep: number;
+  readonly deepCount: number;
+}
+
+export interface DriveCheckOptions {
+  readonly queue: HealQueue;
+  readonly heal: (
+    set: ErasureSet,
+    volume: string,
+    path: string,
+    scan: HealScan,
+    signal: AbortSignal,
+  ) => Promise<HealItem[]>;
+  /** Rebuilds a drive that lacks many objects although the heal journal has no entries for them. */
+  readonly onLosses: (set: ErasureSet, slot: number) => Promise<void>;
+}
+
+export class DriveCheck {
+  readonly #losses = new Map<number, number>();
+
+  constructor(
+    private readonly options: DriveCheckOptions,
+    private readonly set: ErasureSet,
+    private readonly plan: CyclePlan,
+  ) {}
+
+  /** The scan mode for a key in this cycle; undefined if the key is not due. */
+  scanModeOf({ key, isSame, versions }: SetKey): HealScan | undefined {
+    // A drive that is being healed gets what it lacks from its own heal.
+    if (this.set.drives.some((drive) => drive !== undefined && this.set.isHealing(drive))) return undefined;
+    const { cycle, firstDeep, deepCount } = this.plan;
+    const hash = crc32(key);
+    if (((hash % DEEP_STEPS) - firstDeep + DEEP_STEPS) % DEEP_STEPS < deepCount) return 'deep';
+    return !isSame || versions.length === 0 || hash % CHECK_CYCLES === cycle % CHECK_CYCLES ? 'normal' : undefined;
+  }
+
+  check(volume: string, { key }: SetKey, scan: HealScan, signal: AbortSignal): Promise<HealItem[]> {
+    const { queue, heal } = this.options;
+    return queue.run(this.set, 'scanner', () => heal(this.set, volume, encodeObjectPath(key), scan, signal));
+  }
+
+  /** Starts the rebuild of a drive that lacks many objects. */
+  async countLosses(items: readonly HealItem[]): Promise<void> {
+    for (const slot of lackingSlots(items)) {
+      const losses = (this.#losses.get(slot) ?? 0) + 1;
+      this.#losses.set(slot, losses);
+      const drive = this.set.drives[slot];
+      if (losses === LOSSES_MAX && drive !== undefined && !isBehind(drive)) await this.options.onLosses(this.set, slot);
+    }
+  }
+}
+
+/** Drives that had nothing of an object which the quorum has. */
+function lackingSlots(items: readonly HealItem[]): number[] {
+  const [first] = items;
+  return (first?.drives ?? [])
+    .filter(({ slot }) =>
+      items.every(({ outcome, drives }) => outcome === 'healed' && drives[slot]?.before === 'missing'),
+    )
+    .map(({ slot }) => slot);
+}

@@ -1,0 +1,294 @@
+/** The object store: every operation, each in a file of its own, over one context. */
+import { scheduleByTimers, type Schedule } from '../../shared/base/index.js';
+import type { BucketSettings } from '../../shared/bucket/index.js';
+import { SYSTEM_VOLUME, type XlVersionEntry } from '../../shared/format/index.js';
+import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
+import { Activity } from './activity.js';
+import { Admission } from './buckets/admission.js';
+import { BucketSettingsFile } from './buckets/bucket-settings.js';
+import { Buckets } from './buckets/buckets.js';
+import { bucketCapacity } from './buckets/capacity.js';
+import { Quotas, type QuotaLedgers } from './buckets/quota.js';
+import { RecentlyChecked } from './buckets/recently-checked.js';
+import { inUse, objectRef, poolsToList, withLock, type HealNotices, type StoreContext } from './context.js';
+import { DamageNotices } from './heal/damage-notices.js';
+import { StoreHealing, type HealingOptions } from './heal/healing.js';
+import { reportingUnreadable } from './heal/unreadable-objects.js';
+import type { Healing } from './heal/types.js';
+import { listObjects, listObjectVersions } from './list/list.js';
+import { listParts } from './multipart/list-parts.js';
+import { expireUploads, listUploads } from './multipart/list-uploads.js';
+import { completedUpload, findUpload } from './multipart/upload.js';
+import { LockTime } from './lock-time.js';
+import { openPools } from './pools/open-pools.js';
+import { rememberPools } from './pools/pool-list.js';
+import { PoolStates } from './pools/pool-states.js';
+import type { Pools } from './pools/types.js';
+import { openObject, statObject } from './read/get.js';
+import { Latency } from './read/latency.js';
+import type { RecorderOptions } from './replication/change-recorder.js';
+import { versionRecords, type VersionRecords } from './replication/version-records.js';
+import { expiryIn } from './scan/bucket-expiry.js';
+import type { ScanHook } from './scan/hooks.js';
+import { openVisitors } from './scan/visitors.js';
+import { DEFAULT_SPEEDS } from './speeds.js';
+import { systemObjects } from './system-objects.js';
+import { StoreTiering, type TieringOptions } from './tier/tiering.js';
+import type { Tiering } from './tier/types.js';
+import { importVersion, type ImportOptions } from './transfer/import-version.js';
+import type { VersionSource } from './transfer/version-source.js';
+import type { DeleteResult, ObjectStore, Tiers } from './types.js';
+import { DriveQueues } from './write/drive-queues.js';
+import { RunningUploads } from './write/running-uploads.js';
+import { spoolBody } from './write/spool.js';
+import { keyVersions } from './write/key-versions.js';
+import { recover, type RecoveryReport } from './write/recovery.js';
+
+export interface StoreOptions
+  extends
+    Pick<HealingOptions, 'cluster' | 'isBusy' | 'speeds'>,
+    Pick<TieringOptions, 'onTierEvent' | 'forwardTierWork'>,
+    Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log'> {
+  /** Notifies other servers on the same drives that a bucket changed. Resolves when all reachable ones know. */
+  readonly announceBucket?: (bucket: string) => Promise<void>;
+  /** The same for a drive that has been healed. */
+  readonly announceDrives?: () => Promise<void>;
+  /** Makes the other processes reload the state of the pools. False if one of them did not confirm it. */
+  readonly announcePools?: (() => Promise<boolean>) | undefined;
+  /** Timers for background work. Defaults to the process's timers. */
+  readonly schedule?: Schedule;
+  /** Receives the damage that operations detect. Defaults to the store's own healing. */
+  readonly notices?: HealNotices;
+  /** Called for each lifecycle expiration. */
+  readonly onExpired?: (expired: Expired) => Promise<void>;
+  /** Pause between scan cycles. Adaptive by default. */
+  readonly scannerCycleMs?: (() => number | undefined) | undefined;
+  /** Overrides the length of a day in lifecycle rules, for testing them. */
+  readonly lifecycleDayMs?: number | undefined;
+  /** Called after each change that concerns replication; the request waits for it. Never rejects. */
+  readonly onRecorded?: RecorderOptions['onRecorded'];
+  /** Reads tiered objects, which are unreadable without it. */
+  readonly tiers?: Tiers | undefined;
+  /** In a request worker: the quota ledgers of its node. */
+  readonly quotas?: QuotaLedgers;
+}
+
+export interface Expired {
+  readonly bucket: string;
+  readonly key: string;
+  /** The version ID to delete; undefined for the object itself. */
+  readonly asked: string | undefined;
+  readonly result: DeleteResult;
+}
+
+/** The object store, plus the server's operations outside of requests. */
+export interface Store extends ObjectStore {
+  /**
+   * Completes or drops interrupted writes on this server's drives, before the first request. With `abandonedMs`, also
+   * covers writes begun since startup that have been idle for that long. Idempotent.
+   */
+  recover(options?: { readonly abandonedMs?: number }): Promise<RecoveryReport>;
+  /** Saves the pool list in each pool, so that the next start can detect a missing pool. */
+  rememberPools(): Promise<void>;
+  readonly healing: Healing;
+  readonly jobs: Jobs;
+  readonly pools: Pools;
+  readonly tiering: Tiering;
+  /** The versions that a quorum holds of a key, in all pools, newest first. It takes no lock. Throws read-quorum. */
+  keyVersions(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
+  readonly records: VersionRecords;
+  readonly quotas: QuotaLedgers;
+  /** Lets a feature act on every key that the scanner visits on this node. */
+  addScanHook(hook: ScanHook): void;
+  /** Invalidates a bucket's cached state after another server changed it. */
+  forgetBucket(bucket: string): void;
+  /** Takes the changes and damage that another process on the same drives reports, to drive background work. */
+  readonly reported: HealNotices & { changed(): void };
+  /** Removes uploads initiated longer ago than this, and returns their number. */
+  expireUploads(olderThanMs: number): Promise<number>;
+  /** Creates a bucket with imported settings, unless it exists. */
+  importBucket(bucket: string, settings: BucketSettings): Promise<void>;
+  /** Stores a version with its ID, time, parts and metadata, and verifies the copy. */
+  importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
+  /** The endpoints of the drives that an upload in this process is being written without. */
+  skippedDrives(): string[];
+  /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
+  idle(): Promise<void>;
+}
+
+export function createStore(options: StoreOptions): Store {
+  const { clock, schedule = scheduleByTimers } = options;
+  const activity = new Activity(clock);
+  const notices = new DamageNotices();
+  const poolStates = new PoolStates((): StoreContext => context);
+  const context = contextOf(options, notices, poolStates);
+  const objects = systemObjects(context);
+  const exclusively = <T>(bucket: string, work: () => Promise<T>): Promise<T> =>
+    withLock(context, `${SYSTEM_VOLUME}/buckets/${bucket}`, work);
+  const settings = new BucketSettingsFile({ objects, clock, exclusively, announce: options.announceBucket });
+  const quotas = new Quotas({ objects, clock, settings, node: options.quotas });
+  const admission = new Admission(context, settings, quotas, options.onRecorded);
+  const tiering = new StoreTiering({ ...options, context, settings, schedule, rescan: () => activity.change() });
+  const expire: ObjectStore['delete'] = async (bucket, key, wanted) => {
+    const result = await admission.delete(bucket, key, { ...wanted, isLocal: true });
+    await options.onExpired?.({ bucket, key, asked: wanted.versionId, result });
+    return result;
+  };
+  const reading = <Args extends readonly unknown[], Result>(read: (...args: Args) => Promise<Result>) =>
+    activity.reading(reportingUnreadable(context, read));
+  const listings = listingsOf(context, settings, poolStates);
+  const buckets = new Buckets({ context, settings, exclusively });
+  const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
+  const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
+  const activeThrottles = new Set<Throttle>();
+  const jobs = new JobManager(
+    { ...context, schedule, objects, node: cluster?.node ?? '', announce: async () => cluster?.announce('jobs') },
+    new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs, active: activeThrottles }),
+  );
+  const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));
+  const hooks: ScanHook[] = [
+    (scan) => (scan.isClockSuspect ? undefined : expiryOf(scan.bucket, scan.nowMs, scan.fail, scan.totals)),
+    tiering.scanHook,
+  ];
+  const healing = new StoreHealing({
+    context,
+    notices,
+    listBuckets: () => buckets.list(),
+    schedule,
+    objects,
+    activity,
+    announceDrives: options.announceDrives,
+    cycleMs: options.scannerCycleMs,
+    cluster,
+    isBusy,
+    activeThrottles,
+    speeds,
+    visitorsOf: (scan) => openVisitors(hooks, scan, settings, context.log),
+  });
+  return {
+    makeBucket: activity.changing((bucket, make) => buckets.create(bucket, make)),
+    listBuckets: () => buckets.list(),
+    capacity: async (bucket) =>
+      bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
+    async bucketSettings(bucket) {
+      await checked.check(bucket);
+      return settings.read(bucket);
+    },
+    async updateBucket(bucket, documents, updatedMs) {
+      await buckets.check(bucket);
+      await settings.update(bucket, documents, updatedMs);
+      await quotas.bucketChanged(bucket);
+      if (documents.has('LifecycleConfigXML')) activity.change();
+    },
+    deleteBucket: activity.changing(async (bucket, remove) => {
+      checked.invalidate(bucket);
+      await buckets.remove(bucket, remove);
+      quotas.bucketDeleted(bucket);
+      tiering.notify(bucket, '');
+      checked.invalidate(bucket);
+    }),
+
+    put: activity.changing(tiering.following('write', admission.put)),
+    spool: activity.reading((bucket, key, body, signal) => spoolBody(context, bucket, key, body, signal)),
+    stat: reading((bucket, key, stat) => statObject(context, bucket, key, stat)),
+    open: reading((bucket, key, open) => openObject(context, bucket, key, open)),
+    updateMetadata: activity.changing(admission.updateMetadata),
+    setLock: activity.changing(admission.setLock),
+    updateReplica: activity.changing(admission.updateReplica),
+    delete: activity.changing(tiering.following('deletion', admission.delete)),
+    requestRestore: activity.changing(tiering.requestRestore),
+    configuredTiers: async () => (await options.tiers?.configured()) ?? new Map(),
+    tiering,
+    keyVersions: async (bucket, key) => keyVersions(context, objectRef(bucket, key)),
+
+    list: reportingUnreadable(context, listings.list),
+    listVersions: reading(listings.listVersions),
+
+    createUpload: admission.createUpload,
+    putPart: activity.reading(admission.putPart),
+    ...uploadReads(context),
+    completeUpload: activity.changing(tiering.following('write', admission.completeUpload)),
+    abortUpload: admission.abortUpload,
+
+    rememberPools: () => rememberPools(context),
+    healing,
+    jobs,
+    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, listBuckets: () => buckets.list() }),
+    records: versionRecords(context),
+    quotas,
+    addScanHook: (hook) => void hooks.push(hook),
+    async recover(options) {
+      const report = await recover(context, options);
+      if (options?.abandonedMs === undefined) await healing.prepare();
+      return report;
+    },
+    forgetBucket(bucket) {
+      checked.invalidate(bucket);
+      settings.invalidate(bucket);
+      void quotas.bucketChanged(bucket);
+    },
+    reported: {
+      changed: () => activity.change(),
+      damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
+      healNow: (set, volume, path) => notices.healNow(set, volume, path),
+    },
+    importBucket: (bucket, imported) => buckets.import(bucket, imported),
+    importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
+    expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
+    skippedDrives: () => context.uploads.skippedDrives(),
+    idle: () => drivesIdle(context),
+  };
+}
+
+async function drivesIdle({ deployment, driveQueues }: StoreContext): Promise<void> {
+  for (const pool of deployment.pools) for (const set of pool.sets) await driveQueues.idle(set.drives);
+}
+
+function listingsOf(
+  context: StoreContext,
+  settings: BucketSettingsFile,
+  poolStates: PoolStates,
+): Pick<Store, 'list' | 'listVersions'> {
+  return {
+    list: async (bucket, list) => {
+      const mayHoldDeleteMarkers = mayHideKeys(await settings.read(bucket));
+      return poolStates.listing(async (readFirst) =>
+        listObjects(await poolsToList(context, bucket), bucket, { ...list, mayHoldDeleteMarkers, readFirst }),
+      );
+    },
+    listVersions: (bucket, list) =>
+      poolStates.listing(async (readFirst) =>
+        listObjectVersions(await poolsToList(context, bucket), bucket, { ...list, readFirst }),
+      ),
+  };
+}
+
+function uploadReads(
+  context: StoreContext,
+): Pick<Store, 'uploadInfo' | 'listParts' | 'listUploads' | 'completedUpload'> {
+  return {
+    uploadInfo: async (bucket, key, uploadId) => (await findUpload(context, bucket, key, uploadId)).info,
+    listParts: (...request) => listParts(context, ...request),
+    listUploads: (bucket, list) => listUploads(context, bucket, list),
+    completedUpload: (bucket, key, uploadId) => completedUpload(context, bucket, key, uploadId),
+  };
+}
+
+function contextOf(options: StoreOptions, notices: HealNotices, poolStates: PoolStates): StoreContext {
+  return {
+    ...options,
+    driveQueues: new DriveQueues(),
+    uploads: new RunningUploads(),
+    metaLatency: new Latency(),
+    dataLatency: new Latency(),
+    notices: options.notices ?? notices,
+    lockTime: new LockTime(options.clock),
+    leavingPools: () => poolStates.current(),
+    inUse: () => poolStates.inUse(),
+  };
+}
+
+/** True if keys may have only delete markers, or only the free versions of transitioned objects. */
+function mayHideKeys({ versioning, documents }: BucketSettings): boolean {
+  return versioning !== 'unversioned' || Buffer.from(documents.get('LifecycleConfigXML') ?? []).includes('Transition>');
+}

@@ -1,0 +1,127 @@
+/** Deletes remote data that no version names any more. Every decision is made from all drives, under the key's lock. */
+import { StorageError } from '../../../shared/base/index.js';
+import { allSets, deleteQuorum, type ErasureSet } from '../../cluster/index.js';
+import {
+  decodeVersion,
+  parseXlMetaIndex,
+  tierLocation,
+  tieredObject,
+  type TierLocation,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { poolsToList, lockName, setsOf, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { keysOfSet } from '../list/set-keys.js';
+import { outcomeOf } from '../outcomes.js';
+import { versionsOfError } from '../quorum.js';
+import { removeFrom } from '../write/remove-from.js';
+import { TierJournal, type RemoteObject } from './journal.js';
+
+/** Remote objects in one journal entry. */
+const ENTRY_OBJECTS_MAX = 100;
+
+/** `undecided`: too few drives responded, or they disagree until the key is healed. */
+type Usage = 'used' | 'unused' | 'undecided';
+
+interface FreeVersion {
+  readonly set: ErasureSet;
+  readonly versionId: string;
+  readonly place: TierLocation;
+}
+
+interface SetRecords {
+  readonly set: ErasureSet;
+  readonly responded: number;
+  /** By remote object, how many drives have a version that names it. */
+  readonly holders: ReadonlyMap<string, number>;
+  readonly free: readonly FreeVersion[];
+}
+
+/** What the drives of all pools say about the remote objects of one key. */
+export class RemoteReferences {
+  private constructor(private readonly sets: readonly SetRecords[]) {}
+
+  static read(context: StoreContext, ref: ObjectRef, signal: AbortSignal): Promise<RemoteReferences> {
+    const read = async (): Promise<RemoteReferences> =>
+      new RemoteReferences(await Promise.all(setsOf(context, ref).map((set) => readSet(context, set, ref))));
+    return withLock(context, lockName(ref), read, signal);
+  }
+
+  get freeVersions(): readonly FreeVersion[] {
+    return this.sets.flatMap(({ free }) => free);
+  }
+
+  /** @param drives `all` after an interrupted transition, which a single drive may have committed */
+  usage(location: TierLocation, drives: 'quorum' | 'all'): Usage {
+    const counts = this.sets.map(({ set, responded, holders }) => ({
+      isHeld: holders.has(nameOf(location)),
+      isAgreed: (holders.get(nameOf(location)) ?? 0) >= deleteQuorum(set.size),
+      isKnown: responded >= (drives === 'all' ? set.size : deleteQuorum(set.size)),
+    }));
+    if (counts.some(({ isAgreed }) => isAgreed)) return 'used';
+    return counts.every(({ isHeld, isKnown }) => isKnown && !isHeld) ? 'unused' : 'undecided';
+  }
+}
+
+const nameOf = ({ tier, object }: TierLocation): string => `${tier}\n${object}`;
+
+function locationOf(entry: XlVersionEntry): TierLocation | undefined {
+  return tieredObject(entry) === undefined ? undefined : tierLocation(decodeVersion(entry));
+}
+
+async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }: ObjectRef): Promise<SetRecords> {
+  const holders = new Map<string, number>();
+  const free = new Map<string, FreeVersion>();
+  let responded = 0;
+  await Promise.all(
+    set.drives.map(async (drive) => {
+      if (drive?.state !== 'online') return;
+      // A drive that was slower than the quorum may still be applying the last change.
+      await context.driveQueues.pendingChange(drive, `${bucket}/${path}`);
+      const read = await outcomeOf(drive.readXlMeta(bucket, path, { inline: false }).then(parseXlMetaIndex));
+      if (!read.ok) {
+        if (versionsOfError(read.error) === 'absent' && !set.isHealing(drive)) responded++;
+        return;
+      }
+      responded++;
+      const named = new Set<string>();
+      for (const entry of read.value.versions) {
+        const location = locationOf(entry);
+        const { versionId, isFreeVersion } = entry.header;
+        if (location !== undefined && isFreeVersion) free.set(versionId, { set, versionId, place: location });
+        else if (location !== undefined) named.add(nameOf(location));
+      }
+      for (const name of named) holders.set(name, (holders.get(name) ?? 0) + 1);
+    }),
+  );
+  return { set, responded, holders, free: [...free.values()] };
+}
+
+export async function removeFreeVersion(context: StoreContext, ref: ObjectRef, free: FreeVersion): Promise<void> {
+  await withLock(context, lockName(ref), (lock) => removeFrom(context, ref, free.set, free.versionId, lock));
+}
+
+/**
+ * Before a bucket is deleted with the records of its remote objects, copies their names to the journal. The caller
+ * holds the bucket's lock. Returns whether there were any.
+ */
+export async function journalRemoteObjects(context: StoreContext, bucket: string): Promise<boolean> {
+  if (context.tiers === undefined) return false;
+  // A configuration that cannot be read may have tiers.
+  const tiers = await outcomeOf(context.tiers.configured());
+  if (tiers.ok && tiers.value.size === 0) return false;
+  if (!tiers.ok && !(tiers.error instanceof StorageError)) throw tiers.error;
+  const journal = new TierJournal(context);
+  let objects: RemoteObject[] = [];
+  let hasAny = false;
+  const flush = async (): Promise<void> => {
+    await journal.add({ kind: 'bucket', bucket, objects });
+    objects = [];
+    hasAny = true;
+  };
+  for (const set of allSets(await poolsToList(context, bucket)))
+    for await (const { key, versions } of keysOfSet(set, bucket, { prefix: '', from: '' }))
+      for (const location of versions.flatMap((entry) => locationOf(entry) ?? []))
+        if (objects.push({ key, place: location }) === ENTRY_OBJECTS_MAX) await flush();
+  if (objects.length > 0) await flush();
+  return hasAny;
+}

@@ -1,0 +1,30 @@
+/**
+ * The names of remote objects, and the buckets that their data came from. A tier's bucket can have transition rules of
+ * its own. If they lead back to a bucket that the data has left, each transition would cause another one, without end.
+ */
+import { findName } from '../../../shared/format/index.js';
+import { xxh3 } from '../../../shared/hash/index.js';
+import type { ObjectInfo } from '../types.js';
+
+const ORIGINS_HEADER = 'x-amz-meta-mts-tier-origins';
+/** The longest chain of tiers. */
+const ORIGINS_MAX = 4;
+const REMOTE_NAME = /(?:^|\/)([0-9a-f]{1,16})\/([0-9a-f]{2})\/([0-9a-f]{2})\/\2\3[0-9a-f-]{32}$/;
+
+export function bucketHash(deploymentId: string, bucket: string): string {
+  return xxh3(Buffer.from(`${deploymentId}/${bucket}`)).toString(16);
+}
+
+/** MinIO's scheme: `HASH/50/31/50316f25-...`. */
+export function remoteName(hash: string, uuid: string): string {
+  return `${hash}/${uuid.slice(0, 2)}/${uuid.slice(2, 4)}/${uuid}`;
+}
+
+/** The metadata to transition an object with, or undefined if it has to stay in the bucket with this hash. */
+export function originMetadata({ key, metaUser }: ObjectInfo, hash: string): Record<string, string> | undefined {
+  if (!REMOTE_NAME.test(key)) return {};
+  // MinIO passes on only the key, as the name.
+  const named = [key, findName(metaUser, 'x-amz-meta-name') ?? ''].flatMap((name) => REMOTE_NAME.exec(name)?.[1] ?? []);
+  const origins = new Set([...named, ...(findName(metaUser, ORIGINS_HEADER)?.match(/[0-9a-f]{1,16}/g) ?? [])]);
+  return origins.has(hash) || origins.size >= ORIGINS_MAX ? undefined : { [ORIGINS_HEADER]: [...origins].join(',') };
+}

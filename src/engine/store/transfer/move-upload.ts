@@ -1,0 +1,173 @@
+/**
+ * Moves an open multipart upload to another pool; its ID stays valid. The parts are copied first, into a directory that
+ * has no record and is therefore invisible. The record follows under the upload's lock, and then the source is removed.
+ */
+import { StorageError } from '../../../shared/base/index.js';
+import { withCurrentDrives, type ErasureSet } from '../../cluster/index.js';
+import { SYSTEM_VOLUME, findName, type ObjectVersion } from '../../../shared/format/index.js';
+import { inUse, objectRef, setWithSpace, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { readParts, type AgreedPart } from '../multipart/part-metas.js';
+import {
+  findUploadIn,
+  removeUpload,
+  targetOf,
+  uploadInfoOf,
+  uploadLock,
+  writeUploadRecord,
+  type Upload,
+} from '../multipart/upload.js';
+import { onEachDrive, outcomeOf } from '../outcomes.js';
+import { shapeFor } from '../write/shape.js';
+import { copyPart } from './copy-part.js';
+
+/** Keeps the directory of the copy in existence until it has a record. */
+const PLACEHOLDER = 'moving';
+/** Names that are hashed to see whether the keys of one set all belong to one set of another pool. */
+const SAMPLE_KEYS = 64;
+
+/**
+ * Returns the bytes that were moved, or undefined if the upload no longer exists. Throws what reads and writes throw,
+ * and precondition-failed for an upload that cannot be moved. The upload must have the current format (old-upload.ts).
+ */
+export function moveUpload(
+  context: StoreContext,
+  { set, directory }: Pick<Upload, 'set' | 'directory'>,
+  signal?: AbortSignal,
+): Promise<number | undefined> {
+  const lockName = uploadLock({ directory });
+  const locked = <T>(work: () => Promise<T>): Promise<T> => withLock(context, lockName, work);
+  const move = async (): Promise<number | undefined> => {
+    const source = await findSource(context, withCurrentDrives(set), directory);
+    if (source === undefined) return undefined;
+    const target = await chooseTarget(context, source);
+    const copied = new Map<number, AgreedPart>();
+    const isOpen = async (): Promise<boolean> => (await findUploadIn(context, source)) !== undefined;
+    try {
+      if (!(await locked(async () => (await isOpen()) && prepare(context, source, target)))) return undefined;
+      // Under the lock, a second round copies what arrived meanwhile and reports the errors that persist.
+      await outcomeOf(copyParts(context, { source, target, copied }, signal));
+      return await locked(async () => {
+        if (!(await isOpen())) return undefined;
+        await copyParts(context, { source, target, copied }, signal);
+        await verifyParts(context, target, copied);
+        await writeUploadRecord(context, target);
+        await onEachDrive(target.set, (drive) => drive.remove(SYSTEM_VOLUME, `${directory}/${PLACEHOLDER}`));
+        await removeUpload(context, source);
+        return [...copied.values()].reduce((sum, { meta }) => sum + meta.size, 0);
+      });
+    } finally {
+      await outcomeOf(locked(() => removeIfUnrecorded(context, target)));
+    }
+  };
+  return withLock(context, `${lockName}/move`, move, signal);
+}
+
+async function findSource(context: StoreContext, set: ErasureSet, directory: string): Promise<Upload | undefined> {
+  const unnamed: ObjectRef = { bucket: '', key: directory, path: directory };
+  const version = await findUploadIn(context, { set, directory, ref: unnamed });
+  if (version === undefined) return undefined;
+  const name = directory.slice(directory.lastIndexOf('/') + 1);
+  const [, bucket, key] = /^([^/]*)\/(.*)$/s.exec(targetOf(version) ?? '') ?? [];
+  const ref = bucket === undefined || key === undefined ? unnamed : objectRef(bucket, key);
+  return { ref, set, directory, version, info: uploadInfoOf(ref.key, name, version) };
+}
+
+async function chooseTarget(context: StoreContext, source: Upload): Promise<Upload> {
+  const { version } = source;
+  // MinIO does not record the key of an upload, and the key determines the set.
+  const ref = source.ref.bucket === '' ? { ...source.ref, path: equivalentKey(context, source) } : source.ref;
+  const size = [...(await readParts(context, source)).values()].reduce((sum, { meta }) => sum + meta.size, 0);
+  const set = await setWithSpace(context, ref, size, { preferred: [], except: source.set.poolIndex });
+  if (source.ref.bucket === '' && !determinesSet(context, source.set, set))
+    throw unmovable(source.directory, 'was begun by MinIO, which does not record its key, so its new set is unknown');
+  const { erasure, metaSys } = shapeFor(set, ref, findName(version.metaUser, 'x-amz-storage-class'));
+  const kept = [...version.metaSys].filter(([name]) => name.toLowerCase() !== 'x-minio-internal-erasure-upgraded');
+  const record: ObjectVersion = { ...version, erasure, size: 0, parts: [], metaSys: new Map([...kept, ...metaSys]) };
+  return { ...source, set, version: record };
+}
+
+/** Names that hash to the same set as every key of this set. */
+function* keysOf({ deployment }: StoreContext, { poolIndex, setIndex }: ErasureSet): Generator<string, void> {
+  const pool = deployment.pools[poolIndex];
+  for (let i = 0, found = 0; pool !== undefined && found < SAMPLE_KEYS; i++) {
+    if (pool.setIndexOf(`key-${i}`) !== setIndex) continue;
+    found++;
+    yield `key-${i}`;
+  }
+}
+
+function equivalentKey(context: StoreContext, { set, directory }: Upload): string {
+  return keysOf(context, set).next().value ?? directory;
+}
+
+/** True if the number of sets in the target's pool divides that of the source's pool. */
+export function determinesSet(context: StoreContext, from: ErasureSet, to: ErasureSet): boolean {
+  const pool = context.deployment.pools[to.poolIndex];
+  return [...keysOf(context, from)].every((key) => pool?.setIndexOf(key) === to.setIndex);
+}
+
+function unmovable(directory: string, reason: string): StorageError {
+  return new StorageError(
+    'precondition-failed',
+    `The multipart upload ${directory} ${reason}. Complete or abort it, then start the decommission again`,
+  );
+}
+
+/**
+ * Clears what an interrupted move left. False if that move had finished its copy and clients already use it: lookups
+ * take the earliest pool. The caller holds the upload's lock.
+ */
+async function prepare(context: StoreContext, source: Upload, target: Upload): Promise<boolean> {
+  for (const set of candidateSets(context, source)) {
+    if ((await findUploadIn(context, { ...source, set })) !== undefined && set.poolIndex < source.set.poolIndex) {
+      await removeUpload(context, source);
+      return false;
+    }
+    await removeUpload(context, { ...source, set });
+  }
+  const placeholder = `${target.directory}/${PLACEHOLDER}`;
+  await onEachDrive(target.set, (drive) => drive.writeFile(SYSTEM_VOLUME, placeholder, new Uint8Array()));
+  return true;
+}
+
+/** The sets of other pools to which an earlier move could have copied the upload. */
+function candidateSets(context: StoreContext, source: Upload): ErasureSet[] {
+  const key = source.ref.bucket === '' ? equivalentKey(context, source) : source.ref.path;
+  return inUse(context).pools.flatMap((pool) =>
+    pool.index === source.set.poolIndex ? [] : (pool.sets[pool.setIndexOf(key)] ?? []),
+  );
+}
+
+async function copyParts(
+  context: StoreContext,
+  { source, target, copied }: { source: Upload; target: Upload; copied: Map<number, AgreedPart> },
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const { set, version, directory } = source;
+  for (const [number, part] of await readParts(context, source)) {
+    const before = copied.get(number)?.meta;
+    if (before?.etag === part.meta.etag && before.modTimeNs === part.meta.modTimeNs) continue;
+    const files = { set, version, slots: part.slots, volume: SYSTEM_VOLUME, path: directory, dataDir: version.dataDir };
+    copied.delete(number);
+    await copyPart(context, files, part.meta, target, signal);
+    copied.set(number, part);
+  }
+}
+
+async function verifyParts(
+  context: StoreContext,
+  target: Upload,
+  copied: ReadonlyMap<number, AgreedPart>,
+): Promise<void> {
+  const present = await readParts(context, target);
+  for (const [number, { meta }] of copied)
+    if (present.get(number)?.meta.etag !== meta.etag)
+      throw new StorageError(
+        'checksum-mismatch',
+        `Part ${number} is missing from the copy of upload ${target.directory}`,
+      );
+}
+
+async function removeIfUnrecorded(context: StoreContext, target: Upload): Promise<void> {
+  if ((await findUploadIn(context, target)) === undefined) await removeUpload(context, target);
+}

@@ -1,0 +1,130 @@
+/**
+ * Prepares an upload that a MinIO release before 2021 began for a move to another pool: its parts are rewritten into its
+ * successor (multipart/resume.ts), which then stands alone under the same upload ID.
+ */
+import { posix } from 'node:path';
+
+import { StorageError, isStorageError } from '../../../shared/base/index.js';
+import {
+  MULTIPART_FOLDER,
+  NULL_VERSION_ID,
+  isUploadsFolderName,
+  oldUploadsFolder,
+  uploadUuid,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
+import { objectRef, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { findSuccessor, healParts, isOldUpload, successorDirectory } from '../multipart/resume.js';
+import {
+  UPLOAD_TARGET_KEY,
+  findUploadIn,
+  isSuccessorName,
+  removeUpload,
+  targetOf,
+  uploadInfoOf,
+  uploadLock,
+  writeUploadRecord,
+  type Upload,
+} from '../multipart/upload.js';
+import { shapeFor } from '../write/shape.js';
+import { determinesSet } from './move-upload.js';
+
+type Location = Pick<Upload, 'set' | 'directory'>;
+
+/**
+ * The directory to move for this upload. Undefined if there is nothing to move: the upload has ended, it moves with the
+ * upload that it continues, or it stays behind. Throws what reads and writes throw.
+ */
+export async function movableDirectory(context: StoreContext, location: Location): Promise<string | undefined> {
+  const upload = await uploadAt(context, location);
+  if (upload === undefined) return undefined;
+  if (!isOldUpload(upload)) return (await continuesOldUpload(context, upload)) ? undefined : upload.directory;
+  return withLock(context, uploadLock(upload), async () => {
+    if ((await findUploadIn(context, upload)) === undefined) return undefined;
+    const existing = await findSuccessor(context, upload);
+    const reason = existing === undefined ? await unmovableReason(context, upload) : undefined;
+    if (reason !== undefined) {
+      // It never expires, and without its key it cannot be aborted, so it must not hold up the decommission.
+      context.log.warn(`a multipart upload from before 2021 stays in the decommissioned pool: ${reason}`, {
+        upload: upload.directory,
+      });
+      return undefined;
+    }
+    const successor = await rewrite(context, upload, existing).catch((error: unknown) => {
+      if (!isStorageError(error, 'storage-full')) throw error;
+      // Not storage-full, which would end the job: this pool gains space as its objects move.
+      throw new StorageError(
+        'precondition-failed',
+        `The upload ${upload.directory} cannot be converted: ${error.message}`,
+      );
+    });
+    await removeUpload(context, upload);
+    return successor.directory;
+  });
+}
+
+async function uploadAt(context: StoreContext, { set, directory }: Location): Promise<Upload | undefined> {
+  const unnamed: ObjectRef = { bucket: '', key: directory, path: directory };
+  const version = await findUploadIn(context, { set, directory, ref: unnamed });
+  if (version === undefined) return undefined;
+  // Releases of 2016 and 2017 did not hash bucket and key.
+  const parent = posix.dirname(directory).slice(MULTIPART_FOLDER.length + 1);
+  const [, bucket, key] =
+    /^([^/]*)\/(.*)$/s.exec(isUploadsFolderName(parent) ? (targetOf(version) ?? '') : parent) ?? [];
+  const ref = bucket === undefined || key === undefined ? unnamed : objectRef(bucket, key);
+  return { ref, set, directory, version, info: uploadInfoOf(ref.key, posix.basename(directory), version) };
+}
+
+async function continuesOldUpload(context: StoreContext, { ref, set, directory }: Upload): Promise<boolean> {
+  const name = posix.basename(directory);
+  if (!isSuccessorName(name)) return false;
+  const parents = [posix.dirname(directory), ...(ref.bucket === '' ? [] : [oldUploadsFolder(ref.bucket, ref.path)])];
+  const found = await Promise.all(
+    parents.map((parent) => findUploadIn(context, { ref, set, directory: `${parent}/${uploadUuid(name)}` })),
+  );
+  return found.some((version) => version !== undefined);
+}
+
+async function unmovableReason(context: StoreContext, { ref, set, version }: Upload): Promise<string | undefined> {
+  if ([...version.metaSys.keys()].some((name) => /encryption|compression/i.test(name)))
+    return 'it is encrypted or compressed, so it cannot be continued';
+  const leaving = await context.leavingPools();
+  const isSetKnown =
+    ref.bucket !== '' ||
+    context.deployment.pools.every(
+      ({ index, sets }) => leaving.has(index) || sets.some((other) => determinesSet(context, set, other)),
+    );
+  return isSetKnown ? undefined : 'its key is not recorded, so its new erasure set is unknown';
+}
+
+/** Returns the successor, with every part that can still be read. The client must upload the others again. */
+async function rewrite(context: StoreContext, old: Upload, existing: Upload | undefined): Promise<Upload> {
+  const successor = existing ?? (await beginSuccessor(context, old));
+  for (const { number } of old.version.parts)
+    await healParts(context, old, successor, [number]).catch((error: unknown) => {
+      if (!isStorageError(error, 'part-invalid')) throw error;
+      context.log.warn('a lost part of a multipart upload was not moved', { upload: old.directory, part: number });
+    });
+  return successor;
+}
+
+/** Unlike one that a client causes, it keeps the start time, and may not know its key. */
+async function beginSuccessor(context: StoreContext, old: Upload): Promise<Upload> {
+  const { ref, set, info } = old;
+  const { erasure, metaSys } = shapeFor(set, ref, undefined);
+  const target = ref.bucket === '' ? [] : [[UPLOAD_TARGET_KEY, Buffer.from(`${ref.bucket}/${ref.key}`)] as const];
+  const version: ObjectVersion = {
+    kind: 'object',
+    versionId: NULL_VERSION_ID,
+    modTimeNs: old.version.modTimeNs,
+    size: 0,
+    dataDir: info.uploadId,
+    erasure,
+    parts: [],
+    metaUser: info.metaUser,
+    metaSys: new Map([...metaSys, ...info.metaSys, ...target]),
+  };
+  const successor = { ref, set, directory: successorDirectory(old), version };
+  await writeUploadRecord(context, successor);
+  return { ...successor, info: uploadInfoOf(ref.key, info.uploadId, version) };
+}

@@ -1,0 +1,195 @@
+/**
+ * The write side of a transfer. The copy keeps the version's ID, time, parts and metadata; only the erasure coding
+ * changes. Staging needs no lock and makes nothing visible. The commit needs the key's lock.
+ */
+import { StorageError } from '../../../shared/base/index.js';
+import { deleteQuorum, writeQuorum, type ErasureSet, type LockHandle } from '../../cluster/index.js';
+import type { Drive } from '../../drive/index.js';
+import {
+  INLINE_DATA_KEY,
+  NULL_VERSION_ID,
+  encodeVersion,
+  findName,
+  parseXlMeta,
+  tierAloneOf,
+  tieredObject,
+  withShardIndex,
+  type ObjectPart,
+  type ObjectVersion,
+  type Version,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import type { ObjectRef, StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { requireWriteQuorum, type Outcome } from '../quorum.js';
+import { sameBytes } from '../same-version.js';
+import { BodyReader } from '../write/body-reader.js';
+import { encodeInline } from '../write/inline-shards.js';
+import { isInlineSize, shapeFor, type Shape } from '../write/shape.js';
+import { runTransaction } from '../write/transaction.js';
+import { discardStaged, stagePart, type SlotFailures } from './stage-part.js';
+import type { VersionSource } from './version-source.js';
+
+const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
+/** Internal metadata that describes the layout at the source. */
+const LAYOUT_KEYS = new Set([INLINE_DATA_KEY, 'x-minio-internal-erasure-upgraded']);
+
+export type VersionMetadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
+
+interface StagedData {
+  readonly shape: Shape;
+  readonly dataDir: string;
+  /** Shard streams by shard index, if the data goes into xl.meta. */
+  readonly inline?: readonly Uint8Array[];
+  readonly failures?: SlotFailures;
+}
+
+interface DrivePut {
+  readonly kind: 'put';
+  readonly entry: XlVersionEntry;
+  readonly inline?: Uint8Array;
+}
+
+export class StagedCopy {
+  readonly #transaction: string;
+  #data: StagedData | undefined;
+  /** From the start of the commit, the transaction removes its own files. */
+  #isFinished = false;
+
+  private constructor(
+    private readonly context: StoreContext,
+    private readonly ref: ObjectRef,
+    readonly set: ErasureSet,
+    readonly version: Version,
+  ) {
+    this.#transaction = context.random.uuid();
+  }
+
+  /**
+   * Writes and verifies the stored bytes. Delete markers, free versions and versions whose data is only on a tier have
+   * none. Throws write-quorum, storage-full, aborted and what the source throws.
+   */
+  static async stage(
+    context: StoreContext,
+    { ref, set }: { readonly ref: ObjectRef; readonly set: ErasureSet },
+    { version, read }: Pick<VersionSource, 'version' | 'read'>,
+    signal?: AbortSignal,
+  ): Promise<StagedCopy> {
+    const copy = new StagedCopy(context, ref, set, version);
+    if (version.kind === 'object') copy.#data = await copy.#stageData(version, read, signal);
+    return copy;
+  }
+
+  /**
+   * Makes the copy durable and visible, in place of a version with the same ID, and reads its record back from a write
+   * quorum. Throws what a transaction throws.
+   *
+   * @param current the source's record as it is now: tags and retention can change while the bytes are staged
+   */
+  async commit(lock: LockHandle, current: Version = this.version): Promise<void> {
+    const { context, ref, set } = this;
+    const data = this.#data;
+    const record = current.kind === 'object' && data !== undefined ? recordOf(current, data) : current;
+    const entry = encodeVersion(record, { shardIndex: 1 });
+    const erasure = data?.shape.erasure;
+    const quorum = erasure ? writeQuorum(erasure.dataShards, erasure.parityShards) : deleteQuorum(set.size);
+    const changes = set.drives.map((_, slot): DrivePut | StorageError => {
+      const index = erasure?.distribution[slot];
+      if (index === undefined) return { kind: 'put', entry };
+      const inline = data?.inline?.[index - 1];
+      return data?.failures?.[slot] ?? { kind: 'put', entry: withShardIndex(entry, index), ...(inline && { inline }) };
+    });
+    const request = { ...ref, id: this.#transaction, drives: set.drives, volume: ref.bucket, quorum, lock };
+    this.#isFinished = true;
+    await runTransaction(
+      context.driveQueues,
+      { ...request, changes: () => changes, what: `Copying ${ref.key}` },
+      context.log,
+    );
+
+    const votes = changes.map((change, slot): Promise<Outcome<void>> => {
+      const drive = set.drives[slot];
+      if (change instanceof Error || drive === undefined) return Promise.resolve({ ok: false, error: change });
+      return outcomeOf(verifyRecord(drive, ref, change));
+    });
+    const outcomes = await context.driveQueues.outcomes(set.drives, votes, quorum);
+    const results = outcomes.map((outcome): Outcome<void> => outcome ?? { ok: false, error: undefined });
+    requireWriteQuorum(results, quorum, `Verifying the copy of ${ref.key}`, ref);
+  }
+
+  /** Removes the staged files, unless the commit has begun. Never rejects. */
+  async discard(): Promise<void> {
+    if (this.#isFinished || this.#data?.failures === undefined) return;
+    this.#isFinished = true;
+    await discardStaged(this.context, { set: this.set, transaction: this.#transaction });
+  }
+
+  async #stageData(
+    version: ObjectVersion,
+    read: VersionSource['read'],
+    signal: AbortSignal | undefined,
+  ): Promise<StagedData> {
+    const { context, ref, set } = this;
+    const shape = shapeFor(set, ref, findName(version.metaUser, 'x-amz-storage-class'));
+    const { erasure } = shape;
+    const dataDir = context.random.uuid();
+    if (tierAloneOf(version) !== undefined) return { shape, dataDir };
+    const { size } = version;
+    const isSinglePut = version.parts.length <= 1 && !(findName(version.metaUser, 'etag') ?? '').includes('-');
+    if (isSinglePut && isInlineSize(size, erasure, version.versionId === NULL_VERSION_ID ? 'unversioned' : 'enabled')) {
+      const reader = new BodyReader({ size, stream: read({ start: 0, length: size }), digests: [] }, ref, signal);
+      const bytes = await reader.readAll().finally(() => reader.close());
+      return { shape, dataDir, inline: encodeInline(bytes, erasure) };
+    }
+    const staging = { ref, set, transaction: this.#transaction, dataDir, erasure };
+    let failures: SlotFailures = [];
+    let start = 0;
+    for (const part of partsOf(version)) {
+      const earlier = failures;
+      const own = await stagePart(context, staging, part, read({ start, length: part.size }), signal);
+      failures = own.map((failure, slot) => earlier[slot] ?? failure);
+      start += part.size;
+    }
+    return { shape, dataDir, failures };
+  }
+}
+
+/** Without the fields that only old releases wrote. */
+function partsOf({ parts, size }: ObjectVersion): ObjectPart[] {
+  if (parts.length === 0) return [{ number: 1, size, actualSize: size }];
+  return parts.map((part) => ({
+    number: part.number,
+    size: part.size,
+    actualSize: part.actualSize < 0 ? part.size : part.actualSize,
+    ...(part.index !== undefined && { index: part.index }),
+  }));
+}
+
+function recordOf(version: ObjectVersion, { shape, dataDir, inline }: StagedData): ObjectVersion {
+  const parts = partsOf(version);
+  const isMultipart = parts.length > 1 || parts[0]?.number !== 1;
+  const metaSys = new Map([...version.metaSys].filter(([name]) => !LAYOUT_KEYS.has(name.toLowerCase())));
+  for (const [name, value] of shape.metaSys) metaSys.set(name, value);
+  if (isMultipart && findName(metaSys, ACTUAL_SIZE_KEY.toLowerCase()) === undefined)
+    metaSys.set(ACTUAL_SIZE_KEY, Buffer.from(String(version.size)));
+  if (inline !== undefined) metaSys.set(INLINE_DATA_KEY, Buffer.from('true'));
+  return { ...version, dataDir, erasure: shape.erasure, parts, metaSys };
+}
+
+/** Throws checksum-mismatch unless the drive has exactly the record and the inline shard that it was sent. */
+async function verifyRecord(
+  drive: Drive,
+  { bucket, key, path }: ObjectRef,
+  { entry, inline }: DrivePut,
+): Promise<void> {
+  const meta = parseXlMeta(await drive.readXlMeta(bucket, path, { inline: inline !== undefined }));
+  const { versionId, isFreeVersion } = entry.header;
+  // A drive drops a free version whose remote data another version still uses.
+  if (isFreeVersion && meta.versions.some((other) => tieredObject(other) === tieredObject(entry))) return;
+  const stored = meta.versions.find(({ header }) => header.versionId === versionId);
+  const hasData = inline === undefined || Buffer.compare(meta.inline.get(versionId) ?? new Uint8Array(), inline) === 0;
+  if (stored !== undefined && sameBytes(stored.record, entry.record) && hasData) return;
+  throw new StorageError('checksum-mismatch', `The copy of ${bucket}/${key} differs from what was written`, {
+    drive: drive.endpoint,
+  });
+}

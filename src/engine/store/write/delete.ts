@@ -1,0 +1,203 @@
+/** DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning. */
+import { isExpiryMarker } from '../../../shared/bucket/index.js';
+import type { LockHandle } from '../../cluster/index.js';
+import type { StageResult, VersionChange } from '../../drive/index.js';
+import {
+  decodeVersion,
+  encodeVersion,
+  isPurged,
+  NULL_VERSION_ID,
+  type DeleteMarker,
+  type Version,
+} from '../../../shared/format/index.js';
+import {
+  locate,
+  lockName,
+  objectRef,
+  setForMarker,
+  setsOf,
+  withLock,
+  type ObjectRef,
+  type StoreContext,
+} from '../context.js';
+import { rejectIfLocked, rejectIfReplacingLocked } from '../locks.js';
+import { versionInfo } from '../object-info.js';
+import type { FoundVersion } from '../read/read-version.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
+import { keyVersions } from './key-versions.js';
+import { writeOnlyCopy } from './only-copy.js';
+import { changeOnAll, removeFrom, replaceWithMarker } from './remove-from.js';
+import { reportingRemoval, type RemovalObserver } from './removed-bytes.js';
+import { currentVersioning, type KeyVersioning } from './versioning.js';
+import type { DeleteOptions, DeleteResult } from '../types.js';
+
+interface VersionedDelete extends DeleteOptions, RemovalObserver {
+  readonly versioning: KeyVersioning;
+  readonly recorder?: ChangeRecorder;
+  /** True for a key that is excluded from versioning: it needs a marker only where older versions must be hidden. */
+  readonly isLeftOut?: () => Promise<boolean>;
+}
+
+/**
+ * Deleting what does not exist succeeds, as in S3. Throws write-quorum, read-quorum, bucket-not-found, object-locked,
+ * and what the precondition throws.
+ */
+export async function deleteObject(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+  options: VersionedDelete,
+): Promise<DeleteResult> {
+  const { precondition, marker } = options;
+  const ref = objectRef(bucket, key, options.versionId);
+  const removing = (versionId: string, change: () => Promise<DeleteResult>): Promise<DeleteResult> =>
+    reportingRemoval(context, { ref, versionId }, options, change);
+  return withLock(context, lockName(ref), async (lock) => {
+    if (precondition !== undefined) {
+      const current = await locate(
+        context,
+        { ...ref, versionId: marker?.versionId ?? ref.versionId },
+        { inline: false },
+      );
+      await precondition(current && versionInfo(ref, current));
+    }
+    if (marker !== undefined) {
+      const { versionId = context.random.uuid() } = marker;
+      await rejectIfReplacingLocked(context, ref, versionId);
+      const result = await removing(versionId, () => putMarker(context, ref, versionId, lock, options));
+      if (options.replacesExpiryMarker === true) await removeExpiryMarkers(context, ref, versionId, lock);
+      return result;
+    }
+    const { versionId } = ref;
+    if (versionId !== undefined)
+      return removing(versionId, () => removeVersion(context, ref, versionId, lock, options));
+    const versioning = await currentVersioning(options.versioning);
+    if (versioning === 'enabled') return putMarker(context, ref, context.random.uuid(), lock, options);
+    const hasOlder = async (): Promise<boolean> =>
+      (await keyVersions(context, ref)).some(({ header }) => header.versionId !== NULL_VERSION_ID);
+    const needsMarker = versioning === 'suspended' && ((await options.isLeftOut?.()) !== true || (await hasOlder()));
+    return removing(NULL_VERSION_ID, async () => {
+      if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
+      if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
+        return removeUnversioned(context, ref, lock);
+      // A directory object has no versions, but its deletion is replicated.
+      const nullRef = { ...ref, versionId: NULL_VERSION_ID };
+      const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
+      return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
+    });
+  });
+}
+
+/** Only those next to the given marker, which hides the same version. */
+async function removeExpiryMarkers(
+  context: StoreContext,
+  ref: ObjectRef,
+  markerId: string,
+  lock: LockHandle,
+): Promise<void> {
+  const versions = await keyVersions(context, ref);
+  const index = versions.findIndex(({ header }) => header.versionId === markerId);
+  for (const neighbor of index < 0 ? [] : [versions[index - 1], versions[index + 1]]) {
+    if (neighbor === undefined || !isExpiryMarker(decodeVersion(neighbor))) continue;
+    const { versionId } = neighbor.header;
+    await removeVersion(context, { ...ref, versionId }, versionId, lock, { versioning: 'enabled' });
+  }
+}
+
+/** From every pool: a copy that lost a race long ago must not come back. */
+async function removeUnversioned(context: StoreContext, ref: ObjectRef, lock: LockHandle): Promise<DeleteResult> {
+  let existed = false;
+  for (const set of setsOf(context, ref)) {
+    const { changed } = await removeFrom(context, ref, set, NULL_VERSION_ID, lock);
+    existed ||= changed;
+  }
+  return { isDeleteMarker: false, ...(!existed && WAS_MISSING) };
+}
+
+async function removeVersion(
+  context: StoreContext,
+  ref: ObjectRef,
+  versionId: string,
+  lock: LockHandle,
+  options: VersionedDelete,
+): Promise<DeleteResult> {
+  const { mayBypass, recorder } = options;
+  let found: FoundVersion | undefined;
+  const cleared = new Set<number>();
+  for (;;) {
+    // A lock counts even if only some drives record it.
+    const next = await locate(context, ref, { inline: false, queryAll: true });
+    rejectIfLocked(context, ref, next, mayBypass);
+    const outcome = next && found === undefined ? await recorder?.deleted(next.version, options) : undefined;
+    found ??= next;
+    if (outcome === 'keep') break;
+    if (next !== undefined && typeof outcome === 'object') {
+      await writeOnlyCopy(context, { ref, set: next.queried, lock, versionId, staysInPool: true }, () =>
+        replaceWithMarker(context, ref, next, outcome, lock),
+      );
+      break;
+    }
+    // Several pools can have a copy. One below the quorum is removed too: recovery could complete an interrupted move.
+    const sets =
+      next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.queried];
+    for (const { poolIndex } of sets) cleared.add(poolIndex);
+    for (const set of sets) await removeFrom(context, ref, set, versionId, lock);
+    if (next === undefined || context.deployment.pools.length === 1) break;
+  }
+  if (found === undefined) {
+    options.onAbsent?.();
+    const tombstone = options.replicatesIfAbsent === true ? await recorder?.deletedAbsent(versionId) : undefined;
+    if (tombstone !== undefined) await replaceWithMarker(context, ref, undefined, tombstone, lock);
+  }
+  if (found === undefined || isPurged(found.version.metaSys))
+    return { isDeleteMarker: false, versionId, ...WAS_MISSING };
+  return { isDeleteMarker: found.version.kind === 'delete-marker', versionId };
+}
+
+const WAS_MISSING = { wasMissing: true } as const;
+
+/**
+ * No marker is written if the key does not exist or its latest version is already a marker.
+ * A marker from another server keeps its time.
+ */
+async function putMarker(
+  context: StoreContext,
+  ref: ObjectRef,
+  versionId: string,
+  lock: LockHandle,
+  { marker: source, recorder, isLocal, onAbsent }: VersionedDelete,
+): Promise<DeleteResult> {
+  const sourceNs = source?.modTimeNs;
+  const set = await setForMarker(context, ref);
+  let marker: DeleteMarker = {
+    kind: 'delete-marker',
+    versionId,
+    modTimeNs: sourceNs ?? context.clock.nextModTimeNs(),
+    metaSys: source?.metaSys ?? new Map(),
+    isFree: false,
+  };
+  const latest = async (): Promise<Version | undefined> => (await locate(context, ref, { inline: false }))?.version;
+  if (recorder !== undefined)
+    marker = await (isLocal === true ? recorder.markedLocally(marker) : recorder.marked(marker, latest));
+  const change = (newestModTimeNs: bigint | undefined): VersionChange => {
+    if (newestModTimeNs !== undefined && sourceNs === undefined)
+      marker = { ...marker, modTimeNs: newestModTimeNs + 1n };
+    return { kind: 'put', entry: encodeVersion(marker, { shardIndex: 1 }) };
+  };
+  let hiding: string | undefined;
+  const isNeeded = (before: readonly StageResult[]): boolean => {
+    const [one] = before;
+    hiding = one?.newestMarker;
+    const isSame = before.every((other) => other.newestModTimeNs === one?.newestModTimeNs);
+    return !isSame || (one?.newestModTimeNs !== undefined && hiding === undefined);
+  };
+  const own = { modTimeNs: () => marker.modTimeNs, isNeeded };
+  const copy = { ref, set, lock, versionId: versionId === NULL_VERSION_ID ? versionId : undefined };
+  const { changed } = await writeOnlyCopy(context, copy, () =>
+    changeOnAll(context, ref, set, lock, change, sourceNs === undefined ? own : {}),
+  );
+  if (changed) return { isDeleteMarker: true, versionId };
+  recorder?.discard();
+  onAbsent?.();
+  return hiding === undefined ? { isDeleteMarker: false, ...WAS_MISSING } : { isDeleteMarker: true, versionId: hiding };
+}

@@ -1,0 +1,115 @@
+/** The outcome of a transaction that lost its writer, for recovery and for the reads that cannot wait for it. */
+import { groupBy, isStorageError } from '../../../shared/base/index.js';
+import { majorityOf, type ErasureSet } from '../../cluster/index.js';
+import type { ChangedName, Drive, StagedTransaction } from '../../drive/index.js';
+import { parseXlMeta, type XlVersionEntry } from '../../../shared/format/index.js';
+import { onEachDrive, outcomeOf } from '../outcomes.js';
+import { sameBytes, sameVersions } from '../same-version.js';
+
+export interface Leftover {
+  readonly drive: Drive;
+  readonly transaction: StagedTransaction;
+}
+
+/** Of one transaction. */
+export type Leftovers = readonly [Leftover, ...Leftover[]];
+
+/**
+ * Commits an object's interrupted transactions on the drives that staged them, if another drive shows that the writer
+ * had decided to. This needs no lock, which the writer may still hold: it is the call that the writer would have made,
+ * and a drive refuses it once a later change is staged. Recovery settles the transactions. Never rejects.
+ */
+export async function completeInterrupted(set: ErasureSet, { volume, path }: ChangedName): Promise<void> {
+  const lists = await onEachDrive(set, (drive) => drive.listStaged());
+  const all = lists.flatMap(({ drive, value = [] }) =>
+    value.flatMap((transaction): Leftover[] =>
+      drive !== undefined && transaction.volume === volume && transaction.path === path ? [{ drive, transaction }] : [],
+    ),
+  );
+  for (const [first, ...rest] of groupBy(all, ({ transaction }) => transaction.id).values()) {
+    if (first === undefined || (await decideOutcome(set, [first, ...rest])) !== 'done') continue;
+    await Promise.all(
+      [first, ...rest].map(async ({ drive, transaction }) => {
+        if (transaction.state === 'staged' && (await isStillNext(drive, transaction)))
+          await outcomeOf(drive.commit(transaction.id, { leavesTrace: true }));
+      }),
+    );
+  }
+}
+
+/**
+ * Decides an interrupted change. It is done if a drive has committed it, or if drives without leftovers
+ * show its result. One drive with the new version is enough, because the version it replaced may exist nowhere else.
+ * Absence has other causes too, so for a removal those drives and the ones that staged it must form a majority.
+ *
+ * It is dropped if no offline drive can have committed it, or if a majority of the set agrees on a state without it.
+ * Otherwise it stays open: it may have replaced the previous version on an offline drive, leaving too few shards of
+ * either version.
+ */
+export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
+  if (leftovers.some(({ transaction }) => transaction.state === 'committed')) return 'done';
+  const [{ drive: first, transaction }] = leftovers;
+  const target = versionsOf(transaction.xlMeta);
+  if (target === undefined) return 'dropped';
+  const looks = await Promise.all(
+    set.drives.map(async (drive) =>
+      drive?.state === 'online' ? currentVersions(drive, transaction.volume, transaction.path) : undefined,
+    ),
+  );
+  const before = looks[set.drives.indexOf(first)] ?? [];
+  const added = target.filter((entry) => !contains(before, entry));
+  const isShownBy = (current: readonly XlVersionEntry[]): boolean =>
+    added.length > 0 ? added.every((entry) => contains(current, entry)) : sameVersions(current, target);
+  const showing = looks.filter(
+    (current, slot) =>
+      current !== undefined && isShownBy(current) && !leftovers.some(({ drive }) => drive === set.drives[slot]),
+  ).length;
+  if (showing > 0 && (added.length > 0 || showing + leftovers.length >= majorityOf(set.size))) return 'done';
+  const known = looks.filter((current) => current !== undefined);
+  const isSettled =
+    known.length === set.size ||
+    known.some((one) => known.filter((other) => sameVersions(one, other)).length >= majorityOf(set.size));
+  return isSettled ? 'dropped' : 'open';
+}
+
+/**
+ * False if the object has changed on the drive since staging, so that committing would undo a later change. A
+ * transaction adds, replaces or removes one version; apart from that, only free versions may differ.
+ */
+export async function isStillNext(drive: Drive, transaction: StagedTransaction): Promise<boolean> {
+  const next = versionsOf(transaction.xlMeta);
+  const current = await currentVersions(drive, transaction.volume, transaction.path);
+  if (next === undefined || current === undefined) return false;
+  const added = next.filter((entry) => !entry.header.isFreeVersion && !contains(current, entry));
+  const gone = current.filter((entry) => !entry.header.isFreeVersion && !contains(next, entry));
+  if (added.length > 1 || gone.length > 1) return false;
+  const [newer] = added;
+  const [older] = gone;
+  if (newer === undefined || older === undefined) return true;
+  return newer.header.versionId === older.header.versionId && newer.header.modTimeNs >= older.header.modTimeNs;
+}
+
+function contains(entries: readonly XlVersionEntry[], wanted: XlVersionEntry): boolean {
+  return entries.some((entry) => sameBytes(entry.headerBytes, wanted.headerBytes));
+}
+
+/** The versions of a staged xl.meta: empty if the object is being removed, undefined if it is unreadable. */
+function versionsOf(xlMeta: Uint8Array | undefined): readonly XlVersionEntry[] | undefined {
+  if (xlMeta === undefined) return undefined;
+  if (xlMeta.length === 0) return [];
+  try {
+    return parseXlMeta(xlMeta).versions;
+  } catch {
+    return undefined;
+  }
+}
+
+async function currentVersions(
+  drive: Drive,
+  volume: string,
+  path: string,
+): Promise<readonly XlVersionEntry[] | undefined> {
+  const read = await outcomeOf(drive.readXlMeta(volume, path, { inline: false }));
+  if (read.ok) return versionsOf(read.value);
+  return isStorageError(read.error, 'file-not-found') ? [] : undefined;
+}

@@ -1,0 +1,80 @@
+/**
+ * Keeps one copy of a version, in a pool that stays. MinIO overwrites an object in any pool and leaves the older copy
+ * behind, and an interrupted move leaves two equal copies. Reads return the newest, but MinIO's next move would write
+ * the older one over it.
+ */
+import { isStorageError } from '../../../shared/base/index.js';
+import type { ErasureSet, LockHandle } from '../../cluster/index.js';
+import { sharesTierData, SYSTEM_VOLUME, type Version } from '../../../shared/format/index.js';
+import { isClosedPool, setsOf, type ObjectRef, type StoreContext } from '../context.js';
+import { outcomeOf } from '../outcomes.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
+import { moveWritten } from '../transfer/move-key.js';
+import { removeFrom } from './remove-from.js';
+
+export interface Copy {
+  readonly ref: ObjectRef;
+  /** Where it is written. */
+  readonly set: ErasureSet;
+  /** undefined for a new id, which no pool can have. */
+  readonly versionId: string | undefined;
+  readonly lock: LockHandle;
+  /** The record that is written, if it can refer to data on a tier. */
+  readonly record?: Version;
+  /** True if a decommission is certain to find this version: it was in the pool before, as a version or an upload. */
+  readonly staysInPool?: boolean;
+}
+
+/** Writes a version, and removes what other pools have under its id. Throws what `write` throws. */
+export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write: () => Promise<T>): Promise<T> {
+  const { ref, versionId, lock, record } = copy;
+  if (context.deployment.pools.length === 1) return write();
+  const looking = versionId === undefined ? [] : otherCopies(context, copy, versionId);
+  const written = await write();
+  const leaving = await context.leavingPools();
+  // A decommission began while this write was in progress, and may have passed the key already.
+  if (copy.staysInPool !== true && isClosedPool(leaving, copy.set.poolIndex)) {
+    await moveWritten(context, copy, versionId);
+    return written;
+  }
+  if (versionId === undefined) return written;
+  const copies = await looking;
+  const isChangeInSource = copy.staysInPool === true && leaving.has(copy.set.poolIndex);
+  for (const set of setsOf(context, ref)) {
+    const other = copies.find(({ queried: requested }) => requested.poolIndex === set.poolIndex)?.version;
+    // An interrupted move can leave a copy below the quorum, which recovery would complete with the old metadata.
+    const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
+    if (!mayHaveCopy) continue;
+    try {
+      const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
+      await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
+    } catch (error) {
+      // A system document can change its pool, and the older copy is read whenever the new pool is offline.
+      const mayBeRead = ref.bucket === SYSTEM_VOLUME && other !== undefined && !leaving.has(set.poolIndex);
+      if (!isStorageError(error) || mayBeRead) throw error;
+      context.log.warn('an older copy in another pool could not be removed; reads return the newest copy', {
+        bucket: ref.bucket,
+        key: ref.key,
+        pool: set.poolIndex + 1,
+        reason: error.message,
+      });
+    }
+  }
+  return written;
+}
+
+/** The copies of the version in the other pools that respond. */
+async function otherCopies(
+  context: StoreContext,
+  { ref, set: own }: Copy,
+  versionId: string,
+): Promise<readonly FoundVersion[]> {
+  const { bucket, key, path } = ref;
+  const others = setsOf(context, ref).filter(({ poolIndex }) => poolIndex !== own.poolIndex);
+  const found = await Promise.all(
+    others.map((set) =>
+      outcomeOf(findVersion({ set, bucket, key, versionId, volume: bucket, path, inline: false }, context.metaLatency)),
+    ),
+  );
+  return found.flatMap((outcome) => (outcome.ok && outcome.value !== undefined ? [outcome.value] : []));
+}

@@ -1,0 +1,187 @@
+/**
+ * Streams a body into part files: splits it into blocks, then encodes, hashes and writes them to all drives. While
+ * the drives write one run of blocks, the next is filled from the socket, as far as there are slabs to spare.
+ */
+import { BLOCK_SIZE_BYTES } from '../../../shared/base/index.js';
+import { erasureCodec, type Slab } from '../../../shared/erasure/index.js';
+import type { ErasureLayout } from '../../../shared/format/index.js';
+import { HIGHWAY_HASH_SIZE, createDigest, highwayHash256Into, type DigestValues } from '../../../shared/hash/index.js';
+import type { Body } from '../types.js';
+import type { BodyReader } from './body-reader.js';
+import type { ShardWriters } from './shard-writers.js';
+import type { BlockSource, ReceivedBlock, StripePool } from './stripe-pool.js';
+
+/** Bodies up to this size are digested on the calling thread: another thread costs more than it saves. */
+export const UNTHREADED_DIGEST_BYTES_MAX = 256 * 1024;
+
+/** Each call to a drive has a fixed cost, so one call takes up to this many blocks. */
+const RUN_BLOCKS_MAX = 5;
+/** A run ends with the first block after this time, so that slow clients and slow drives hold few slabs. */
+const RUN_MS_MAX = 500;
+
+interface StripeTarget {
+  readonly set: BlockSource['set'];
+  readonly layout: ErasureLayout;
+  readonly writers: ShardWriters;
+}
+
+export interface StripedBody {
+  readonly size: number;
+  readonly digests: DigestValues;
+}
+
+/** The size of a block's data, parity and hashes. */
+function stripeSize(blockSize: number, { dataShards, parityShards }: ErasureLayout): number {
+  return (dataShards + parityShards) * (Math.ceil(blockSize / dataShards) + HIGHWAY_HASH_SIZE);
+}
+
+/** Hash and shard, by shard index (from 0). */
+type Frames = readonly (readonly [Uint8Array, Uint8Array])[];
+
+/** Encodes and hashes a block in its slab. */
+function encode({ slab: { bytes }, size }: ReceivedBlock, { dataShards, parityShards }: ErasureLayout): Frames {
+  const shardSize = Math.ceil(size / dataShards);
+  bytes.fill(0, size, shardSize * dataShards);
+  const shards = cut(bytes, dataShards + parityShards, shardSize);
+  erasureCodec(dataShards, parityShards).encode(shards.slice(0, dataShards), shards.slice(dataShards));
+  const hashes = bytes.subarray(shards.length * shardSize);
+  return shards.map((shard, i) => {
+    const hash = hashes.subarray(i * HIGHWAY_HASH_SIZE, (i + 1) * HIGHWAY_HASH_SIZE);
+    highwayHash256Into(hash, shard);
+    return [hash, shard];
+  });
+}
+
+function cut(bytes: Uint8Array, count: number, size: number): Uint8Array[] {
+  return Array.from({ length: count }, (_, i) => bytes.subarray(i * size, (i + 1) * size));
+}
+
+/**
+ * Writes the whole body. The caller then completes the part files with `ShardWriters.close`. Throws what
+ * BodyReader and ShardWriters throw; the caller then aborts the writers.
+ */
+export async function writeStripes(
+  pool: StripePool,
+  reader: BodyReader,
+  body: Body,
+  { set, layout, writers }: StripeTarget,
+): Promise<StripedBody> {
+  const digest = createDigest(body.digests, {
+    threaded: body.size === undefined || body.size > UNTHREADED_DIGEST_BYTES_MAX,
+    // Other bodies can join its MD5 in the SIMD lanes for as long as the drives need the blocks anyway.
+    waitMs: (body.size ?? 0) > RUN_BLOCKS_MAX * BLOCK_SIZE_BYTES ? RUN_MS_MAX : 0,
+  });
+  const blockSize = Math.min(Math.max(body.size ?? BLOCK_SIZE_BYTES, 1), BLOCK_SIZE_BYTES);
+  const source = { reader, set, blockSize, slabSize: stripeSize(blockSize, layout) };
+  const runs = new Runs(pool, layout, writers, (blockCount) => digest.hurry?.(blockCount));
+  try {
+    for (;;) {
+      const block = await runs.receive(source);
+      const { slab, size } = block;
+      if (size === 0) break;
+      runs.add(digest.update(slab.bytes.subarray(0, size)), encode(block, layout));
+      if (size < blockSize || reader.size === body.size) break;
+    }
+    await runs.finish();
+    return { size: reader.size, digests: await digest.finish() };
+  } finally {
+    digest.close();
+    runs.close();
+  }
+}
+
+/** Blocks that go to each drive in one call. */
+class Run {
+  readonly startedMs = performance.now();
+  readonly slabs: Slab[] = [];
+  readonly frames: Frames[] = [];
+  /** The digest updates and the write, which read the slabs. */
+  readonly uses: Promise<void>[] = [];
+  /** It has the one slab for which the upload may wait. */
+  hasOwnSlab = false;
+
+  use(call: Promise<void>): void {
+    // Awaited before the next run but one; until then a rejection must not count as unhandled.
+    call.catch(() => undefined);
+    this.uses.push(call);
+  }
+}
+
+/** The run that is being filled and the one that is being written. Without spare slabs, a run is one block. */
+class Runs {
+  #filling = new Run();
+  #sentBlocks = 0;
+  #writing: Promise<unknown> = Promise.resolve();
+  /** Resolves when the upload's own slab is free; undefined if it is. */
+  #ownInUse: Promise<void> | undefined;
+
+  constructor(
+    private readonly pool: StripePool,
+    private readonly layout: ErasureLayout,
+    private readonly writers: ShardWriters,
+    private readonly onWritten: (blockCount: number) => void,
+  ) {}
+
+  /** The next block. Throws what the reader throws, and if an earlier run has failed. */
+  async receive(source: BlockSource): Promise<ReceivedBlock> {
+    const { frames, startedMs } = this.#filling;
+    if (frames.length === RUN_BLOCKS_MAX || performance.now() - startedMs > RUN_MS_MAX) await this.#send();
+    const isOwnFree = this.#ownInUse === undefined && !this.#filling.hasOwnSlab;
+    // Waiting for a further slab while holding one could deadlock the writers.
+    const spare = isOwnFree ? undefined : this.pool.tryReceive(source);
+    if (!isOwnFree && spare === undefined) {
+      await this.#send();
+      await this.#ownInUse;
+    }
+    // If the client pauses within a block, the blocks before it are written, which frees their slabs.
+    let previous: Promise<unknown> | undefined;
+    const flush = (): void => void (previous = this.#send());
+    const timer = this.#filling.frames.length > 0 ? setTimeout(flush, RUN_MS_MAX) : undefined;
+    const block = await (spare ?? this.pool.receive(source)).finally(() => clearTimeout(timer));
+    this.#filling.slabs.push(block.slab);
+    this.#filling.hasOwnSlab ||= spare === undefined;
+    await previous;
+    return block;
+  }
+
+  add(digested: Promise<void> | void, frames: Frames): void {
+    this.#filling.frames.push(frames);
+    this.#filling.use(Promise.resolve(digested));
+  }
+
+  async finish(): Promise<void> {
+    await this.#send(true);
+    await this.#writing;
+  }
+
+  /** Frees each slab as soon as nothing reads it. */
+  close(): void {
+    this.#retire(this.#filling);
+  }
+
+  /** Starts writing the blocks so far, and waits for the run before them. */
+  #send(isLast = false): Promise<unknown> {
+    const [run, previous] = [this.#filling, this.#writing];
+    if (run.frames.length === 0) return previous;
+    const { distribution } = this.layout;
+    const blockCount = (this.#sentBlocks += run.frames.length);
+    const written = this.writers.append(
+      (slot) => run.frames.flatMap((frames) => frames[(distribution[slot] ?? 1) - 1] ?? []),
+      isLast,
+    );
+    run.use(written.then(() => this.onWritten(blockCount)));
+    this.#filling = new Run();
+    this.#writing = Promise.all(run.uses);
+    this.#writing.catch(() => undefined);
+    this.#retire(run);
+    return previous;
+  }
+
+  #retire({ slabs, uses, hasOwnSlab }: Run): void {
+    const freed = Promise.allSettled(uses).then(() => {
+      for (const slab of slabs) slab.release();
+      if (hasOwnSlab) this.#ownInUse = undefined;
+    });
+    if (hasOwnSlab) this.#ownInUse = freed;
+  }
+}

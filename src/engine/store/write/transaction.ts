@@ -1,0 +1,323 @@
+/**
+ * One change of one object on all drives of its set: stage, commit, settle (docs/internals/writes.md). The caller holds the
+ * object's write lock from before `runTransaction` until it resolves.
+ */
+import { errorMessage, isStorageError, StorageError, type Log } from '../../../shared/base/index.js';
+import { majorityOf, type LockHandle } from '../../cluster/index.js';
+import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
+import { parseXlMeta } from '../../../shared/format/index.js';
+import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
+import { requireWriteQuorum, type Named, type Outcome } from '../quorum.js';
+import type { DriveQueues } from './drive-queues.js';
+import { stageOver } from './stage-over.js';
+
+/** A drive's change, or the reason to skip the drive (for example, its shards could not be written). */
+export type DriveChange = VersionChange | StorageError;
+
+export interface TransactionRequest extends Named {
+  /** A UUID. It names the files in `.minio.sys/tmp`, and the free version of what the change leaves on a tier. */
+  readonly id: string;
+  readonly drives: readonly (Drive | undefined)[];
+  readonly volume: string;
+  readonly path: string;
+  /** One per slot. Called first with undefined, and again with `newestModTimeNs` if a drive holds a newer version. */
+  readonly changes: (newestModTimeNs: bigint | undefined) => readonly DriveChange[];
+  /** Mod time of the last result of `changes`. A version that is not newer than the object's newest is restaged. */
+  readonly modTimeNs?: () => bigint;
+  /** Receives the prior state of the drives that staged the change. If it returns false, the change is dropped. */
+  readonly isNeeded?: (before: readonly StageResult[]) => boolean;
+  readonly quorum: number;
+  /** The object's lock, rechecked before anything becomes visible. Omitted if no other request can know the object. */
+  readonly lock?: LockHandle;
+  /** True if the change keeps the version's mod time, so that a late drive cannot tell whether it is still the latest. */
+  readonly isInPlace?: boolean;
+  /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
+  readonly incomplete?: readonly number[];
+  /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
+  readonly keepsTierData?: boolean;
+  /** What failed, as a sentence's subject, for error messages. */
+  readonly what: string;
+}
+
+export interface TransactionResult {
+  /** Slots on which the change is visible. */
+  readonly committed: readonly number[];
+  /** Slots that missed the change or have not finished it. They need healing unless they catch up. */
+  readonly missed: readonly number[];
+  /** Those of `missed` whose drive was offline or lost its connection. */
+  readonly unreachable: readonly number[];
+  /** False if no drive found anything to change, or the change was not needed. */
+  readonly changed: boolean;
+}
+
+/**
+ * `leavesTrace`: some drive misses the change, which must survive a crash until it is in the heal journal.
+ * `newestModTimeNs`: of the object, on the drives that staged the change in time.
+ */
+type Decision =
+  | { readonly kind: 'commit'; readonly leavesTrace: boolean; readonly newestModTimeNs: bigint | undefined }
+  | { readonly kind: 'drop' };
+/** `missed`: slots to record in the heal journal before the transaction's files are removed. */
+type Ending = { readonly kind: 'settle'; readonly missed: readonly number[] } | { readonly kind: 'leave' };
+
+/** A promise with its resolver. */
+class Signal<T> {
+  readonly promise: Promise<T>;
+  isResolved = false;
+  #resolve: (value: T) => void = () => undefined;
+
+  constructor() {
+    this.promise = new Promise((resolve) => {
+      this.#resolve = resolve;
+    });
+  }
+
+  resolve(value: T): void {
+    this.isResolved = true;
+    this.#resolve(value);
+  }
+}
+
+/** One drive's progress through the transaction. Its promises never reject. */
+interface DriveProgress {
+  readonly staged: Promise<Outcome<StageResult>>;
+  readonly committed: Promise<Outcome<void>>;
+}
+
+/**
+ * Applies a change. Resolves once a quorum of drives has committed it; late drives finish in the background. If staging
+ * fails, the change is dropped on all drives. If the commit fails, what was committed stays (the outcome is undecided
+ * and recovery completes it). Throws write-quorum, storage-full, bucket-not-found, object-name-invalid.
+ */
+export async function runTransaction(
+  driveQueues: DriveQueues,
+  request: TransactionRequest,
+  log: Log,
+): Promise<TransactionResult> {
+  const decided = new Signal<Decision>();
+  const finished = new Signal<Ending>();
+  let changes = request.changes(undefined);
+  const stagedOnce: Promise<Outcome<StageResult>>[] = [];
+  const restage = new Signal<readonly DriveChange[] | undefined>();
+
+  const progress = request.drives.map((drive, slot): DriveProgress => {
+    const change = changes[slot];
+    const refusal = change === undefined || change instanceof Error ? change : driveQueues.refuse(drive);
+    if (drive === undefined || change === undefined || change instanceof Error || refusal !== undefined) {
+      const error = refusal ?? new StorageError('drive-not-found', 'This slot has no drive');
+      const failed = Promise.resolve<Outcome<never>>({ ok: false, error });
+      stagedOnce.push(failed);
+      // A drive that no longer takes part may still hold shards, and may be offline.
+      if (drive !== undefined) void outcomeOf(drive.settle(request.id));
+      return { staged: failed, committed: failed };
+    }
+    return enter(driveQueues, request, drive, change, {
+      slot,
+      stagedOnce,
+      restage: restage.promise,
+      decided: decided.promise,
+      finished,
+    });
+  });
+  const vote = <T>(votes: readonly Promise<Outcome<T>>[]): Promise<(Outcome<T> | undefined)[]> =>
+    driveQueues.outcomes(request.drives, votes, request.quorum);
+
+  try {
+    let staged = await vote(stagedOnce);
+    const newest = newestOf(staged);
+    const modTimeNs = request.modTimeNs?.();
+    if (newest !== undefined && modTimeNs !== undefined && newest >= modTimeNs) {
+      changes = request.changes(newest);
+      restage.resolve(changes);
+    } else restage.resolve(undefined);
+    staged = await vote(progress.map((driveProgress) => driveProgress.staged));
+    requireWriteQuorum(toOutcomes(staged, request), request.quorum, request.what, request);
+    const before = staged.flatMap((outcome) => (outcome?.ok === true ? [outcome.value] : []));
+    if (request.isNeeded?.(before) === false) return { committed: [], missed: [], unreachable: [], changed: false };
+    const changed = staged.some((outcome) => outcome?.ok === true && outcome.value.changed);
+
+    await request.lock?.check();
+    const isComplete = (request.incomplete ?? []).length === 0 && staged.every((outcome) => outcome?.ok === true);
+    decided.resolve({ kind: 'commit', leavesTrace: !isComplete, newestModTimeNs: newestOf(staged) });
+    const committed = await vote(progress.map((driveProgress) => driveProgress.committed));
+    const outcomes = toOutcomes(committed, request);
+    const missed = outcomes.flatMap((outcome, slot) => (outcome.ok ? [] : [slot]));
+    requireWriteQuorum(outcomes, request.quorum, request.what, request);
+    for (const slot of missed) watchMissed(request, slot, progress[slot], log);
+    finished.resolve({
+      kind: 'settle',
+      missed: changed ? [...new Set([...missed, ...(request.incomplete ?? [])])] : [],
+    });
+    return {
+      committed: outcomes.flatMap((outcome, slot) => (outcome.ok ? [slot] : [])),
+      missed,
+      unreachable: outcomes.flatMap((outcome, slot) =>
+        !outcome.ok && isStorageError(outcome.error, 'drive-not-found') ? [slot] : [],
+      ),
+      changed,
+    };
+  } finally {
+    // Whatever was not resolved above failed.
+    restage.resolve(undefined);
+    decided.resolve({ kind: 'drop' });
+    finished.resolve({ kind: 'leave' });
+  }
+}
+
+interface TransactionSignals {
+  readonly slot: number;
+  readonly stagedOnce: Promise<Outcome<StageResult>>[];
+  readonly restage: Promise<readonly DriveChange[] | undefined>;
+  readonly decided: Promise<Decision>;
+  readonly finished: Signal<Ending>;
+}
+
+function enter(
+  driveQueues: DriveQueues,
+  request: TransactionRequest,
+  drive: Drive,
+  change: VersionChange,
+  signals: TransactionSignals,
+): DriveProgress {
+  const { id, volume, path } = request;
+  const first = new Signal<Outcome<StageResult>>();
+  const staged = new Signal<Outcome<StageResult>>();
+  const committed = new Signal<Outcome<void>>();
+  signals.stagedOnce.push(first.promise);
+  driveQueues.run(drive, `${volume}/${path}`, async () => {
+    const freeing = request.keepsTierData === true ? {} : { freeVersionId: id };
+    const stage = (next: VersionChange): Promise<Outcome<StageResult>> =>
+      outcomeOf(
+        stageOver(drive, id, volume, path, Object.assign({}, next, freeing), () => signals.finished.isResolved),
+      );
+    let outcome = await stage(change);
+    first.resolve(outcome);
+    const changed = (await signals.restage)?.[signals.slot];
+    if (outcome.ok && changed !== undefined) {
+      outcome = changed instanceof Error ? { ok: false, error: changed } : await stage(changed);
+    }
+    staged.resolve(outcome);
+    const isLate = signals.finished.isResolved;
+    const decision = await signals.decided;
+    let refusal = outcome.ok ? commitErrorOf(outcome.value, decision, drive) : outcome.error;
+    if (isLate && request.isInPlace === true)
+      refusal ??= new StorageError(
+        'drive-timeout',
+        'The drive responded too late: the metadata may have changed again',
+        {
+          drive: drive.endpoint,
+        },
+      );
+    if (isLate && refusal === undefined && outcome.ok && outcome.value.newestModTimeNs === undefined) {
+      refusal = await removedSince(
+        request,
+        drive,
+        changed === undefined || changed instanceof Error ? change : changed,
+      );
+    }
+    if (decision.kind === 'drop' || refusal !== undefined) {
+      committed.resolve({ ok: false, error: refusal });
+      await outcomeOf(drive.settle(id));
+      return;
+    }
+    const options = { leavesTrace: decision.leavesTrace };
+    const isChanged = !outcome.ok || outcome.value.changed;
+    let commit: Outcome<void> = isChanged ? await outcomeOf(drive.commit(id, options)) : { ok: true, value: undefined };
+    // Commit is idempotent, and a drive must not miss the change just because its response was lost.
+    if (!commit.ok && drive.state === 'online' && request.lock?.signal.aborted !== true)
+      commit = await outcomeOf(drive.commit(id, options));
+    committed.resolve(commit);
+    // Recovery decides on a failed commit, and on a change that reached no quorum.
+    const ending = await signals.finished.promise;
+    if (ending.kind === 'leave' || !commit.ok) return;
+    // Until it is settled, the transaction records the change for recovery; afterwards the heal journal does.
+    if (ending.missed.length > 0) await outcomeOf(drive.noteMissed(ending.missed, { volume, path }));
+    await outcomeOf(drive.settle(id));
+  });
+  return { staged: staged.promise, committed: committed.promise };
+}
+
+/**
+ * Why a drive that staged the change must not commit it. A late drive may stage after the object's lock has passed to
+ * another writer; a newer version on it shows that the object has changed since. Healing repairs the missed write.
+ */
+function commitErrorOf({ newestModTimeNs }: StageResult, decision: Decision, drive: Drive): StorageError | undefined {
+  if (decision.kind === 'drop') return new StorageError('aborted', 'The change was dropped');
+  if (newestModTimeNs === undefined || newestModTimeNs <= (decision.newestModTimeNs ?? -1n)) return undefined;
+  return new StorageError('drive-timeout', 'The drive responded too late: it already has a newer change', {
+    drive: drive.endpoint,
+  });
+}
+
+/**
+ * The same check for a late new version on a drive without the object, since a removal leaves no trace. A version that
+ * a majority of drives still shows was not removed, and any later removal will find it on this drive.
+ */
+async function removedSince(
+  { drives, volume, path }: TransactionRequest,
+  drive: Drive,
+  change: VersionChange,
+): Promise<StorageError | undefined> {
+  if (change.kind === 'remove') return undefined;
+  const { versionId, modTimeNs } = change.entry.header;
+  const look = async (other: Drive | undefined): Promise<Outcome<undefined>> => {
+    const read =
+      other?.state === 'online'
+        ? await outcomeOf(other.readXlMeta(volume, path, { inline: false }).then(parseXlMeta))
+        : undefined;
+    const shows =
+      read?.ok === true &&
+      read.value.versions.some(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs);
+    return shows ? { ok: true, value: undefined } : { ok: false, error: undefined };
+  };
+  const most = majorityOf(drives.length);
+  const looks = await gather(drives.map(look), most, { ...SHORT_GRACE, isWaitedFor: () => false });
+  if (looks.filter((outcome) => outcome?.ok === true).length >= most) return undefined;
+  return new StorageError(
+    'drive-timeout',
+    'The drive responded too late: the object may have been deleted in the meantime',
+    {
+      drive: drive.endpoint,
+    },
+  );
+}
+
+function newestOf(staged: readonly (Outcome<StageResult> | undefined)[]): bigint | undefined {
+  let newest: bigint | undefined;
+  for (const outcome of staged) {
+    if (outcome?.ok !== true) continue;
+    const { newestModTimeNs } = outcome.value;
+    if (newestModTimeNs !== undefined && (newest === undefined || newestModTimeNs > newest)) newest = newestModTimeNs;
+  }
+  return newest;
+}
+
+/** Replaces missing outcomes with timeout errors. */
+function toOutcomes<T>(outcomes: readonly (Outcome<T> | undefined)[], request: TransactionRequest): Outcome<T>[] {
+  return outcomes.map(
+    (outcome, slot) =>
+      outcome ?? {
+        ok: false,
+        error: new StorageError('drive-timeout', 'The drive was slower than the others', {
+          drive: request.drives[slot]?.endpoint,
+        }),
+      },
+  );
+}
+
+/** Logs a warning if an online drive ultimately misses the change. */
+function watchMissed(
+  request: TransactionRequest,
+  slot: number,
+  driveProgress: DriveProgress | undefined,
+  log: Log,
+): void {
+  const drive = request.drives[slot];
+  if (drive === undefined || driveProgress === undefined) return;
+  void driveProgress.committed.then((outcome) => {
+    if (outcome.ok || drive.state !== 'online') return;
+    const { bucket, key } = request;
+    const reason = errorMessage(outcome.error);
+    log.warn('a drive missed a write', { drive: drive.endpoint, bucket, key, reason });
+  });
+}

@@ -1,0 +1,137 @@
+/** Metadata of a version replaced in place: its data stays where it is, inline data is written again with the record. */
+import { isStorageError, StorageError } from '../../../shared/base/index.js';
+import { writeQuorum, type LockHandle } from '../../cluster/index.js';
+import {
+  LEGACY_DATA_DIR,
+  encodeVersion,
+  withLegacyMetadata,
+  withRevision,
+  withShardIndex,
+  type ObjectVersion,
+} from '../../../shared/format/index.js';
+import { lockName, objectRef, requireLocated, withLock, type ObjectRef, type StoreContext } from '../context.js';
+import { objectInfo } from '../object-info.js';
+import { describeShards, indexOfSlot } from '../read/drive-shard.js';
+import { areNumberedBySlot } from '../read/identify-shards.js';
+import { findVersion, type FoundVersion } from '../read/read-version.js';
+import type { ChangeRecorder } from '../replication/change-recorder.js';
+import type { ObjectInfo, ObjectStore } from '../types.js';
+import { writeOnlyCopy } from './only-copy.js';
+import { revisionSteps, type RevisionStep } from './revisions.js';
+import { runTransaction, type DriveChange } from './transaction.js';
+
+/** Throws as `stat` does, and write-quorum. */
+export async function updateMetadata(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+  options: { readonly versionId?: string; readonly recorder?: ChangeRecorder | undefined },
+  change: Parameters<ObjectStore['updateMetadata']>[3],
+): Promise<ObjectInfo> {
+  const ref = objectRef(bucket, key, options.versionId);
+  return withLock(context, lockName(ref), async (lock) => {
+    const found = await requireLocated(context, ref, { inline: true, isForChange: true });
+    const current = objectInfo(ref, found);
+    const { metaUser, metaSys, modTimeNs } = await change(current);
+    // A new time comes after the old one, whatever the clock of this node says.
+    const laterNs = modTimeNs !== undefined && modTimeNs <= current.modTimeNs ? current.modTimeNs + 1n : modTimeNs;
+    const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: laterNs ?? current.modTimeNs };
+    const version = (await options.recorder?.updated(current, changed)) ?? changed;
+    await rewriteVersion(context, { ref, found, lock }, current, version);
+    return { ...current, ...version };
+  });
+}
+
+interface LockedVersion {
+  readonly ref: ObjectRef;
+  readonly found: FoundVersion;
+  readonly lock: LockHandle;
+}
+
+/** Writes the new record of a version that was found with its inline data, under the object's lock. */
+export async function rewriteVersion(
+  context: StoreContext,
+  locked: LockedVersion,
+  current: ObjectVersion,
+  version: ObjectVersion,
+): Promise<void> {
+  const { ref, found, lock } = locked;
+  const { versionId } = version;
+  const copy = { ref, set: found.set, lock, versionId, record: version, staysInPool: true };
+  await writeOnlyCopy(context, copy, async () => {
+    try {
+      await writeRevisions(context, locked, current, version);
+    } catch (error) {
+      // The lookup waited only for a write quorum. If some of those drives have stopped, the slower ones can stand in.
+      const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.metas[slot]);
+      if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
+      const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
+      const again = await findVersion(query, context.metaLatency).catch(() => undefined);
+      if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
+      // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
+      if (![current.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
+      await writeRevisions(context, { ...locked, found: again }, again.version, version);
+    }
+  });
+}
+
+async function writeRevisions(
+  context: StoreContext,
+  { ref, found, lock }: LockedVersion,
+  current: ObjectVersion,
+  version: ObjectVersion,
+): Promise<void> {
+  const { dataShards, parityShards } = current.erasure;
+  for (const step of revisionSteps(found, current, version)) {
+    const changes = driveChanges(found, current, step, ref.key);
+    await runTransaction(
+      context.driveQueues,
+      {
+        ...ref,
+        id: context.random.uuid(),
+        drives: found.queried.drives,
+        volume: ref.bucket,
+        changes: () => changes,
+        quorum: writeQuorum(dataShards, parityShards),
+        lock,
+        isInPlace: true,
+        what: `Changing the metadata of ${ref.key}`,
+      },
+      context.log,
+    );
+  }
+}
+
+/** Each drive's new record keeps describing that drive's shard: its index, data directory, inline data and hashes. */
+function driveChanges(
+  found: FoundVersion,
+  current: ObjectVersion,
+  step: RevisionStep<ObjectVersion>,
+  key: string,
+): DriveChange[] {
+  const next = withRevision(step.version, step);
+  const { drives } = found.queried;
+  const holders = drives.map((drive, slot) =>
+    drive !== undefined && found.slots.includes(slot) ? { drive, slot, meta: found.metas[slot] } : undefined,
+  );
+  const shards = describeShards({ entry: found.entry, version: current }, holders);
+  const isBySlot = areNumberedBySlot(shards, current);
+  const common = next.dataDir === LEGACY_DATA_DIR ? undefined : encodeVersion(next, { shardIndex: 1 });
+  return drives.map((drive, slot): DriveChange => {
+    const shard = shards.find(({ source }) => source === slot);
+    // A drive that missed the version has no data for it: it needs a heal, not metadata alone.
+    if (shard?.record === undefined) {
+      return new StorageError('file-not-found', `The drive does not have this version of ${key}`, {
+        drive: drive?.endpoint,
+      });
+    }
+    if (common === undefined) return { kind: 'put', entry: withLegacyMetadata(shard.record, next) };
+    const { inline, own } = shard;
+    const index = (isBySlot ? indexOfSlot(current, slot) : undefined) ?? shard.index;
+    const entry =
+      own.dataDir === next.dataDir
+        ? common
+        : encodeVersion(withRevision({ ...next, dataDir: own.dataDir }, step), { shardIndex: 1 });
+    return { kind: 'put', entry: withShardIndex(entry, index + 1), ...(inline && { inline }) };
+  });
+}

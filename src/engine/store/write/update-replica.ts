@@ -1,0 +1,20 @@
+/** Applies a metadata-only change from a replication source to a version in place. */
+import { updatedReplica, type ReplicaUpdate } from '../../../shared/bucket/index.js';
+import type { StoreContext } from '../context.js';
+import type { ObjectInfo, ReplicaUpdateOptions } from '../types.js';
+import { updateMetadata } from './update-metadata.js';
+
+/** Throws as `updateMetadata` does, object-locked, and what the precondition throws. */
+export function updateReplica(
+  context: StoreContext,
+  bucket: string,
+  key: string,
+  { versionId, mayBypass, precondition }: ReplicaUpdateOptions,
+  update: ReplicaUpdate,
+): Promise<ObjectInfo> {
+  return updateMetadata(context, bucket, key, { versionId }, (current) => {
+    precondition?.(current);
+    const requesting = { nowMs: context.lockTime.earliestMs(), mayBypass };
+    return updatedReplica(current, update, requesting, context.clock.nextModTimeNs());
+  });
+}

@@ -1,6 +1,0 @@
-/** Object lock configuration, retention and legal holds. */
-export * from './named.js';
-export * from './stored.js';
-export * from './validity.js';
-export { retentionEnd } from '../../bucket/index.js';
-export type { DefaultRetention, LegalHold, Retention } from '../../bucket/index.js';

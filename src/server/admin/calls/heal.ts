@@ -1,0 +1,228 @@
+/** `heal/...`: start, poll, stop; `background-heal/status`; and the quarantine, which only mts has. */
+import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
+import type { HealDriveState, HealTarget } from '../../../engine/store/index.js';
+import { clientOf } from '../../../shared/net/index.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import { AdminError, invalidArgument } from '../errors.js';
+import type { HealSequences, NumberedItem, SequenceOptions, SequenceStart, SequenceStatus } from '../heal-sequences.js';
+import type { HealQuery, NodeReport } from '../node-report.js';
+import { parseMembers, validMembers } from '../sealed.js';
+import { startHeal } from '../start-heal.js';
+import { wireDrive, wireTime } from '../drive-json.js';
+import { parities } from './info.js';
+
+const SETTINGS_SIZE_MAX = 64 * 1024;
+
+export async function heal(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { query } = request;
+  const token = query.get('clientToken') ?? '';
+  const isForcedStart = query.has('forceStart');
+  const isForcedStop = query.has('forceStop');
+  if ((isForcedStart && isForcedStop) || (token !== '' && (isForcedStart || isForcedStop))) {
+    throw invalidArgument('clientToken, forceStart and forceStop cannot be combined.');
+  }
+  const target = parsePath(request.rest);
+  const sequences = sequencesOf(context);
+  if (token !== '')
+    return {
+      json: wireStatus(await here(() => sequences.poll(target, token), context, { kind: 'poll', target, token })),
+    };
+  if (isForcedStop)
+    return {
+      json: wireStart(await here(() => sequences.stop(target), context, { kind: 'stop', target, token: '' }), request),
+    };
+  const settings = parseSettings(await request.body(SETTINGS_SIZE_MAX));
+  const { pool, set } = settings;
+  const narrowed = {
+    ...target,
+    ...(pool !== undefined && { poolIndex: pool }),
+    ...(set !== undefined && { setIndex: set }),
+  };
+  return {
+    json: wireStart(
+      await startHeal({ ...context, sequences }, narrowed, optionsOf(settings), settings, isForcedStart),
+      request,
+    ),
+  };
+}
+
+/** Falls back to the other nodes, so that any node can respond for any heal. */
+async function here<T>(ask: () => Promise<T> | T, context: AdminContext, question: HealQuery): Promise<T> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (!(error instanceof AdminError)) throw error;
+    const answer = await context.nodes.queryHeal(question);
+    if (answer === undefined || answer === null) throw error;
+    return answer as T;
+  }
+}
+
+function parsePath(rest: string): HealTarget {
+  const slash = rest.indexOf('/');
+  const bucket = slash < 0 ? rest : rest.slice(0, slash);
+  const prefix = slash < 0 ? '' : rest.slice(slash + 1);
+  return { ...(bucket !== '' && { bucket }), ...(prefix !== '' && { prefix }) };
+}
+
+type Settings = Omit<SchemaOutput<typeof settingsSchema>, 'pool' | 'set'> & { pool?: number; set?: number };
+
+/** A misspelt or mistyped `dryRun` must not start a heal that removes data. */
+const settingsSchema = defineSchema((v) => {
+  const flag = v.nullish(v.boolean(), false);
+  const index = v.nullish(v.pipe(v.number(), v.integer()), -1);
+  return v.fields(
+    {
+      recursive: flag,
+      dryRun: flag,
+      remove: flag,
+      recreate: flag,
+      /** 1 normal, 2 deep; in mts a deep scan also verifies parity. */
+      scanMode: index,
+      updateParity: flag,
+      nolock: flag,
+      pool: index,
+      set: index,
+    },
+    { ignoreCase: true },
+  );
+});
+
+function parseSettings(bytes: Uint8Array): Settings {
+  const { pool, set, ...given } = validMembers(settingsSchema, bytes.length === 0 ? {} : parseMembers(bytes));
+  return {
+    ...given,
+    scanMode: given.scanMode === 2 ? 2 : 1,
+    ...(pool >= 0 && { pool }),
+    ...(set >= 0 && { set }),
+  };
+}
+
+function optionsOf({ recursive, dryRun, remove, scanMode }: Settings): SequenceOptions {
+  return { recursive, isDryRun: dryRun, scan: scanMode === 2 ? 'parity' : 'normal', remove };
+}
+
+function wireStart({ token, startedMs }: SequenceStart, request: AdminRequest): object {
+  return {
+    clientToken: token,
+    clientAddress: clientOf(request.message).address,
+    startTime: wireTime(startedMs),
+  };
+}
+
+function wireStatus(status: SequenceStatus): object {
+  return {
+    Summary: status.state,
+    StartTime: wireTime(status.startedMs),
+    Settings: status.settings,
+    Items: status.items.length === 0 ? null : status.items.map(wireItem),
+    ...(status.detail !== '' && { Detail: status.detail }),
+  };
+}
+
+const TYPES = { metadata: 'bucket-metadata', bucket: 'bucket', object: 'object' } as const;
+/** MinIO's drive states. It reports a version that differs from the quorum's as "missing". */
+const STATES: Readonly<Record<HealDriveState, string>> = {
+  ok: 'ok',
+  offline: 'offline',
+  missing: 'missing',
+  corrupt: 'corrupt',
+  outdated: 'missing',
+  unknown: 'unknown',
+};
+
+function wireItem({ id, item }: NumberedItem): object {
+  const side = (when: 'before' | 'after'): object => ({
+    drives: item.drives.map((drive) => ({ uuid: drive.driveId, endpoint: drive.endpoint, state: STATES[drive[when]] })),
+  });
+  const isBucket = item.type === 'bucket';
+  return {
+    resultId: id,
+    type: TYPES[item.type],
+    bucket: item.bucket,
+    object: item.object,
+    versionId: item.versionId,
+    detail: item.reason,
+    ...(item.parityShards > 0 && { parityBlocks: item.parityShards }),
+    ...(item.dataShards > 0 && { dataBlocks: item.dataShards }),
+    diskCount: isBucket ? 0 : item.drives.length,
+    setCount: isBucket ? -1 : 0,
+    before: side('before'),
+    after: side('after'),
+    objectSize: item.size,
+    mts: { outcome: item.outcome, isDeleteMarker: item.isDeleteMarker },
+  };
+}
+
+function sequencesOf({ sequences }: AdminContext): HealSequences {
+  if (sequences === undefined)
+    throw new AdminError('XMinioAdminVersionMismatch', 'Healing is not supported on a single-drive deployment.');
+  return sequences;
+}
+
+export async function backgroundHealStatus(context: AdminContext): Promise<AdminResponse> {
+  sequencesOf(context);
+  const reports = await context.nodes.reports();
+  const offline = reports.filter(({ state }) => state !== 'online').map(({ endpoint }) => endpoint);
+  const scanner = reports.map((report) => report.scanner).find((one) => one?.isLeader === true);
+  const { standardSCParity, rrSCParity } = parities(context);
+  const healing = reports.flatMap(({ drives }) => drives.flatMap((drive) => (drive.isHealing ? [drive.endpoint] : [])));
+  return {
+    json: {
+      offline_nodes: offline.length === 0 ? null : offline,
+      ScannedItemsCount: scanner?.checked ?? 0,
+      HealDisks: healing.length === 0 ? null : healing,
+      sets: context.deployment.pools.flatMap((pool) =>
+        pool.sets.map((set) => wireSet(set.poolIndex, set.setIndex, reports)),
+      ),
+      mrf: Object.fromEntries(
+        reports.map(({ endpoint, background }) => [
+          endpoint,
+          { bytes_healed: background?.bytesHealed ?? 0, items_healed: background?.itemsHealed ?? 0 },
+        ]),
+      ),
+      sc_parity: { STANDARD: standardSCParity, REDUCED_REDUNDANCY: rrSCParity },
+    },
+  };
+}
+
+function wireSet(poolIndex: number, setIndex: number, reports: readonly NodeReport[]): object {
+  const heals = reports.flatMap((report) => report.heals);
+  const drives = reports
+    .flatMap((report) => report.drives)
+    .filter((drive) => drive.poolIndex === poolIndex && drive.setIndex === setIndex);
+  return {
+    id: `${poolIndex}-${setIndex}`,
+    pool_index: poolIndex,
+    set_index: setIndex,
+    heal_status: drives.some(({ isHealing }) => isHealing) ? 'Healing' : '',
+    disks: drives
+      .toSorted((a, b) => a.slot - b.slot)
+      .map((drive) =>
+        wireDrive(drive, { withMetrics: false, heal: heals.find(({ driveId }) => driveId === drive.id) }),
+      ),
+  };
+}
+
+export async function listQuarantine(context: AdminContext): Promise<AdminResponse> {
+  const items = await context.healing.quarantine.list();
+  return {
+    json: items.map(({ quarantinedMs, ...item }) => ({ ...item, quarantined: wireTime(quarantinedMs) })),
+  };
+}
+
+export async function restoreQuarantined(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const id = request.query.get('id') ?? '';
+  const known = await context.healing.quarantine.list();
+  if (!known.some((item) => item.id === id)) throw new AdminError('XMinioAdminNoSuchQuarantineItem');
+  await context.healing.quarantine.restore(id);
+  return { json: { id } };
+}
+
+export async function emptyQuarantine(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const age = request.query.get('olderThanMs') ?? '';
+  const olderThanMs = Number(age);
+  if (!/^\d+(?:\.\d+)?$/.test(age) || !Number.isFinite(olderThanMs))
+    throw invalidArgument('olderThanMs must be a number of milliseconds.');
+  return { json: { removed: await context.healing.quarantine.empty({ olderThanMs }) } };
+}

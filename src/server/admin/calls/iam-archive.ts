@@ -1,0 +1,107 @@
+/** `export-iam` and `import-iam`: all users, groups, policies and access keys as a zip file, secrets unencrypted. */
+import { shortened, suggestion } from '../../../shared/base/index.js';
+import { SchemaError, type ZipEntry } from '../../../shared/encoding/index.js';
+import {
+  ARCHIVE_KINDS,
+  exportIdentities,
+  importIdentities,
+  readArchiveFile,
+  type ArchiveKind,
+  type IdentityArchive,
+  type Imported,
+} from '../../iam/index.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import { AdminError, invalidArgument, type AdminErrorCode } from '../errors.js';
+import { archiveLimits, archiveResponse, readArchiveBody } from './archive-body.js';
+import { grantorOf } from './grantor.js';
+
+const FOLDER = 'iam-assets';
+/** Older MinIO releases export the group mappings a second time under this name. */
+const REDUNDANT_FILE = 'stsgroup_mappings.json';
+
+export async function exportIam({ changes }: AdminContext): Promise<AdminResponse> {
+  const archive = exportIdentities(await changes.directory());
+  const entries = ARCHIVE_KINDS.map((kind) => ({
+    name: `${FOLDER}/${kind}.json`,
+    bytes: Buffer.from(JSON.stringify(archive[kind])),
+  }));
+  return archiveResponse(entries);
+}
+
+/** Reports the result of each entry. */
+export async function importIam(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const all = await take(context, request);
+  const listed = (isMeant: (entry: Imported) => boolean, form: (entry: Imported) => unknown): object => {
+    const lists: Record<string, unknown[]> = {};
+    for (const entry of all.filter(isMeant)) (lists[NAMES[entry.kind]] ??= []).push(form(entry));
+    return lists;
+  };
+  return {
+    json: {
+      skipped: {},
+      removed: listed(({ outcome }) => outcome === 'removed', nameOf),
+      added: listed(({ outcome }) => outcome === 'added', nameOf),
+      failed: listed(({ outcome }) => typeof outcome === 'object', failureOf),
+    },
+  };
+}
+
+/** For older clients, which get no per-entry results: an entry that cannot be imported fails the call. */
+export async function importIamV1(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const failed = (await take(context, request)).find(({ outcome }) => typeof outcome === 'object');
+  if (failed === undefined) return { empty: 200 };
+  const { failure } = failed.outcome as { readonly failure: string };
+  throw invalidArgument(`${failed.name} could not be imported: ${failure}. The other entries were imported.`);
+}
+
+const NAMES: Readonly<Record<ArchiveKind, string>> = {
+  policies: 'policies',
+  users: 'users',
+  groups: 'groups',
+  svcaccts: 'serviceAccounts',
+  user_mappings: 'userPolicies',
+  group_mappings: 'groupPolicies',
+  stsuser_mappings: 'stsPolicies',
+};
+
+const nameOf = ({ kind, name, policies }: Imported): unknown =>
+  kind.endsWith('_mappings') ? { [name]: policies } : name;
+
+const failureOf = ({ kind, name, policies, outcome }: Imported): unknown => ({
+  name,
+  ...(kind.endsWith('_mappings') && { policies }),
+  error: typeof outcome === 'object' ? outcome.failure : '',
+});
+
+async function take({ changes, authority }: AdminContext, request: AdminRequest): Promise<readonly Imported[]> {
+  const archive = await readArchive(await readArchiveBody(request));
+  return changes.make((draft) => importIdentities(draft, archive, grantorOf(authority, request, draft)));
+}
+
+/** Validates every file, before anything is changed. */
+async function readArchive(entries: readonly ZipEntry[]): Promise<IdentityArchive> {
+  const budget = { left: archiveLimits().values };
+  const files = ARCHIVE_KINDS.map((kind) => `${kind}.json`);
+  let archive: IdentityArchive = {};
+  for (const { name, bytes } of entries) {
+    const file = name.startsWith(`${FOLDER}/`) ? name.slice(FOLDER.length + 1) : '';
+    if (file === '' || file.startsWith('.') || file === REDUNDANT_FILE) continue;
+    const kind = ARCHIVE_KINDS[files.indexOf(file)];
+    if (kind === undefined)
+      refuseArchive('XMinioAdminInvalidArgument', `${shortened(name)}: unknown file; ${suggestion(file, files)}`);
+    if (kind in archive) refuseArchive('XMinioAdminInvalidArgument', `${name} is in the archive twice`);
+    try {
+      archive = { ...archive, ...(await readArchiveFile(kind, bytes, budget)) };
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error;
+      refuseArchive('XMinioAdminConfigBadJSON', `${name}: ${error.message}`);
+    }
+  }
+  if (Object.keys(archive).length === 0)
+    refuseArchive('XMinioAdminInvalidArgument', `the archive has no IAM files, such as ${FOLDER}/users.json`);
+  return archive;
+}
+
+function refuseArchive(code: AdminErrorCode, problem: string): never {
+  throw new AdminError(code, `Nothing was imported: ${problem}`);
+}

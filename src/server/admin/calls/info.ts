@@ -1,0 +1,300 @@
+/** `info`, `storageinfo`, `datausageinfo`: the cluster's status, drives and usage. */
+import { sum } from '../../../shared/base/index.js';
+import { arnOf } from '../../../shared/bucket/index.js';
+import { allSets, type ErasureSet } from '../../../engine/cluster/index.js';
+import type { BucketUsage, DataUsage } from '../../../engine/store/index.js';
+import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
+import type { DriveReport, NodeReport } from '../node-report.js';
+import { replicationLags } from '../replication-lag.js';
+import { wireDrive, wireTime } from '../drive-json.js';
+import { kmsServers } from './kms.js';
+
+export async function serverInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const [reports, buckets, kmsStatus, warnings, replication] = await Promise.all([
+    context.nodes.reports(),
+    context.store.listBuckets().catch(() => undefined),
+    kmsServers(context),
+    // Without a quorum the state of the drives must still be reported.
+    context.sites.warnings().catch(() => []),
+    context.replication.status().then(({ targets }) => replicationLags(targets)),
+  ]);
+  const counted = context.healing.usage();
+  const usage = totalUsage(counted);
+  // A cycle that ended before any of the buckets existed has not counted their objects.
+  const isCounted =
+    counted.lastUpdateMs !== undefined &&
+    (buckets === undefined || buckets.length === 0 || buckets.some(({ name }) => counted.buckets.has(name)));
+  const uncounted = !isCounted && { error: 'object usage has not been calculated yet' };
+  const drives = reports.flatMap((report) => report.drives);
+  const inUse = context.pools.inUse?.() ?? context.deployment;
+  const retiredPools = context.deployment.pools.flatMap(({ index }) =>
+    inUse.pools.some((pool) => pool.index === index) ? [] : index,
+  );
+  const extensions = Object.entries({ warnings, replication, retiredPools }).filter(([, list]) => list.length > 0);
+  return {
+    json: {
+      mode: 'online',
+      ...(context.events.targets.length > 0 && {
+        sqsARN: context.events.targets.map((name) => arnOf(name, context.region)),
+      }),
+      deploymentID: context.deployment.id,
+      ...(context.region !== '' && { region: context.region }),
+      // A bucket count that could not be read is left out, as MinIO leaves it out with an error in its place.
+      buckets:
+        buckets === undefined ? { count: 0, error: 'the buckets could not be listed' } : { count: buckets.length },
+      objects: { count: usage.objects, ...uncounted },
+      versions: { count: usage.versions, ...uncounted },
+      deletemarkers: { count: usage.deleteMarkers, ...uncounted },
+      usage: { size: usage.size, ...uncounted },
+      services: {
+        kms: {},
+        ...(kmsStatus !== undefined && { kmsStatus }),
+        ldap: {},
+        ...records(reports),
+        ...notifications(reports),
+      },
+      backend: {
+        backendType: 'Erasure',
+        onlineDisks: drives.filter(({ state }) => state === 'ok').length,
+        offlineDisks: drives.filter(({ state }) => state !== 'ok').length,
+        ...parities(context),
+        totalSets: context.deployment.pools.map((pool) => pool.sets.length),
+        totalDrivesPerSet: context.deployment.pools.map((pool) => pool.sets[0]?.size ?? 0),
+      },
+      servers: reports.map((report) => server(context, request, report)),
+      pools: pools(context, drives, usage),
+      ...(extensions.length > 0 && { mts: Object.fromEntries(extensions) }),
+    },
+  };
+}
+
+interface TargetStatus {
+  readonly id: string;
+  readonly kind: string;
+  readonly status: object;
+}
+
+/** A target is offline if at least one node cannot deliver to it. */
+function targetStatuses(reports: readonly NodeReport[], of: 'eventTargets' | 'recordTargets'): TargetStatus[] {
+  const all = reports.flatMap((report) =>
+    Object.entries(report[of] ?? {}).map(([name, state]) => ({ endpoint: report.endpoint, name, ...state })),
+  );
+  return [...new Set(all.map(({ name }) => name))].map((name) => {
+    const [id = '', kind = ''] = name.split(':');
+    const own = all.filter((target) => target.name === name);
+    const ill = own.find(({ fault }) => fault !== undefined);
+    // A node that runs an older release does not report dead letters.
+    const total = (field: 'waiting' | 'deadLetters' | 'refused'): number =>
+      own.reduce((sum, target) => sum + (target[field] || 0), 0);
+    const counts = { waiting: total('waiting'), deadLetters: total('deadLetters'), dropped: total('refused') };
+    const status = {
+      status: ill === undefined ? 'online' : 'offline',
+      mts: { ...counts, ...(ill !== undefined && { node: ill.endpoint, reason: ill.fault }) },
+    };
+    return { id, kind, status };
+  });
+}
+
+/** As MinIO groups them: by kind. */
+function notifications(reports: readonly NodeReport[]): object {
+  const all = targetStatuses(reports, 'eventTargets');
+  if (all.length === 0) return {};
+  return {
+    notifications: [...new Set(all.map(({ kind }) => kind))].map((kind) => ({
+      [kind]: all.filter((target) => target.kind === kind).map(({ id, status }) => ({ [id]: status })),
+    })),
+  };
+}
+
+/** The audit and log targets, with MinIO's names. */
+function records(reports: readonly NodeReport[]): object {
+  const all = targetStatuses(reports, 'recordTargets');
+  const listOf = (wanted: string, nameOf: (id: string) => string): object[] =>
+    all.filter(({ kind }) => kind === wanted).map(({ id, status }) => ({ [nameOf(id)]: status }));
+  const logger = listOf('logger_webhook', (id) => `logger-${id}`);
+  const audit = [...listOf('audit_webhook', (id) => `audit-${id}`), ...listOf('audit_kafka', () => 'kafka')];
+  return { ...(logger.length > 0 && { logger }), ...(audit.length > 0 && { audit }) };
+}
+
+function server(context: AdminContext, request: AdminRequest, report: NodeReport): object {
+  const withMetrics = request.query.get('metrics') === 'true';
+  const poolNumbers = [...new Set(report.drives.map(({ poolIndex }) => poolIndex + 1))].sort((a, b) => a - b);
+  const { process, drives, heals } = report;
+  return {
+    state: report.state,
+    endpoint: nameOf(context, request, report.endpoint),
+    uptime: report.state === 'online' ? Math.floor((report.nowMs - report.startedMs) / 1000) : 0,
+    version: report.version,
+    commitID: report.version && `mts-${report.version}`,
+    network: networkOf(context, request, report),
+    drives: drives.map((drive) =>
+      wireDrive(drive, { withMetrics, heal: heals.find(({ driveId }) => driveId === drive.id) }),
+    ),
+    // As MinIO: no single number where a node serves several pools.
+    ...(poolNumbers.length === 1 && { poolNumber: poolNumbers[0] }),
+    poolNumbers,
+    ...(process !== undefined && {
+      mem_stats: { Alloc: process.heapUsedBytes, HeapAlloc: process.heapUsedBytes },
+      go_max_procs: process.cpuCount,
+      num_cpu: process.cpuCount,
+    }),
+    runtime_version: 'node',
+    minio_env_vars: report.environment,
+    edition: 'mts',
+    is_leader: report.scanner?.isLeader ?? false,
+    ilm_expiry_in_progress: (report.scanner?.totals?.expiring ?? 0) > 0,
+    mts: {
+      time: wireTime(report.nowMs),
+      ...(report.state === 'online' && { started: wireTime(report.startedMs) }),
+      ...(report.isStopping === true && { stopping: true }),
+      ...((report.unusedDrives ?? []).length > 0 && { unusedDrives: report.unusedDrives }),
+      ...((report.skippedDrives ?? []).length > 0 && { skippedDrives: report.skippedDrives }),
+      ...(report.hasUnknownUploads === true && { unknownUploads: true }),
+      ...(report.clockOffsetMs !== undefined && { clockOffset: Math.round(report.clockOffsetMs * 1e6) }),
+      ...(report.roundTripMs !== undefined && { roundTrip: Math.round(report.roundTripMs * 1e6) }),
+      ...(report.reason !== '' && { reason: report.reason }),
+      scanner: report.scanner,
+      background: report.background,
+      journal: report.journal,
+      ...((report.unreadable ?? []).length > 0 && { unreadable: report.unreadable }),
+    },
+  };
+}
+
+/** The nodes as this node sees them. A node that is offline or runs an older release reports only itself. */
+function networkOf(context: AdminContext, request: AdminRequest, report: NodeReport): object {
+  const others = Object.entries(report.connections ?? {}).map(([node, isUp]) => [node, isUp ? 'online' : 'offline']);
+  return Object.fromEntries([[nameOf(context, request, report.endpoint), report.state], ...others]) as object;
+}
+
+/** A single-node server uses the host name that the client used, because clients build URLs from it. */
+function nameOf(context: AdminContext, request: AdminRequest, endpoint: string): string {
+  return context.nodes.isDistributed ? endpoint : (request.message.headers.host ?? endpoint);
+}
+
+export function parities({ deployment }: AdminContext): { standardSCParity: number; rrSCParity: number } {
+  const [first] = allSets(deployment);
+  return { standardSCParity: first?.defaultParity ?? 0, rrSCParity: first?.reducedParity ?? 0 };
+}
+
+function pools({ deployment }: AdminContext, drives: readonly DriveReport[], usage: Totals): object {
+  // The usage count covers the whole deployment, so it is a set's only if there is just one.
+  const isOneSet = allSets(deployment).length === 1;
+  const ofSet = (set: ErasureSet): object => {
+    const own = drives.filter(({ poolIndex, setIndex }) => poolIndex === set.poolIndex && setIndex === set.setIndex);
+    return {
+      id: set.setIndex,
+      rawUsage: sum(own.map(({ space }) => space?.usedBytes ?? 0)),
+      rawCapacity: sum(own.map(({ space }) => space?.totalBytes ?? 0)),
+      ...(isOneSet && {
+        usage: usage.size,
+        objectsCount: usage.objects,
+        versionsCount: usage.versions,
+        deleteMarkersCount: usage.deleteMarkers,
+      }),
+      healDisks: own.filter(({ isHealing }) => isHealing).length,
+    };
+  };
+  return Object.fromEntries(
+    deployment.pools.map((pool) => [
+      pool.index,
+      Object.fromEntries(pool.sets.map((set) => [set.setIndex, ofSet(set)])),
+    ]),
+  );
+}
+
+export async function storageInfo(context: AdminContext): Promise<AdminResponse> {
+  const reports = await context.nodes.reports();
+  const heals = reports.flatMap((report) => report.heals);
+  return {
+    json: {
+      Disks: reports.flatMap(({ drives }) =>
+        drives.map((drive) =>
+          wireDrive(drive, { withMetrics: true, heal: heals.find(({ driveId }) => driveId === drive.id) }),
+        ),
+      ),
+      Backend: backendOf(context, reports),
+    },
+  };
+}
+
+export function backendOf(context: AdminContext, reports: readonly NodeReport[]): object {
+  const perPool = <T>(of: (set: ErasureSet) => T): T[] =>
+    context.deployment.pools.flatMap((pool) => pool.sets.slice(0, 1).map(of));
+  const byHost = (isOnline: boolean): Record<string, number> =>
+    Object.fromEntries(
+      reports.map(({ endpoint, drives }) => [
+        endpoint,
+        drives.filter(({ state }) => (state === 'ok') === isOnline).length,
+      ]),
+    );
+  const { standardSCParity, rrSCParity } = parities(context);
+  return {
+    Type: 2,
+    GatewayOnline: false,
+    OnlineDisks: byHost(true),
+    OfflineDisks: byHost(false),
+    StandardSCData: perPool((set) => set.size - set.defaultParity),
+    StandardSCParities: perPool((set) => set.defaultParity),
+    RRSCData: perPool((set) => set.size - set.reducedParity),
+    RRSCParities: perPool((set) => set.reducedParity),
+    TotalSets: context.deployment.pools.map((pool) => pool.sets.length),
+    DrivesPerSet: perPool((set) => set.size),
+    StandardSCParity: standardSCParity,
+    RRSCParity: rrSCParity,
+  };
+}
+
+export async function dataUsageInfo(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const usage = context.healing.usage();
+  const totals = totalUsage(usage);
+  const buckets = [...usage.buckets];
+  const capacity = request.query.get('capacity') === 'true' ? await capacityOf(context) : {};
+  return {
+    json: {
+      lastUpdate: wireTime(usage.lastUpdateMs),
+      objectsCount: totals.objects,
+      versionsCount: totals.versions,
+      deleteMarkersCount: totals.deleteMarkers,
+      objectsTotalSize: totals.size,
+      objectsReplicationInfo: null,
+      bucketsCount: buckets.length,
+      bucketsUsageInfo: Object.fromEntries(buckets.map(([name, bucket]) => [name, wireUsage(bucket)])),
+      bucketsSizes: Object.fromEntries(buckets.map(([name, { size }]) => [name, size])),
+      ...capacity,
+    },
+  };
+}
+
+async function capacityOf(context: AdminContext): Promise<object> {
+  const spaces = (await context.nodes.reports()).flatMap((report) => report.drives.flatMap(({ space }) => space ?? []));
+  return {
+    capacity: sum(spaces.map(({ totalBytes }) => totalBytes)),
+    freeCapacity: sum(spaces.map(({ freeBytes }) => freeBytes)),
+    usedCapacity: sum(spaces.map(({ usedBytes }) => usedBytes)),
+  };
+}
+
+function wireUsage(usage: BucketUsage): object {
+  return {
+    size: usage.size,
+    objectsCount: usage.objects,
+    objectsSizesHistogram: Object.fromEntries(usage.sizeHistogram),
+    objectsVersionsHistogram: Object.fromEntries(usage.versionHistogram),
+    versionsCount: usage.versions,
+    deleteMarkersCount: usage.deleteMarkers,
+    objectsReplicationInfo: null,
+  };
+}
+
+type Totals = Pick<BucketUsage, 'size' | 'objects' | 'versions' | 'deleteMarkers'>;
+
+function totalUsage(usage: DataUsage): Totals {
+  const buckets = [...usage.buckets.values()];
+  return {
+    size: sum(buckets.map(({ size }) => size)),
+    objects: sum(buckets.map(({ objects }) => objects)),
+    versions: sum(buckets.map(({ versions }) => versions)),
+    deleteMarkers: sum(buckets.map(({ deleteMarkers }) => deleteMarkers)),
+  };
+}

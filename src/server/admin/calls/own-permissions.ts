@@ -1,0 +1,82 @@
+/** What the requester may do, so that the console offers nothing else: `mts/permissions` and `mts/folders`. */
+import { keyName, originOfKey, type AccessResult } from '../../iam/index.js';
+import { evaluateQuestion, sampleBuckets, sampleKeys, usableFolders } from '../../s3/index.js';
+import { defineSchema, type SchemaOutput } from '../../../shared/encoding/index.js';
+import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
+import { invalidArgument } from '../errors.js';
+import { readPlain, requiredParameter, validMembers } from '../sealed.js';
+import { questionOf, questionSchema } from './access-question.js';
+
+const QUESTIONS_MAX = 200;
+/** Of all questions together. */
+const SAMPLES_MAX = 2000;
+
+const bodySchema = defineSchema((v) =>
+  v.fields({
+    questions: v.pipe(
+      v.array(
+        v.fields({
+          request: questionSchema(),
+          /** The key is a folder, and any new name in it suffices. For CreateBucket, any new bucket does. */
+          isAnyName: v.nullish(v.boolean(), false),
+        }),
+      ),
+      v.check((list) => list.length <= QUESTIONS_MAX, `expected at most ${QUESTIONS_MAX} questions`),
+    ),
+  }),
+);
+
+type Described = SchemaOutput<typeof questionSchema>;
+
+/** For these actions, a form asks for the values of these keys only after it has been offered. */
+const FORM_ACTIONS = /^s3:PutObject(?:Tagging|Retention|LegalHold)$/;
+const FORM_KEYS = /^s3:(?:RequestObjectTag|object-lock-)/;
+
+function isPossible(action: string, { decision, by }: AccessResult): boolean {
+  if (decision === 'allowed') return true;
+  const conditions = by?.unmet ? [by.unmet] : (by?.statement.conditions ?? []);
+  return FORM_ACTIONS.test(action) && conditions.some(({ key }) => FORM_KEYS.test(key));
+}
+
+export async function ownPermissions({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { questions } = validMembers(bodySchema, await readPlain(request));
+  const { permission } = request;
+  const paths = questions.some(({ isAnyName }) => isAnyName) ? permission.grantedPaths() : [];
+  let existing: Promise<string[]> | undefined;
+  const buckets = (): Promise<string[]> =>
+    (existing ??= store.listBuckets().then((all) => all.map(({ name }) => name)));
+  const samplesOf = async (described: Described): Promise<readonly Described[]> => {
+    if (described.action !== 's3:CreateBucket')
+      return sampleKeys(paths, described.bucket, described.key).map((key) => ({ ...described, key }));
+    const taken = new Set(await buckets());
+    return sampleBuckets(paths).flatMap((bucket) => (taken.has(bucket) ? [] : { ...described, bucket }));
+  };
+  const isAllowed = async (described: Described): Promise<boolean> => {
+    const question = questionOf(described);
+    const [family, name = ''] = question.action.split(':');
+    if (family !== 's3') return request.may(`${family === 'kms' ? family : 'admin'}:${name}`, question.bucket);
+    return isPossible(question.action, await evaluateQuestion(permission, question, buckets));
+  };
+  const allowed: boolean[] = [];
+  const samplesEach = Math.floor(SAMPLES_MAX / questions.length);
+  for (const { request: described, isAnyName } of questions) {
+    // Other values would let a user explore the conditions of policies that they may not read.
+    for (const key of described.conditions?.keys() ?? [])
+      if (originOfKey(keyName(key)) !== 'request') throw invalidArgument('Only the keys of a request can be given.');
+    let isFound = false;
+    for (const sample of isAnyName ? (await samplesOf(described)).slice(0, samplesEach) : [described])
+      isFound ||= await isAllowed(sample);
+    allowed.push(isFound);
+  }
+  return { json: { allowed } };
+}
+
+/** The folders that a user can open or upload to, for a user who may not list the folder above them. */
+export async function ownFolders(_: AdminContext, request: AdminRequest): Promise<AdminResponse> {
+  const { permission, query } = request;
+  const [bucket, prefix] = [requiredParameter(request, 'bucket'), query.get('prefix') ?? ''];
+  const folders: string[] = [];
+  for await (const { folder } of usableFolders(permission, permission.grantedPaths(), bucket, prefix))
+    folders.push(folder);
+  return { json: { folders: folders.sort() } };
+}

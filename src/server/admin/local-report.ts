@@ -1,0 +1,186 @@
+/** Builds this node's report from a fresh query of its drives and its current counters. */
+import { redactedUrl, sanitize, withLimit, type Clock } from '../../shared/base/index.js';
+import type { Kms, KmsCounts } from '../../engine/content/index.js';
+import type { DriveStatus } from '../../engine/cluster/index.js';
+import type { DriveInfo } from '../../engine/drive/index.js';
+import type { EventTargets, LogTargets } from '../events/index.js';
+import { sumTraffic, type Traffic } from '../s3/index.js';
+import type { DriveProblem, Healing } from '../../engine/store/index.js';
+import { TierReadCounter } from '../tiers/index.js';
+import {
+  DRIVE_STATES,
+  type DriveReport,
+  type DriveSpace,
+  type HealthReport,
+  type NodeReport,
+  type WireDriveState,
+  type WorkerReport,
+} from './node-report.js';
+import { processReport, sumProcesses } from './process-report.js';
+import type { ResourceMeter } from './resource-meter.js';
+
+export interface LocalNodeInfo {
+  readonly health: () => Promise<HealthReport>;
+  readonly version: string;
+  readonly startedMs: number;
+  readonly clock: Clock;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly traffic: Traffic;
+  readonly kms: Kms | undefined;
+  readonly eventTargets: Pick<EventTargets, 'states'>;
+  readonly recordTargets: Pick<LogTargets, 'states'>;
+  /** Reports of this process's request workers, if any. */
+  readonly workers: () => Promise<readonly WorkerReport[]>;
+  readonly healing: Healing;
+  readonly resources: ResourceMeter;
+  /** Requests that wait in this process while the service is frozen. */
+  readonly waiting: () => number;
+  /** The rest of the report. */
+  readonly more: () => Pick<NodeReport, 'identitySync' | 'locks' | 'tiering' | 'tierReads'>;
+}
+
+/** A drive that does not respond within this time is reported without its capacity. */
+export const DRIVE_ANSWER_MS = 1000;
+
+/** Never rejects. */
+export async function localReport(conditionValues: LocalNodeInfo): Promise<NodeReport> {
+  const { version, startedMs, clock, healing } = conditionValues;
+  const [health, process, workers] = await Promise.all([
+    conditionValues.health(),
+    processReport(),
+    conditionValues.workers(),
+    withDriveTimeout(healing.unreadable.refresh()),
+  ]);
+  const processes = sumProcesses([process, ...workers.flatMap((worker) => worker.process ?? [])]);
+  const deviceIds = health.drives.flatMap(({ space }) => space?.deviceId ?? []);
+  const resources = await conditionValues.resources.report(process, deviceIds);
+  const more = conditionValues.more();
+  return {
+    ...more,
+    ...health,
+    version,
+    startedMs,
+    nowMs: clock.now(),
+    clockOffsetMs: 0,
+    roundTripMs: 0,
+    environment: shownEnvironment(conditionValues.environment),
+    ...(conditionValues.kms && { kms: sumKms([conditionValues.kms.counts, ...workers.map(({ kms }) => kms)]) }),
+    tierReads: new TierReadCounter().add([more, ...workers].flatMap(({ tierReads }) => tierReads ?? [])).counts,
+    eventTargets: Object.fromEntries(conditionValues.eventTargets.states()),
+    recordTargets: Object.fromEntries(conditionValues.recordTargets.states()),
+    traffic: sumTraffic([
+      conditionValues.traffic.report(conditionValues.waiting()),
+      ...workers.map(({ traffic }) => traffic),
+    ]),
+    process: processes,
+    resources,
+    background: healing.background(),
+    scanner: healing.scanner(),
+    unreadable: healing.unreadable.list(),
+    peerTraffic: processes.internode,
+  };
+}
+
+const sumKms = (all: readonly KmsCounts[]): KmsCounts =>
+  all.reduce((sum, one) => ({
+    answered: sum.answered + one.answered,
+    refused: sum.refused + one.refused,
+    failed: sum.failed + one.failed,
+  }));
+
+export function withTrouble(drive: DriveReport, trouble: DriveProblem | undefined): DriveReport {
+  return trouble === undefined || drive.state !== 'ok'
+    ? drive
+    : { ...drive, trouble: trouble.kind, remark: trouble.reason };
+}
+
+/** One drive as this node sees it. Never rejects; waits for the drive for at most a second. */
+export async function driveReport(status: DriveStatus): Promise<DriveReport> {
+  const { drive, condition } = status;
+  return describeDrive(
+    status,
+    drive === undefined || condition === 'missing' ? undefined : await withDriveTimeout(drive.info()),
+  );
+}
+
+/** From what is already known of the drive, and its response if it was queried. */
+export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'): DriveReport {
+  const { drive, condition } = status;
+  const info = answer === 'late' ? undefined : answer;
+  // The query may have changed the drive's state.
+  const isOnline = status.isOnline && drive?.state === 'online';
+  return {
+    endpoint: drive?.endpoint ?? status.path,
+    path: folderOf(drive?.endpoint ?? status.path),
+    poolIndex: status.poolIndex,
+    setIndex: status.setIndex ?? -1,
+    slot: status.slot ?? -1,
+    state: wordFor({ ...status, isOnline }),
+    condition,
+    // The only remark on a healthy drive is that it needs healing.
+    remark: condition === 'ok' && isOnline && !status.isHealing ? '' : status.remark,
+    id: drive?.id ?? '',
+    isHealing: status.isHealing,
+    isMisplaced: status.isMisplaced,
+    ...(info?.refusesWrites !== undefined && { refusesWrites: info.refusesWrites }),
+    ...(answer === 'late' && { unansweredMs: DRIVE_ANSWER_MS }),
+    space: info === undefined ? undefined : spaceOf(info),
+    calls: drive?.calls,
+  };
+}
+
+/** Returns the drive's response, `late` on a timeout, or undefined on an error. */
+export async function withDriveTimeout<T>(work: Promise<T>): Promise<T | 'late' | undefined> {
+  let answer: T | 'late' | undefined = 'late';
+  const asked = work.then(
+    (value) => (answer = value),
+    () => (answer = undefined),
+  );
+  await withLimit(asked, DRIVE_ANSWER_MS);
+  return answer;
+}
+
+export function spaceOf(info: DriveInfo): DriveSpace {
+  const { usedBytes, freeBytes, totalInodes, freeInodes, deviceId, isRootDevice, fileSystem } = info;
+  // As in MinIO, blocks reserved for root are neither used nor free, so the total excludes them.
+  return {
+    totalBytes: usedBytes + freeBytes,
+    usedBytes,
+    freeBytes,
+    usedInodes: totalInodes - freeInodes,
+    freeInodes,
+    deviceId,
+    isRootDevice,
+    fileSystem,
+  };
+}
+
+function wordFor({ isOnline, condition, drive }: DriveStatus): WireDriveState {
+  if (isOnline) return 'ok';
+  if (condition !== 'ok' && DRIVE_STATES[condition] !== 'offline') return DRIVE_STATES[condition];
+  if (drive?.state === 'faulty' || drive?.state === 'unformatted') return drive.state;
+  return drive?.state === 'foreign' ? 'unknown' : 'offline';
+}
+
+export function folderOf(endpoint: string): string {
+  return endpoint.includes('://') ? decodeURIComponent(new URL(endpoint).pathname) : endpoint;
+}
+
+const SECRET = /PASSW|SECRET|TOKEN|KEY|CREDENTIAL|ROOT_USER|_DSN_STRING|_CONNECTION_STRING/;
+/** The addresses of webhooks and other services, which may be credentials. */
+const SERVICE_URL = /_WEBHOOK_ENDPOINT|_HTTP_ENDPOINT|_PLUGIN_URL|_OPA_URL|^MINIO_NOTIFY_[A-Z]+_URL/;
+
+function shownValue(name: string, value: string): string {
+  if (SECRET.test(name)) return '*** EXISTS, REDACTED ***';
+  return SERVICE_URL.test(name) ? redactedUrl(value) : sanitize(value, { isJsonValue: true });
+}
+
+function shownEnvironment(environment: LocalNodeInfo['environment']): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(environment).flatMap(([name, value]) =>
+      value === undefined || !(name.startsWith('MINIO_') || name === 'MTS_POLICY_EVALUATION')
+        ? []
+        : [[name, shownValue(name, value)] as const],
+    ),
+  );
+}

@@ -1,0 +1,225 @@
+/** Collects the input of the health model: this node's own view for the probes, and every node's for maintenance. */
+import { errorMessage, withLimit } from '../../shared/base/index.js';
+import { allSets, type Deployment, type DriveStatus, type ErasureSet } from '../../engine/cluster/index.js';
+import type { Drive, DriveInfo } from '../../engine/drive/index.js';
+import {
+  exhausted,
+  type ClusterFacts,
+  type DriveFacts,
+  type NodeFacts,
+  type SetFacts,
+  type WriteRefusal,
+} from '../../shared/health/index.js';
+import { PeerError, type Peer, type PeerService } from '../../shared/net/index.js';
+import type { Store } from '../../engine/store/index.js';
+import { DRIVE_ANSWER_MS, driveReport, spaceOf, withDriveTimeout, withTrouble } from './local-report.js';
+import { hostOf, refusalOf, REPORT_MS, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
+
+export interface NodeHealthOptions {
+  /** `host:port` of this node. */
+  readonly self: string;
+  readonly deployment: Deployment;
+  /** Drives of all nodes, as this one sees them. */
+  readonly statuses: () => readonly DriveStatus[];
+  readonly store: Pick<Store, 'healing' | 'pools' | 'skippedDrives'>;
+  readonly workers?: { skippedDrives(): Promise<readonly string[] | undefined> } | undefined;
+  /** undefined for a single-node server. */
+  readonly cluster: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
+}
+
+export class NodeHealth {
+  /** The last response of each drive. */
+  readonly #infos = new WeakMap<Drive, DriveInfo>();
+  #looking: Promise<void> | undefined;
+  /** The latest query of all nodes, and one that has not begun. */
+  #last: Promise<unknown> = Promise.resolve();
+  #next: Promise<ClusterFacts> | undefined;
+  #isStopping = false;
+
+  /** The other nodes count this one as online from now on. */
+  constructor(private readonly options: NodeHealthOptions) {
+    options.cluster?.service.handle('admin.health', () => this.report());
+  }
+
+  /** `host:port` of this node. */
+  get self(): string {
+    return this.options.self;
+  }
+
+  /** This node is about to stop, so no other node may rely on it any more. */
+  leave(): void {
+    this.#isStopping = true;
+  }
+
+  /** This node's part of the facts. Never rejects. */
+  async report(): Promise<HealthReport> {
+    const { self, statuses, store, cluster } = this.options;
+    const { healing } = store;
+    const own = statuses().filter(({ drive }) => drive?.isLocal !== false);
+    // In this order, a write that lacks a drive is always seen: before it begins, while it runs, or in the journal.
+    const unusedBefore = this.#unusedDrives();
+    const pending = this.#uploads();
+    const [drives, uploads, journal] = await Promise.all([
+      Promise.all(own.map(driveReport)),
+      pending,
+      pending.then(() => withDriveTimeout(healing.journal())),
+    ]);
+    const hasJournal = journal !== undefined && journal !== 'late';
+    const ids = new Set(drives.map(({ id }) => id));
+    const problems = new Map(healing.problems().map((problem) => [problem.driveId, problem]));
+    const catchUpOf = ({ poolIndex, setIndex }: DriveReport): Pick<DriveReport, 'catchUpMs'> => {
+      const set = hasJournal
+        ? journal.find((one) => one.poolIndex === poolIndex && one.setIndex === setIndex)
+        : undefined;
+      return set?.remainingMs === undefined ? {} : { catchUpMs: set.remainingMs };
+    };
+    return {
+      endpoint: self,
+      state: 'online',
+      reason: hasJournal ? '' : "did not report the drives' missed writes in time; retry the request",
+      drives: drives.map((drive) => ({ ...withTrouble(drive, problems.get(drive.id)), ...catchUpOf(drive) })),
+      heals: healing.driveHeals().filter(({ driveId }) => ids.has(driveId)),
+      journal: hasJournal ? journal : [],
+      ...(this.#isStopping && { isStopping: true }),
+      ...(cluster !== undefined && {
+        connections: Object.fromEntries(cluster.peers.map(({ node, state }) => [node, state.kind === 'connected'])),
+        unusedDrives: [...new Set([...unusedBefore, ...this.#unusedDrives()])],
+      }),
+      ...uploads,
+    };
+  }
+
+  /** The drives as this node's requests find them. Concurrent callers share one call to each drive. */
+  async ownView(): Promise<ClusterFacts> {
+    await (this.#looking ??= this.#lookAtDrives().finally(() => (this.#looking = undefined)));
+    const sets = this.#sets((set, slot) => {
+      const drive = set.drives[slot];
+      if (drive === undefined) return ABSENT;
+      const info = this.#infos.get(drive);
+      return {
+        endpoint: drive.endpoint,
+        node: hostOf(drive.endpoint) ?? this.options.self,
+        isOnline: drive.state === 'online',
+        isRebuilding: set.isHealing(drive),
+        refusesWrites: info && this.#refusal(info.refusesWrites, spaceOf(info)),
+      };
+    });
+    return { nodes: [], sets };
+  }
+
+  /** Queries every node, after this call began. One query runs at a time, which its waiting callers share. */
+  gather(): Promise<ClusterFacts> {
+    this.#next ??= this.#last.then(async () => {
+      this.#next = undefined;
+      return this.factsOf(await Promise.all([this.report(), ...(this.options.cluster?.peers ?? []).map(askPeer)]));
+    });
+    this.#last = this.#next.catch(() => undefined);
+    return this.#next;
+  }
+
+  /** Combines the reports of all nodes, this one first. */
+  factsOf(reports: readonly HealthReport[]): ClusterFacts {
+    // Every drive that stored a write records which drives missed it, so the nodes report similar counts.
+    const missed = new Map<string, number>();
+    for (const { poolIndex, setIndex, drives } of reports.flatMap(({ journal }) => journal))
+      for (const drive of drives) {
+        const key = `${poolIndex}/${setIndex}/${drive.slot}`;
+        missed.set(key, Math.max(missed.get(key) ?? 0, drive.missed));
+      }
+    const reported = new Map<string, DriveFacts>();
+    for (const { endpoint: node, drives, heals } of reports)
+      for (const drive of drives) {
+        const key = `${drive.poolIndex}/${drive.setIndex}/${drive.slot}`;
+        if (reported.get(key)?.isOnline === true) continue;
+        const heal = drive.isHealing ? heals.find(({ driveId }) => driveId === drive.id) : undefined;
+        reported.set(key, {
+          endpoint: drive.endpoint,
+          node,
+          isOnline: drive.state === 'ok',
+          isRebuilding: drive.isHealing,
+          refusesWrites: this.#refusal(refusalOf(drive), drive.space),
+          missedWrites: missed.get(key),
+          isHindered: drive.trouble !== undefined,
+          remainingMs: drive.isHealing ? heal?.job?.etaMs : drive.catchUpMs,
+        });
+      }
+    const sets = this.#sets(({ poolIndex, setIndex, drives }, slot) => {
+      const endpoint = drives[slot]?.endpoint ?? '';
+      return reported.get(`${poolIndex}/${setIndex}/${slot}`) ?? { ...ABSENT, endpoint, node: hostOf(endpoint) ?? '' };
+    });
+    return { nodes: reports.map((report) => nodeFacts(report, reports.length)), sets };
+  }
+
+  #unusedDrives(): string[] {
+    return this.options
+      .statuses()
+      .flatMap(({ drive, isOnline, isHealing }) =>
+        drive?.isLocal === false && (!isOnline || isHealing) ? drive.endpoint : [],
+      );
+  }
+
+  async #uploads(): Promise<Pick<HealthReport, 'skippedDrives' | 'hasUnknownUploads'>> {
+    const { store, workers, cluster } = this.options;
+    if (cluster === undefined) return {};
+    const own = store.skippedDrives();
+    const ofWorkers = workers === undefined ? [] : await workers.skippedDrives();
+    return {
+      skippedDrives: [...new Set([...own, ...(ofWorkers ?? [])])],
+      ...(ofWorkers === undefined && { hasUnknownUploads: true }),
+    };
+  }
+
+  #sets(driveAt: (set: ErasureSet, slot: number) => DriveFacts): SetFacts[] {
+    const { deployment, store } = this.options;
+    const inUse = new Set((store.pools.inUse?.() ?? deployment).pools.map(({ index }) => index));
+    return allSets(deployment).map((set) => ({
+      pool: set.poolIndex,
+      set: set.setIndex,
+      parity: set.defaultParity,
+      drives: Array.from({ length: set.size }, (_, slot) => driveAt(set, slot)),
+      isRetired: !inUse.has(set.poolIndex),
+    }));
+  }
+
+  #refusal(reported: WriteRefusal | undefined, space: DriveSpace | undefined): WriteRefusal | undefined {
+    const isFull = space !== undefined && exhausted(space, this.options.deployment.pools.length > 1) !== undefined;
+    return reported ?? (isFull ? 'full' : undefined);
+  }
+
+  /** A drive that does not respond in time keeps its previous state. */
+  #lookAtDrives(): Promise<void> {
+    const drives = allSets(this.options.deployment).flatMap((set) => set.drives.flatMap((drive) => drive ?? []));
+    const looks = drives.map(async (drive) => this.#infos.set(drive, await drive.info()));
+    return withLimit(Promise.allSettled(looks), DRIVE_ANSWER_MS);
+  }
+}
+
+const ABSENT: DriveFacts = { endpoint: '', node: '', isOnline: false };
+
+function nodeFacts(report: HealthReport, nodeCount: number): NodeFacts {
+  const { endpoint, state, isStopping, reason, connections, unusedDrives, skippedDrives, hasUnknownUploads } = report;
+  const lacksConnections = connections === undefined && nodeCount > 1;
+  return {
+    name: endpoint,
+    isOnline: state === 'online' && isStopping !== true,
+    unreachableNodes: Object.entries(connections ?? {}).flatMap(([node, isUp]) => (isUp ? [] : node)),
+    unusedDrives,
+    skippedDrives,
+    hasUnknownUploads,
+    unreported: reason !== '' ? 'missed writes' : lacksConnections ? 'connections' : undefined,
+  };
+}
+
+/** A node of an older release has only the complete report. A node that is still starting has neither. */
+async function askPeer(peer: Peer): Promise<HealthReport> {
+  const ask = (operation: string): Promise<unknown> => peer.call(operation, null, { deadlineMs: REPORT_MS });
+  try {
+    const report = await ask('admin.health').catch((error: unknown) => {
+      if (error instanceof PeerError && error.fault === 'unsupported') return ask('admin.report');
+      throw error;
+    });
+    return { ...(report as HealthReport), endpoint: peer.node };
+  } catch (error) {
+    return { endpoint: peer.node, state: 'offline', reason: errorMessage(error), drives: [], heals: [], journal: [] };
+  }
+}

@@ -1,0 +1,253 @@
+/**
+ * A node's status as one serializable value. Every cluster-wide admin call is a view of its nodes' reports.
+ */
+import type { DriveCondition } from '../../engine/cluster/index.js';
+import type { KmsCounts } from '../../engine/content/index.js';
+import type { DriveCalls, DriveInfo } from '../../engine/drive/index.js';
+import type { DeliveryState } from '../events/index.js';
+import { NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '../../shared/net/index.js';
+import type { TrafficReport } from '../s3/index.js';
+import type {
+  BackgroundHealStatus,
+  DriveHealStatus,
+  DriveProblem,
+  HealTarget,
+  JournalStatus,
+  ScannerStatus,
+  TierActivity,
+  UnreadableObject,
+} from '../../engine/store/index.js';
+import type { TierReadCounts } from '../tiers/index.js';
+import type { MachineInfo } from './proc.js';
+import type { ResourceReport } from './resource-meter.js';
+
+export interface DriveSpace extends Pick<
+  DriveInfo,
+  'totalBytes' | 'usedBytes' | 'freeBytes' | 'freeInodes' | 'deviceId' | 'isRootDevice' | 'fileSystem'
+> {
+  readonly usedInodes: number;
+}
+
+/** MinIO's drive states. */
+export type WireDriveState = 'ok' | 'offline' | 'unformatted' | 'corrupt' | 'faulty' | 'unknown';
+
+export const DRIVE_STATES: Readonly<Record<DriveCondition, WireDriveState>> = {
+  ok: 'ok',
+  unformatted: 'unformatted',
+  missing: 'offline',
+  offline: 'offline',
+  damaged: 'corrupt',
+  old: 'unknown',
+  foreign: 'unknown',
+  doubled: 'unknown',
+  misplaced: 'unknown',
+};
+
+export interface DriveReport {
+  /** Path, or URL in a cluster. */
+  readonly endpoint: string;
+  /** Directory on its node. */
+  readonly path: string;
+  /** -1 if the drive's position is unknown. */
+  readonly poolIndex: number;
+  readonly setIndex: number;
+  readonly slot: number;
+  readonly state: WireDriveState;
+  /** mts's more detailed state: `foreign` and `doubled` drives are `unknown` to MinIO. */
+  readonly condition: DriveCondition;
+  /** What is wrong and what to do; empty for a healthy drive. */
+  readonly remark: string;
+  /** UUID; empty if it has none. */
+  readonly id: string;
+  readonly isHealing: boolean;
+  readonly isMisplaced: boolean;
+  /** Why the drive cannot be healed; `remark` says what to do. */
+  readonly trouble?: DriveProblem['kind'];
+  /** Nodes of older releases report it only in `calls`: use `refusalOf`. */
+  readonly refusesWrites?: DriveInfo['refusesWrites'];
+  /** The estimated time until its missed writes are healed; set only while that is in progress. */
+  readonly catchUpMs?: number;
+  /** How long the query waited; set only if the drive did not respond. */
+  readonly unansweredMs?: number;
+  /** undefined if the drive did not respond. */
+  readonly space: DriveSpace | undefined;
+  readonly calls: DriveCalls | undefined;
+}
+
+export function refusalOf({ refusesWrites, calls }: DriveReport): DriveInfo['refusesWrites'] {
+  return refusesWrites ?? (calls?.isReadOnly === true ? 'read-only' : calls?.isFull === true ? 'full' : undefined);
+}
+
+/** The node's process and machine, as far as the operating system reports them. */
+export interface ProcessReport extends MachineInfo {
+  readonly cpuSeconds: number;
+  readonly residentBytes: number;
+  readonly virtualBytes: number | undefined;
+  readonly virtualBytesMax: number | undefined;
+  readonly heapUsedBytes: number;
+  readonly openFiles: number | undefined;
+  readonly openFilesMax: number | undefined;
+  /** All read and write system calls, on files and sockets. */
+  readonly readBytes: number | undefined;
+  readonly writtenBytes: number | undefined;
+  /** From and to block devices. */
+  readonly deviceReadBytes: number | undefined;
+  readonly deviceWrittenBytes: number | undefined;
+  readonly readCalls: number | undefined;
+  readonly writeCalls: number | undefined;
+  readonly threads: number | undefined;
+  readonly internode: InternodeTraffic;
+}
+
+/** What a request worker adds to its node's report. */
+export interface WorkerReport {
+  readonly traffic: TrafficReport;
+  readonly process: ProcessReport;
+  readonly kms: KmsCounts;
+  readonly tierReads: readonly TierReadCounts[];
+}
+
+/** Loads of all IAM data from the drives. */
+export interface IdentitySync {
+  readonly successes: number;
+  readonly failures: number;
+  readonly last: { readonly endedMs: number; readonly durationMs: number } | undefined;
+}
+
+/** The part of a node's report that the health model needs. */
+export interface HealthReport {
+  /** `host:port`. */
+  readonly endpoint: string;
+  readonly state: 'online' | 'offline' | 'initializing';
+  /** Why the node is offline or its report is incomplete; otherwise empty. */
+  readonly reason: string;
+  /** It is about to stop or restart. */
+  readonly isStopping?: true;
+  /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
+  readonly drives: readonly DriveReport[];
+  readonly heals: readonly DriveHealStatus[];
+  readonly journal: readonly JournalStatus[];
+  /** Whether it is connected to each of the other nodes. Absent on a single node. */
+  readonly connections?: Readonly<Record<string, boolean>>;
+  /** Endpoints of the other nodes' drives that it takes for offline or rebuilding. */
+  readonly unusedDrives?: readonly string[];
+  /** Endpoints of the drives that its running uploads are written without. */
+  readonly skippedDrives?: readonly string[];
+  /** A request worker did not report its uploads. */
+  readonly hasUnknownUploads?: true;
+}
+
+export interface NodeReport extends HealthReport {
+  readonly version: string;
+  /** By its own clock, milliseconds since 1970. */
+  readonly startedMs: number;
+  readonly nowMs: number;
+  /** Its clock minus that of the requesting node; undefined if not measured. */
+  readonly clockOffsetMs: number | undefined;
+  /** The lowest recent round-trip time; undefined if not measured. */
+  readonly roundTripMs: number | undefined;
+  /** MINIO_* variables, secrets hidden. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Absent without a KMS. */
+  readonly kms?: KmsCounts;
+  readonly resources?: ResourceReport;
+  readonly tiering?: TierActivity | undefined;
+  readonly tierReads?: readonly TierReadCounts[];
+  readonly identitySync?: IdentitySync;
+  /** Distributed locks that it has granted. Absent on a single node. */
+  readonly locks?: { readonly read: number; readonly write: number };
+  /** Notification targets, by name: `primary:webhook`. */
+  readonly eventTargets?: Readonly<Record<string, DeliveryState>>;
+  /** Audit and log targets, by name: `main:audit_webhook`. */
+  readonly recordTargets?: Readonly<Record<string, DeliveryState>>;
+  readonly traffic: TrafficReport | undefined;
+  readonly process: ProcessReport | undefined;
+  readonly background: BackgroundHealStatus | undefined;
+  readonly scanner: ScannerStatus | undefined;
+  /** Absent if the node did not respond. */
+  readonly unreadable?: readonly UnreadableObject[];
+  readonly peerTraffic: InternodeTraffic;
+}
+
+export type ServiceAction = 'restart' | 'stop' | 'freeze' | 'unfreeze';
+
+/** The live streams that a node offers. */
+export type StreamKind = 'trace' | 'log';
+
+/** A request to the node that runs a heal. `overlap` finds its heal that overlaps the target. */
+export interface HealQuery {
+  readonly kind: 'poll' | 'stop' | 'overlap';
+  readonly target: HealTarget;
+  /** Empty except for `poll`. */
+  readonly token: string;
+}
+
+/** The nodes of the deployment, this one first. No method rejects: an unreachable node is reported as such. */
+export interface Nodes {
+  /** `host:port` of this node. */
+  readonly self: string;
+  /** False for a single-node server, which uses the host name that the client used. */
+  readonly isDistributed: boolean;
+  ownReport(): Promise<NodeReport>;
+  reports(): Promise<readonly NodeReport[]>;
+  /** Sends a service action to the other nodes, or to one of them. `error` is set if sending failed. */
+  announce(
+    action: ServiceAction,
+    only?: string,
+  ): Promise<readonly { readonly host: string; readonly error?: string }[]>;
+  /** Streams from the other nodes until the signal aborts, reconnecting to nodes that go offline. */
+  follow(what: StreamKind, options: unknown, push: (node: string, value: unknown) => void, signal: AbortSignal): void;
+  /** The first successful response from another node; undefined if none runs that heal. */
+  queryHeal(question: HealQuery): Promise<unknown>;
+}
+
+/** The report of a node that did not respond, with its drives as this node sees them. */
+export function offlineNode(
+  endpoint: string,
+  reason: string,
+  drives: readonly DriveReport[],
+  nowMs: number,
+): NodeReport {
+  return {
+    endpoint,
+    state: 'offline',
+    reason,
+    version: '',
+    startedMs: nowMs,
+    nowMs,
+    clockOffsetMs: undefined,
+    roundTripMs: undefined,
+    drives,
+    environment: {},
+    traffic: undefined,
+    process: undefined,
+    heals: [],
+    background: undefined,
+    scanner: undefined,
+    journal: [],
+    peerTraffic: NO_INTERNODE_TRAFFIC,
+  };
+}
+
+/** `Nodes` for a single-node server. */
+export function soleNode(self: string, report: () => Promise<NodeReport>): Nodes {
+  return {
+    self,
+    isDistributed: false,
+    ownReport: report,
+    reports: async () => [await report()],
+    announce: () => Promise.resolve([]),
+    follow: () => {},
+    queryHeal: () => Promise.resolve(undefined),
+  };
+}
+
+/** A report waits for drives for at most a second, so a slower node is unhealthy. */
+export const REPORT_MS = 3000;
+
+/** `host:port` of a drive's node; undefined for a plain path. */
+export function hostOf(endpoint: string): string | undefined {
+  if (!endpoint.includes('://')) return undefined;
+  const url = new URL(endpoint);
+  return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;
+}

@@ -1,0 +1,138 @@
+/**
+ * The admin API of a node that waits for other nodes or drives: `info`, and `inspect-data` for format.json. Both show
+ * only what the last attempt to start found, and change nothing.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { StorageError, type Clock, type Random } from '../../shared/base/index.js';
+import type { ClusterLayout, WaitingDrive, WaitingState } from '../../engine/cluster/index.js';
+import { SYSTEM_VOLUME } from '../../shared/format/index.js';
+import { Authority, type RootSettings } from '../iam/index.js';
+import type { Peer } from '../../shared/net/index.js';
+import { createAuthenticator } from '../s3/index.js';
+import { inspectDrives } from './calls/inspect.js';
+import { describeError } from './errors.js';
+import { DRIVE_STATES } from './node-report.js';
+import { wireDrive } from './drive-json.js';
+
+export interface WaitingApiOptions {
+  readonly root: RootSettings;
+  readonly layout: ClusterLayout;
+  readonly peers: readonly Pick<Peer, 'node' | 'state'>[];
+  readonly version: string;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+const FORMAT_FILE = 'format.json';
+
+export class WaitingApi {
+  readonly #authenticate: ReturnType<typeof createAuthenticator>;
+
+  constructor(private readonly options: WaitingApiOptions) {
+    const { root, clock } = options;
+    // Users and access keys are stored on the drives, so only the root user is known.
+    const identities = { directory: unread, ready: unread, look: unread, learn: unread, keep: unread };
+    this.#authenticate = createAuthenticator(new Authority(root, identities, clock, unread), clock);
+  }
+
+  /** Returns false, with the request untouched, if it needs a started server. */
+  handle(message: IncomingMessage, response: ServerResponse, state: WaitingState): boolean {
+    const call = callOf(message);
+    if (call !== undefined) void this.#respond(call, message, response, state);
+    return call !== undefined;
+  }
+
+  /** Never rejects. */
+  async #respond(call: Call, message: IncomingMessage, response: ServerResponse, state: WaitingState): Promise<void> {
+    const send = (status: number, contentType: string, body: Uint8Array | string): void => {
+      message.resume();
+      response.setHeader('Connection', 'close');
+      response.writeHead(status, { 'Content-Type': contentType, 'Content-Length': Buffer.byteLength(body) }).end(body);
+    };
+    try {
+      await this.#authenticate(message, response);
+      if (call === 'info') return send(200, 'application/json', JSON.stringify(this.#info(state)));
+      const drives = state.drives.map(({ drive, endpoint }) => drive ?? { endpoint: endpoint.name, readFile: offline });
+      const { bytes, contentType } = await inspectDrives(drives, SYSTEM_VOLUME, FORMAT_FILE, this.options.random);
+      send(200, contentType, bytes);
+    } catch (error) {
+      const { code, status, text } = describeError(error, message.method);
+      send(status, 'application/json', JSON.stringify({ Code: code, Message: text }));
+    }
+  }
+
+  #info({ drives, parity, obstacles, waitedMs }: WaitingState): object {
+    const { layout, peers, version } = this.options;
+    const reasons = new Map(
+      peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : [[node, state.reason] as const])),
+    );
+    const usable = drives.filter(({ condition }) => condition === 'ok');
+    const uncounted = { count: 0, error: 'the server has not started yet' };
+    return {
+      mode: 'initializing',
+      deploymentID: usable[0]?.deploymentId,
+      objects: uncounted,
+      backend: {
+        backendType: 'Erasure',
+        onlineDisks: usable.length,
+        offlineDisks: drives.length - usable.length,
+        standardSCParity: parity,
+        totalSets: layout.pools.map((pool) => pool.drives.length / pool.setSize),
+        totalDrivesPerSet: layout.pools.map(({ setSize }) => setSize),
+      },
+      servers: layout.nodes.map(({ name, isThisNode }) => {
+        const own = drives.filter(({ endpoint }) => endpoint.node?.name === name);
+        return {
+          endpoint: name,
+          state: isThisNode ? 'initializing' : reasons.has(name) ? 'offline' : 'online',
+          ...(isThisNode && { version, uptime: Math.floor(waitedMs / 1000) }),
+          drives: own.map(wireWaitingDrive),
+          poolNumbers: [...new Set(own.map(({ poolIndex }) => poolIndex + 1))],
+          mts: { reason: reasons.get(name) },
+        };
+      }),
+      mts: { warnings: obstacles, waitingFor: [...reasons.keys()] },
+    };
+  }
+}
+
+type Call = 'info' | 'format';
+
+function callOf({ method, url = '' }: IncomingMessage): Call | undefined {
+  if (method !== 'GET') return undefined;
+  const [path, search] = url.split('?');
+  if (path === '/minio/admin/v3/info') return 'info';
+  if (path !== '/minio/admin/v3/inspect-data') return undefined;
+  const query = new URLSearchParams(search);
+  return query.get('volume') === SYSTEM_VOLUME && query.get('file') === FORMAT_FILE ? 'format' : undefined;
+}
+
+function wireWaitingDrive({ endpoint, poolIndex, slotPosition, condition, remark, driveId }: WaitingDrive): object {
+  return wireDrive(
+    {
+      endpoint: endpoint.name,
+      path: endpoint.path,
+      poolIndex,
+      setIndex: slotPosition?.setIndex ?? -1,
+      slot: slotPosition?.slot ?? -1,
+      state: DRIVE_STATES[condition],
+      condition,
+      remark,
+      id: driveId,
+      isHealing: false,
+      isMisplaced: false,
+      space: undefined,
+      calls: undefined,
+    },
+    { withMetrics: false },
+  );
+}
+
+function unread(): never {
+  throw new StorageError(
+    'not-initialized',
+    'The server is waiting for other nodes or drives. Until it has started, only the root user can query it.',
+  );
+}
+
+const offline = (): Promise<never> => Promise.reject(new StorageError('drive-not-found', 'The drive is offline'));

@@ -1,0 +1,170 @@
+/**
+ * Copies one version to the target of a replicate job, and checks that the target has it. Unlike a replica, the target
+ * has a history of its own: its null version is not the source's, and nothing that it has is deleted or unlocked.
+ */
+import { createHash } from 'node:crypto';
+import {
+  isLocked,
+  legalHoldDocument,
+  lockOf,
+  retentionDocument,
+  taggingDocument,
+  tagsOf,
+} from '../../shared/bucket/index.js';
+import { loadVerify, md5Header, readText } from '../../shared/client/index.js';
+import { nsToMs, NULL_VERSION_ID, type DeleteMarker, type Version } from '../../shared/format/index.js';
+import { loadTransfer, type Destination, type OutgoingObject } from '../replication/index.js';
+import type { ReplicateDefinition } from './definition/definition.js';
+import { ItemDenied } from './permissions.js';
+import type { Run } from './run.js';
+import type { Copy, Found, Target } from './target.js';
+
+/** These do not describe the content. The KMS key is the target's choice. */
+const PROPERTIES = ['etag', 'tags', 'retention', 'legalHold', 'encryption', 'kmsKey'];
+
+interface CopierOptions {
+  readonly run: Run<ReplicateDefinition>;
+  readonly target: Target;
+  /** False if a null version always gets an ID in a versioned target. As on MinIO, for a push of an unversioned bucket. */
+  readonly keepsNullId: boolean;
+  /** The source's key. */
+  readonly key: string;
+}
+
+interface Located {
+  /** The ID of the copy; undefined if the target chooses it. */
+  readonly versionId: string | undefined;
+  readonly found: Found;
+}
+
+export class Copier {
+  readonly #target: Target;
+  readonly #key: string;
+  readonly #destination: Destination;
+
+  constructor(private readonly options: CopierOptions) {
+    const { definition, task } = options.run.options;
+    const { s3, bucket, acceptsChecksums } = (this.#target = options.target);
+    const key = (this.#key = definition.targetPrefix + options.key);
+    const protocol = definition.keepsVersions ? 'copy' : 'plain';
+    this.#destination = { s3, bucket, key, protocol, acceptsChecksums, signal: task.signal };
+  }
+
+  /** @param prepare adds what only the transfer needs, and costs requests */
+  async copyObject(object: OutgoingObject, prepare?: () => Promise<Partial<OutgoingObject>>): Promise<void> {
+    const { versionId, found } = await this.#locate(object);
+    const existing = typeof found === 'object' ? found : undefined;
+    if (existing !== undefined) {
+      if (await this.#isUpToDate(existing, object, versionId)) return this.#update(existing, object, versionId);
+      if (versionId !== undefined && isLocked(existing.lock, { nowMs: this.#nowMs }))
+        throw new ItemDenied('the target has a locked version with this ID and other content or metadata');
+    }
+    const { sendObject } = await loadTransfer();
+    const sent = await sendObject(
+      { ...this.#destination, assignsVersionId: versionId === undefined },
+      {
+        ...object,
+        ...(await prepare?.()),
+        version: { ...object.version, versionId: versionId ?? NULL_VERSION_ID },
+        // A server refuses a version whose ID and ETag it has.
+        ...(existing?.fields['etag'] === object.etag && { etag: '' }),
+      },
+    );
+    const stored = await this.#target.find(this.#key, versionId ?? sent.versionId);
+    if (stored !== 'unknown' && (typeof stored !== 'object' || stored.size !== object.size))
+      throw new Error('the target accepted the version, but does not have it');
+  }
+
+  async copyMarker(marker: DeleteMarker, isLatest: boolean): Promise<void> {
+    const hasCurrent = async (): Promise<boolean> => (await this.#target.find(this.#key, undefined)) !== 'absent';
+    let { versionId } = marker;
+    let found = await this.#target.find(this.#key, versionId);
+    // The target's null version may be an object, or a marker from an earlier deletion.
+    const isOther = async (): Promise<boolean> => (found === 'marker' ? isLatest && hasCurrent() : found !== 'absent');
+    if (versionId === NULL_VERSION_ID && (await isOther())) {
+      versionId = derivedId(this.#key, marker, '');
+      found = await this.#target.find(this.#key, versionId);
+    }
+    if (found === 'marker') return;
+    // On MinIO the same request removes a marker that exists.
+    if (found === 'unknown')
+      throw new ItemDenied('a delete marker cannot be copied without s3:GetObject on the target');
+    if (found !== 'absent') throw new ItemDenied('the target has an object with the ID of this delete marker');
+    const { writeDeleteMarker } = await loadTransfer();
+    await writeDeleteMarker(this.#destination, this.#key, { ...marker, versionId });
+    // MinIO stores no marker for a key without versions.
+    if ((await this.#target.find(this.#key, versionId)) !== 'marker' && (await hasCurrent()))
+      throw new Error('the target accepted the delete marker, but does not have it');
+  }
+
+  get #nowMs(): number {
+    return this.options.run.options.tools.clock.now();
+  }
+
+  async #locate(object: OutgoingObject): Promise<Located> {
+    const { version, etag } = object;
+    const at = async (versionId: string | undefined): Promise<Located> => ({
+      versionId,
+      found: await this.#target.find(this.#key, versionId),
+    });
+    if (this.#destination.protocol === 'plain') return at(undefined);
+    if (version.versionId !== NULL_VERSION_ID) return at(version.versionId);
+    if (!(await this.#target.isVersioned(this.#key))) return at(undefined);
+    if (this.options.keepsNullId) {
+      const located = await at(NULL_VERSION_ID);
+      const { found } = located;
+      const isCopy = typeof found === 'object' && found.fields['etag'] === etag && found.hasTime(version.modTimeNs);
+      if (found === 'absent' || (isCopy && (await this.#isUpToDate(found, object, NULL_VERSION_ID)))) return located;
+    }
+    return at(derivedId(this.#key, version, etag));
+  }
+
+  /** False if the copy must be written again. With an ID, its tags can be changed in place. */
+  async #isUpToDate(
+    copy: Copy,
+    { version, etag, size, encryption }: OutgoingObject,
+    versionId: string | undefined,
+  ): Promise<boolean> {
+    const { differingFields, compareFieldsOf } = await loadVerify();
+    const compareFields = compareFieldsOf({ etag, metadata: version.metaUser, tags: tagsOf(version), encryption });
+    const fields = differingFields(compareFields, copy.fields);
+    const isEncrypted = copy.fields['encryption'] !== '';
+    if (copy.size !== size || fields.some((name) => !PROPERTIES.includes(name))) return false;
+    if (encryption !== undefined && !isEncrypted) return false;
+    // An ID identifies the content, whose ETag can change with its encryption.
+    if (versionId !== undefined) return isEncrypted || !fields.includes('etag');
+    const isSameTime = this.#destination.protocol === 'plain' || copy.hasTime(version.modTimeNs);
+    return isSameTime && !fields.includes('etag') && !fields.includes('tags');
+  }
+
+  /** Copies later changes of the tags and the lock. A lock is only ever added or extended. */
+  async #update(copy: Copy, { version }: OutgoingObject, versionId: string | undefined): Promise<void> {
+    const { s3, bucket, signal } = this.#destination;
+    const put = async (resource: string, document: string): Promise<void> => {
+      const body = Buffer.from(document);
+      const request = { query: { [resource]: '', versionId }, body, headers: md5Header(body), signal };
+      await readText((await s3.request({ method: 'PUT', bucket, key: this.#key, ...request })).body);
+    };
+    const tags = new URLSearchParams(tagsOf(version));
+    tags.sort();
+    if (tags.toString() !== copy.fields['tags']) await put('tagging', taggingDocument([...tags]));
+    const { retention, legalHold } = lockOf(version.metaUser);
+    if (legalHold === 'ON' && copy.lock.legalHold !== 'ON') await put('legal-hold', legalHoldDocument(legalHold));
+    if (retention === undefined || retention.untilMs <= this.#nowMs) return;
+    const held =
+      copy.lock.retention !== undefined && copy.lock.retention.untilMs > this.#nowMs ? copy.lock.retention : undefined;
+    const mode = held?.mode === 'COMPLIANCE' ? held.mode : retention.mode;
+    const untilMs = Math.max(retention.untilMs, held?.untilMs ?? 0);
+    // Some servers report the date in seconds.
+    if (held?.mode !== mode || untilMs - held.untilMs >= 1000)
+      await put('retention', retentionDocument({ mode, untilMs }));
+  }
+}
+
+/** A version ID for a null version. It is the same in every job, so a repeated copy adds no version. */
+function derivedId(key: string, { kind, modTimeNs }: Version, etag: string): string {
+  const hex = createHash('sha256')
+    .update(JSON.stringify([key, kind, nsToMs(modTimeNs), etag]))
+    .digest('hex');
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
+}

@@ -1,0 +1,29 @@
+/** The prefixes of a job. One that no key can have is refused, because the job would complete without doing anything. */
+import { checkKey, trimKey } from '../../s3/index.js';
+import { SchemaError } from '../../../shared/encoding/index.js';
+
+/** Sorted, without overlaps, and never empty. As on MinIO, leading slashes are ignored. Throws SchemaError. */
+export function sourcePrefixes(given: readonly string[] = []): string[] {
+  const distinct: string[] = [];
+  for (const prefix of given.length > 0 ? given.map(usable).sort() : [''])
+    if (distinct.length === 0 || !prefix.startsWith(distinct.at(-1) ?? '')) distinct.push(prefix);
+  return distinct;
+}
+
+/** Empty, or ends with a slash. Throws SchemaError. */
+export function targetPrefix(given = ''): string {
+  const names = given.split('/').filter((name) => name !== '');
+  return usable(names.map((name) => `${name}/`).join(''));
+}
+
+function usable(given: string): string {
+  const prefix = trimKey(given);
+  try {
+    // The last segment can be the beginning of a name, such as the dot of `.cache`.
+    checkKey(prefix.endsWith('.') || prefix === '' ? `${prefix}x` : prefix);
+    return prefix;
+  } catch {
+    const problem = 'it is too long, or has an empty, "." or ".." segment';
+    throw new SchemaError(`no key can begin with ${JSON.stringify(given.slice(0, 100))}: ${problem}`, ['prefix']);
+  }
+}

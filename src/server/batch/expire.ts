@@ -1,0 +1,130 @@
+/** The expire job and its dry run. The latest version of a key decides which of its versions are deleted. */
+import { isStorageError, StorageError } from '../../shared/base/index.js';
+import { awaitsReplication, isLocked, keptUntilMs, lockOf, lockText, removalEvent } from '../../shared/bucket/index.js';
+import { decodeVersion, isHidden, nsToMs, NULL_VERSION_ID, type Version } from '../../shared/format/index.js';
+import type { VersionInfo } from '../../engine/store/index.js';
+import type { ExpireDefinition } from './definition/definition.js';
+import { ruleFor } from './filter.js';
+import { byKey, localLister } from './keys.js';
+import { ItemDenied, type Starter } from './permissions.js';
+import { itemOf, type Item, type Run } from './run.js';
+import type { BatchTools } from './types.js';
+
+const WOULD_RESURFACE = 'an older version could not be deleted, and would become the current one';
+const UNREPLICATED = 'replication of the key is not complete yet';
+
+/** How many of the newest versions stay. A key that was written after the job's start is left alone. */
+function retainedCount(
+  { rules }: ExpireDefinition,
+  key: string,
+  latest: Version | undefined,
+  startedMs: number,
+): number {
+  if (latest === undefined || nsToMs(latest.modTimeNs) > startedMs) return Infinity;
+  const rule = ruleFor(rules, key, latest, startedMs);
+  return rule === undefined ? Infinity : (rule.purge?.retainVersions ?? 0);
+}
+
+/** Oldest first, so that an interrupted job finds the same latest version again. */
+function doomed(definition: ExpireDefinition, versions: readonly VersionInfo[], startedMs: number): VersionInfo[] {
+  const [latest] = versions;
+  return versions.slice(retainedCount(definition, latest?.key ?? '', latest, startedMs)).reverse();
+}
+
+export function expire(run: Run<ExpireDefinition>): Promise<void> {
+  const { definition, startedMs } = run.options;
+  return run.walkLocal(async ({ versions }) => {
+    for (const version of doomed(definition, versions, startedMs))
+      await run.attempt(itemOf(version), () => deleteVersion(run, version));
+  });
+}
+
+async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): Promise<'done' | 'skipped'> {
+  const { tools, definition, starter } = run.options;
+  const { bucket } = definition;
+  const { key, versionId } = version;
+  try {
+    const precondition = (current: VersionInfo | undefined): Promise<void> => requireDoomed(run, version, current);
+    // As on MinIO, and like lifecycle expiration, the deletion is not replicated.
+    const result = await tools.store.delete(bucket, key, { versionId, precondition, isLocal: true });
+    const { user: principal, client } = starter.delegation;
+    await tools.events.publish(
+      {
+        name: removalEvent(result, versionId),
+        bucket,
+        key,
+        versionId: versionId === NULL_VERSION_ID ? undefined : versionId,
+      },
+      { principal, address: client.reportedAddress, userAgent: 'Internal: [Batch-Expire]', requestId: '', hostId: '' },
+    );
+    return 'done';
+  } catch (error) {
+    if (isStorageError(error, 'precondition-failed')) return 'skipped';
+    throw error;
+  }
+}
+
+/** Decides again under the key's lock. The store itself refuses a locked version. */
+async function requireDoomed(
+  run: Run<ExpireDefinition>,
+  listed: VersionInfo,
+  current: VersionInfo | undefined,
+): Promise<void> {
+  const { tools, definition, starter, startedMs } = run.options;
+  const { key, versionId } = listed;
+  const entries = (await tools.store.keyVersions(definition.bucket, key)).filter((entry) => !isHidden(entry));
+  const index = entries.findIndex(({ header }) => header.versionId === versionId);
+  const latest = index === 0 ? current : entries[0] && decodeVersion(entries[0]);
+  if (current?.modTimeNs !== listed.modTimeNs || index < retainedCount(definition, key, latest, startedMs))
+    throw new StorageError('precondition-failed', `${key} no longer matches a rule`);
+  await starter.require(definition, key, current);
+  // The next attempt may find it replicated.
+  if (await isReplicating(tools, definition, current)) throw new Error(UNREPLICATED);
+  if (index === 0 && entries.length > 1) throw new ItemDenied(WOULD_RESURFACE);
+}
+
+/** As for lifecycle expiration: a target lacks the version, or versions of its key may still arrive from another site. */
+async function isReplicating(
+  { store, clock }: Pick<BatchTools, 'store' | 'clock'>,
+  { bucket }: ExpireDefinition,
+  version: Version,
+): Promise<boolean> {
+  return keptUntilMs(version) > clock.now() || awaitsReplication(version, await store.bucketSettings(bucket));
+}
+
+export interface PlannedDeletion extends Item {
+  /** Why the job would fail to delete it. */
+  readonly reason: string | undefined;
+}
+
+/** What the job would do now, by key. Changes nothing. Throws BatchError, and what a listing throws. */
+export async function* planExpiry(
+  { store, clock }: BatchTools,
+  definition: ExpireDefinition,
+  starter: Starter,
+): AsyncGenerator<readonly PlannedDeletion[], void> {
+  const nowMs = clock.now();
+  const obstacleTo = async (version: VersionInfo): Promise<string | undefined> => {
+    try {
+      await starter.require(definition, version.key, version);
+    } catch (error) {
+      if (error instanceof ItemDenied) return error.message;
+      throw error;
+    }
+    if (await isReplicating({ store, clock }, definition, version)) return UNREPLICATED;
+    const lock = version.kind === 'object' ? lockOf(version.metaUser) : {};
+    return isLocked(lock, { nowMs }) ? `the version is ${lockText(lock)}` : undefined;
+  };
+  for (const prefix of definition.prefixes)
+    for await (const { versions } of byKey(localLister(store, definition.bucket)(prefix, ''))) {
+      const planned: PlannedDeletion[] = [];
+      for (const version of doomed(definition, versions, nowMs)) {
+        const isBlocked = version === versions[0] && planned.some(({ reason }) => reason !== undefined);
+        planned.push({
+          ...itemOf(version),
+          reason: (await obstacleTo(version)) ?? (isBlocked ? WOULD_RESURFACE : undefined),
+        });
+      }
+      yield planned;
+    }
+}

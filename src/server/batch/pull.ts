@@ -1,0 +1,103 @@
+/** A replicate job whose source is another server. Each version is written through this server's own S3 API. */
+import { isS3Error, type Marker, type Page, type VersionEntry } from '../../shared/client/index.js';
+import { msToNs, NULL_VERSION_ID, type DeleteMarker } from '../../shared/format/index.js';
+import { Copier } from './copy.js';
+import type { ReplicateDefinition } from './definition/definition.js';
+import { isInPeriod, passesFilter } from './filter.js';
+import { walkListing, type Lister } from './keys.js';
+import { localClient } from './local-client.js';
+import { openRemote } from './remote-object.js';
+import type { RemoteBucket } from './remote.js';
+import type { Run } from './run.js';
+import { localTarget, type Target } from './target.js';
+
+interface Pull {
+  readonly run: Run<ReplicateDefinition>;
+  readonly remote: RemoteBucket;
+  readonly copier: Copier;
+}
+
+export async function pull(run: Run<ReplicateDefinition>, remote: RemoteBucket): Promise<void> {
+  const { tools, task, definition, starter, startedMs } = run.options;
+  const { bucket, prefixes, filter } = definition;
+  let known: { readonly secret: string; readonly target: Target } | undefined;
+  await walkListing(task, { bucket, prefixes, list: remoteLister(run, remote) }, async ({ key, versions }) => {
+    const { credentials } = await starter.current();
+    if (known?.secret !== credentials.secretKey) {
+      const s3 = localClient(tools.localS3(), credentials, starter.delegation);
+      known = { secret: credentials.secretKey, target: localTarget(tools, bucket, s3) };
+    }
+    const copier = new Copier({ run, target: known.target, keepsNullId: true, key });
+    let previousNs = 0n;
+    for (const entry of versions.toReversed()) {
+      // A listing has times in milliseconds. Versions of the same millisecond keep their order.
+      const listedNs = msToNs(entry.modifiedAt.getTime());
+      const modTimeNs = (previousNs = listedNs > previousNs ? listedNs : previousNs + 1n);
+      if (!isInPeriod(filter, entry.modifiedAt.getTime(), startedMs)) continue;
+      await run.attempt(
+        { ...entry, bytes: entry.sizeBytes },
+        () => copy({ run, remote, copier }, entry, modTimeNs),
+        async () => void (await remote.check()),
+      );
+    }
+  });
+}
+
+function remoteLister(
+  { options: { definition, task } }: Run<ReplicateDefinition>,
+  { s3, bucket }: RemoteBucket,
+): Lister<VersionEntry> {
+  const latest = { versionId: NULL_VERSION_ID, isLatest: true, isDeleteMarker: false };
+  const pageOf = async (prefix: string, after: string, marker: Marker | undefined): Promise<Page<VersionEntry>> => {
+    const options = {
+      prefix,
+      marker,
+      signal: task.signal,
+      ...(marker === undefined && after !== '' && { startAfter: after }),
+    };
+    if (definition.keepsVersions) return s3.listVersions(bucket, options);
+    const page = await s3.listObjects(bucket, options);
+    return { ...page, entries: page.entries.map((entry) => ({ ...entry, ...latest })) };
+  };
+  return async function* (prefix, after) {
+    let marker: Marker | undefined;
+    do {
+      const page = await pageOf(prefix, after, marker);
+      yield* page.entries;
+      marker = page.next;
+    } while (marker !== undefined);
+  };
+}
+
+async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Promise<'done' | 'skipped'> {
+  const { run, remote, copier } = pulling;
+  const { definition, startedMs } = run.options;
+  if (entry.isDeleteMarker) {
+    const { versionId } = entry;
+    const marker: DeleteMarker = { kind: 'delete-marker', versionId, modTimeNs, metaSys: new Map(), isFree: false };
+    if (!passesFilter(definition.filter, marker, startedMs)) return 'skipped';
+    await copier.copyMarker(marker, entry.isLatest);
+    return 'done';
+  }
+  try {
+    const { object, layout } = await openRemote(run, remote, entry, modTimeNs);
+    if (!passesFilter(definition.filter, object.version, startedMs)) return 'skipped';
+    await copier.copyObject(object, layout);
+    return 'done';
+  } catch (error) {
+    if (!isS3Error(error) || ![404, 405, 412].includes(error.status)) throw error;
+    // Only the listing can show that the version was deleted: a proxy or a damaged source gives the same statuses.
+    if (!(await isListed(pulling, entry))) return 'skipped';
+    // An object that was overwritten is copied by the next attempt.
+    throw new Error(`the source lists the version, but a request for it failed: ${error.message}`, { cause: error });
+  }
+}
+
+async function isListed({ run, remote }: Pull, { key, versionId }: VersionEntry): Promise<boolean> {
+  for await (const entry of remoteLister(run, remote)(key, '')) {
+    // The key itself is the first with this prefix.
+    if (entry.key !== key) break;
+    if (entry.versionId === versionId) return true;
+  }
+  return false;
+}

@@ -1,0 +1,41 @@
+/** What batch jobs need, and how they fail. */
+import type { Clock, Log, Random } from '../../shared/base/index.js';
+import type { Deployment } from '../../engine/cluster/index.js';
+import type { Kms } from '../../engine/content/index.js';
+import type { EventDispatcher } from '../events/index.js';
+import type { Authority } from '../iam/index.js';
+import type { RequestHandler } from '../../shared/net/index.js';
+import type { Store } from '../../engine/store/index.js';
+
+export const BATCH_TYPES = ['replicate', 'keyrotate', 'expire'] as const;
+export type BatchType = (typeof BATCH_TYPES)[number];
+
+export interface BatchTools {
+  readonly store: Store;
+  readonly deployment: Deployment;
+  readonly kms: Kms | undefined;
+  readonly authority: Authority;
+  /** Additional CA certificates, PEM. */
+  readonly authorities: readonly string[];
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+export interface BatchRunTools extends BatchTools {
+  readonly events: Pick<EventDispatcher, 'publish'>;
+  /** This server's S3 API, which receives the objects of a pull. Its requests do not count as foreground traffic. */
+  readonly localS3: () => RequestHandler;
+}
+
+/** A job that cannot start or continue. */
+export class BatchError extends Error {
+  override readonly name = 'BatchError';
+
+  constructor(
+    readonly code: 'invalid' | 'denied',
+    message: string,
+  ) {
+    super(message);
+  }
+}

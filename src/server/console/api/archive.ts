@@ -1,0 +1,89 @@
+/** Several objects as one zip file. Each is read by a separate request, with the requester's permissions. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { Readable } from 'node:stream';
+import { setImmediate } from 'node:timers/promises';
+import type { RequestHandler } from '../../../shared/net/index.js';
+import { encodePath } from '../../s3/index.js';
+import { OwnConnection } from './own-connection.js';
+import { ZipStream } from '../../../shared/encoding/index.js';
+
+export interface ArchiveOptions {
+  readonly bucket: string;
+  /** All keys begin with it; names in the archive do not. */
+  readonly prefix: string;
+  readonly keys: Iterable<string>;
+}
+
+/**
+ * Resolves when the archive is sent or the browser disconnects. A file at the end lists the unreadable objects.
+ *
+ * @param s3 the S3 handler, which treats requests as those of the logged-in user
+ */
+export async function sendArchive(
+  { bucket, prefix, keys }: ArchiveOptions,
+  s3: RequestHandler,
+  message: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  response.writeHead(200, {
+    'Content-Type': 'application/zip',
+    'Content-Disposition': `attachment; filename*=UTF-8''${encodeURIComponent(prefix.split('/').at(-2) ?? bucket)}.zip`,
+    'Cache-Control': 'no-store',
+  });
+  const gone = new AbortController();
+  response.once('close', () => gone.abort());
+  const endpoint = new OwnConnection(s3, message);
+  const zip = new ZipStream(response);
+  const uses = new Map<string, number>();
+  const missing: Buffer[] = [];
+  try {
+    for (const key of keys) {
+      // In-memory requests that are refused need no I/O.
+      await setImmediate();
+      const answer = await endpoint.get(`/${bucket}/${encodePath(key)}`, gone.signal);
+      if (answer.statusCode === 200)
+        await zip.add({
+          name: distinctName(nameBelow(prefix, key), uses),
+          modifiedMs: Date.parse(answer.headers['last-modified'] ?? '') || 0,
+          size: Number(answer.headers['content-length'] ?? 0),
+          source: answer,
+        });
+      else {
+        answer.resume();
+        missing.push(
+          Buffer.from(`${key}: ${answer.statusCode === 403 ? 'access denied' : `status ${answer.statusCode}`}\n`),
+        );
+      }
+    }
+    if (missing.length > 0) {
+      const note = Buffer.concat(missing);
+      await zip.add({
+        name: distinctName('NOT-INCLUDED.txt', uses),
+        modifiedMs: Date.now(),
+        size: note.length,
+        source: Readable.from([note]),
+      });
+    }
+    await zip.end();
+  } catch {
+    // Only a broken connection tells the browser that the archive is incomplete.
+    response.destroy();
+  }
+}
+
+/** Numbers a name that the archive already has, because its files would overwrite each other when it is extracted. */
+function distinctName(wanted: string, uses: Map<string, number>): string {
+  let [name, count] = [wanted, uses.get(wanted) ?? 1];
+  while (uses.has(name)) name = wanted.replace(/(?:\.[^./]*)?$/, ` (${++count})$&`);
+  uses.set(name, 1).set(wanted, count);
+  return name;
+}
+
+/** Removes anything that could escape the directory in which the archive is extracted. */
+function nameBelow(prefix: string, key: string): string {
+  const parts = key.slice(prefix.length).split('/');
+  return parts
+    .map((part) => (part === '..' || part === '.' ? '_' : part.replace(/[\\:]/g, '_')))
+    .join('/')
+    .replace(/^\/+/, '_');
+}

@@ -1,0 +1,187 @@
+/**
+ * Browser sessions: temporary credentials, encrypted in an HttpOnly cookie. The key is derived from the user's secret
+ * key, so changing that key or deleting the user ends the session on every node.
+ */
+import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
+import { isStorageError, type Clock, type Random } from '../../../shared/base/index.js';
+import {
+  CONSOLE_SESSION,
+  LoginAttempts,
+  removeDerived,
+  type Authority,
+  type Changes,
+  type ExternalIdentity,
+} from '../../iam/index.js';
+import { clientOf } from '../../../shared/net/index.js';
+import type { Credentials } from '../../s3/index.js';
+import type { Addresses } from '../addresses.js';
+import { ConsoleError } from '../errors.js';
+import { cookieOf, setCookie, type CookieKind } from './cookies.js';
+
+/** The same session lifetime as in MinIO's console. */
+const LASTS_SECONDS = 12 * 3600;
+/** `revoke-tokens` finds browser sessions by this token type. */
+const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: CONSOLE_SESSION };
+const CIPHER = 'aes-256-gcm';
+const NONCE_SIZE = 12;
+const TAG_SIZE = 16;
+/** Login names reach caches, the log and the cookie. */
+const NAME_BYTES_MAX = 1024;
+
+export interface Session {
+  readonly user: string;
+  readonly expiresMs: number;
+  readonly credentials: Credentials;
+}
+
+interface SessionsOptions {
+  readonly authority: Authority;
+  readonly changes: Changes;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly addresses: Addresses;
+}
+
+export class Sessions {
+  readonly #attempts = new LoginAttempts();
+  readonly #cookie: CookieKind;
+
+  constructor(private readonly options: SessionsOptions) {
+    this.#cookie = { name: 'mts-session', addresses: options.addresses, path: '' };
+  }
+
+  /** Throws LoginRefused, login-throttled, outsider-refused, outsider-denied. */
+  async logIn(name: string, secretKey: string, message: IncomingMessage): Promise<Session> {
+    const { authority, clock } = this.options;
+    if (Buffer.byteLength(name) > NAME_BYTES_MAX)
+      throw new ConsoleError('LoginRefused', `The access key is longer than ${NAME_BYTES_MAX} bytes.`);
+    await authority.ready();
+    const address = clientOf(message).address;
+    this.#attempts.check(name, address, clock.now());
+    // It counts as failed until it succeeds, which also limits concurrent attempts.
+    this.#attempts.failed(name, address, clock.now());
+    const known = await this.#secretOf(name);
+    const session =
+      known === undefined ? this.#ldapLogin(name, secretKey, address) : this.#builtinLogin(name, known, secretKey);
+    const begun = await session;
+    this.#attempts.succeeded(name, address);
+    return { ...begun, expiresMs: clock.now() + LASTS_SECONDS * 1000 };
+  }
+
+  /** Logs in a user of an external identity provider. Throws outsider-refused, outsider-denied. */
+  async admit(identify: () => Promise<ExternalIdentity>): Promise<Session> {
+    const { authority, clock } = this.options;
+    await authority.ready();
+    return { ...(await this.#vouched(identify)), expiresMs: clock.now() + LASTS_SECONDS * 1000 };
+  }
+
+  /** Revokes the session's temporary credentials. */
+  async logOut({ credentials }: Session): Promise<void> {
+    if (credentials.sessionToken === '') return;
+    await this.options.changes.make((draft) => removeDerived(draft, [credentials.accessKey]));
+  }
+
+  /** The `Set-Cookie` header that stores a session or, without one, clears the cookie. */
+  async cookie(message: IncomingMessage, session?: Session): Promise<string> {
+    if (session === undefined) return setCookie(message, this.#cookie, '', 0);
+    const seconds = Math.floor((session.expiresMs - this.options.clock.now()) / 1000);
+    return setCookie(message, this.#cookie, await this.#seal(session), seconds);
+  }
+
+  /** Throws SessionMissing, SessionEnded. */
+  async of(message: IncomingMessage): Promise<Session> {
+    const value = cookieOf(message, this.#cookie);
+    if (value === '') throw new ConsoleError('SessionMissing');
+    const session = await this.#unseal(value);
+    if (session === undefined || session.expiresMs <= this.options.clock.now()) throw new ConsoleError('SessionEnded');
+    return session;
+  }
+
+  async #builtinLogin(user: string, known: string, given: string): Promise<Omit<Session, 'expiresMs'>> {
+    if (!timingSafeEqual(digest(known), digest(given))) throw new ConsoleError('LoginRefused');
+    const { authority } = this.options;
+    try {
+      // The root user may be disabled.
+      authority.requester(user, '');
+      return { user, credentials: await authority.issueTemporary(user, CREDENTIAL_OPTIONS) };
+    } catch (error) {
+      if (isStorageError(error, 'account-disabled')) throw new ConsoleError('LoginRefused', error.message);
+      if (isStorageError(error, 'token-invalid'))
+        throw new ConsoleError(
+          'LoginRefused',
+          'Service accounts cannot log in to the console. Log in as the user who owns this access key.',
+        );
+      // A read-only server cannot store temporary credentials. Use the user's own, which the cookie does not hold.
+      if (isStorageError(error, 'store-read-only'))
+        return { user, credentials: { accessKey: user, secretKey: known, sessionToken: '' } };
+      throw error;
+    }
+  }
+
+  /** Logs in an LDAP user. */
+  async #ldapLogin(name: string, password: string, address: string): Promise<Omit<Session, 'expiresMs'>> {
+    const { ldap } = this.options.authority.sources();
+    if (ldap === undefined || name === '' || password === '') throw new ConsoleError('LoginRefused');
+    return this.#vouched(() => ldap.identify({ name, password, address }));
+  }
+
+  async #vouched(identify: () => Promise<ExternalIdentity>): Promise<Omit<Session, 'expiresMs'>> {
+    const who = await identify();
+    return { user: who.user, credentials: await this.options.authority.issueExternal(who, CREDENTIAL_OPTIONS) };
+  }
+
+  async #secretOf(user: string): Promise<string | undefined> {
+    try {
+      return await this.options.authority.findSecret(user);
+    } catch (error) {
+      if (isStorageError(error, 'account-disabled')) throw new ConsoleError('LoginRefused', error.message);
+      throw error;
+    }
+  }
+
+  async #seal({ user, expiresMs, credentials }: Session): Promise<string> {
+    const nonce = this.options.random.bytes(NONCE_SIZE);
+    const cipher = createCipheriv(CIPHER, await this.#keyFor(user), nonce);
+    const { accessKey, secretKey, sessionToken } = credentials;
+    // The session token stays on the server: with many group claims it exceeds the 4,096 bytes of a cookie.
+    const text = JSON.stringify([expiresMs, accessKey, sessionToken === '' ? '' : secretKey]);
+    const sealed = Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
+    return `${Buffer.from(user).toString('base64url')}.${sealed.toString('base64url')}`;
+  }
+
+  async #unseal(value: string): Promise<Session | undefined> {
+    const [name = '', body = ''] = value.split('.');
+    const user = Buffer.from(name, 'base64url').toString();
+    const sealed = Buffer.from(body, 'base64url');
+    if (sealed.length <= NONCE_SIZE + TAG_SIZE) return undefined;
+    const key = await this.#keyFor(user).catch((error: unknown) => {
+      if (error instanceof ConsoleError) return undefined;
+      throw error;
+    });
+    if (key === undefined) return undefined;
+    const decipher = createDecipheriv(CIPHER, key, sealed.subarray(0, NONCE_SIZE), { authTagLength: TAG_SIZE });
+    decipher.setAuthTag(sealed.subarray(-TAG_SIZE));
+    let text: string;
+    try {
+      text = decipher.update(sealed.subarray(NONCE_SIZE, -TAG_SIZE), undefined, 'utf8') + decipher.final('utf8');
+    } catch {
+      return undefined;
+    }
+    const [expiresMs, accessKey, secretKey] = JSON.parse(text) as [number, string, string];
+    const credentials =
+      secretKey === ''
+        ? { accessKey, secretKey: (await this.#secretOf(user)) ?? '', sessionToken: '' }
+        : { accessKey, secretKey, sessionToken: await this.options.authority.findSessionToken(accessKey) };
+    return { user, expiresMs, credentials };
+  }
+
+  /** External users have no secret key here; their sessions end when their credentials are revoked. */
+  async #keyFor(user: string): Promise<Buffer> {
+    const { authority, changes } = this.options;
+    const [root, own = ''] = [authority.secretOf(changes.root) ?? '', await this.#secretOf(user)];
+    return createHmac('sha256', root).update(`web session\0${user}\0${own}`).digest();
+  }
+}
+
+const digest = (text: string): Buffer => createHash('sha256').update(text).digest();

@@ -1,0 +1,82 @@
+/** Hooks for loading data and running actions. */
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { toError } from '../../../../shared/base/error-text.js';
+import { Cell } from './cell.js';
+
+export interface Loaded<T> {
+  /** undefined before the first response. */
+  readonly value: T | undefined;
+  readonly error: Error | undefined;
+  readonly reload: () => Promise<void>;
+}
+
+/**
+ * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible.
+ *
+ * @param what identifies the data to load
+ */
+export function useLoad<T>(adminGet: (signal: AbortSignal) => Promise<T>, what: string, everyMs?: number): Loaded<T> {
+  const [state, setState] = useState<{ what: string; value?: T; error?: Error }>({ what });
+  const latest = useRef(adminGet);
+  latest.current = adminGet;
+  const running = useRef<AbortController>();
+  const reload = useCallback(async (): Promise<void> => {
+    running.current?.abort();
+    const controller = new AbortController();
+    running.current = controller;
+    try {
+      const value = await latest.current(controller.signal);
+      if (!controller.signal.aborted) setState({ what, value });
+    } catch (error) {
+      // A failed refresh keeps the last value, but never the value of another subject.
+      if (!controller.signal.aborted)
+        setState((before) => ({ ...(before.what === what && before), what, error: toError(error) }));
+    }
+  }, [what]);
+  useEffect(() => {
+    void reload();
+    const timer =
+      everyMs === undefined
+        ? undefined
+        : setInterval(() => document.visibilityState === 'visible' && void reload(), everyMs);
+    return () => {
+      clearInterval(timer);
+      running.current?.abort();
+    };
+  }, [reload, everyMs]);
+  const isOf = state.what === what;
+  return { value: isOf ? state.value : undefined, error: isOf ? state.error : undefined, reload };
+}
+
+/** The error of an action that failed after its dialog or view was closed. */
+export const lateError = new Cell<Error | undefined>(undefined);
+
+/** Tracks a user action: whether it is in progress, and its error. Its signal aborts when the component is closed. */
+export function useAction(): {
+  readonly isBusy: boolean;
+  readonly error: Error | undefined;
+  readonly run: (work: (closed: AbortSignal) => Promise<void>) => void;
+} {
+  const [state, setState] = useState<{ isBusy: boolean; error?: Error }>({ isBusy: false });
+  const [closed] = useState(() => new AbortController());
+  useLayoutEffect(() => () => closed.abort(), []);
+  const run = (work: (closed: AbortSignal) => Promise<void>): void => {
+    setState({ isBusy: true });
+    work(closed.signal).then(
+      () => setState({ isBusy: false }),
+      (error: unknown) =>
+        closed.signal.aborted ? lateError.set(toError(error)) : setState({ isBusy: false, error: toError(error) }),
+    );
+  };
+  return { isBusy: state.isBusy, error: state.error, run };
+}
+
+/** What a dialog edits, if it is open. Closing it reloads the list that it was opened from. */
+export function useEditor<T>(reload: () => Promise<void>): [T | undefined, open: (item: T) => void, close: () => void] {
+  const [edited, setEdited] = useState<T>();
+  const close = (): void => {
+    setEdited(undefined);
+    void reload();
+  };
+  return [edited, setEdited, close];
+}

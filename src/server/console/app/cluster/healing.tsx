@@ -1,0 +1,248 @@
+/** Healing progress, manual healing and the quarantine. */
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { toError } from '../../../../shared/base/error-text.js';
+import { sum } from '../../../../shared/base/values.js';
+import type { DriveView } from '../../../../shared/health/status/cluster-views.js';
+import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../../shared/client/admin/types.js';
+import { adminGet, listBuckets, adminRequest } from '../base/admin.js';
+import { expectUnchanged } from '../base/documents.js';
+import { duration, rate, size, time } from '../base/format.js';
+import { useAction, useLoad, type Loaded } from '../base/load.js';
+import { t } from '../base/text.js';
+import { confirmAction } from '../ui/confirm.js';
+import { Checkbox, Select } from '../ui/controls.js';
+import { Icon } from '../ui/icon.js';
+import { Meter } from '../ui/meter.js';
+import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
+import { Table } from '../ui/table.js';
+import type { ClusterSnapshot } from './state.js';
+
+export function Healing({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
+  const { value, error } = now;
+  if (value === undefined) return error === undefined ? <Waiting /> : <Problem error={error} />;
+  const drives = value.state.sets.flatMap((set) => set.drives).filter(({ healing }) => healing !== undefined);
+  const backgrounds = (value.info.servers ?? []).flatMap(({ mts }) => mts?.background ?? []);
+  const total = (of: (one: (typeof backgrounds)[number]) => number): number => sum(backgrounds.map(of));
+  if (value.state.drivesOnline + value.state.drivesOffline === 1)
+    return <Empty title={t('Healing is not available on a single drive, which has no parity.')} />;
+  const problem = error ?? value.problem;
+  return (
+    <>
+      {problem !== undefined && <Problem error={problem} />}
+      <section class="set">
+        <h2>{t('Drives being healed')}</h2>
+        {drives.length === 0 && problem === undefined ? (
+          <p class="hint">{t('None. Replaced and reconnected drives are healed automatically.')}</p>
+        ) : (
+          drives.map((drive) => <HealingDrive key={drive.endpoint} drive={drive} />)
+        )}
+      </section>
+      <section class="set">
+        <h2>{t('Background healing')}</h2>
+        <p>
+          {t('{items|object|objects} ({size}) healed since server start, {queued} queued, {failed} failed.', {
+            items: total(({ itemsHealed }) => itemsHealed),
+            size: size(total(({ bytesHealed }) => bytesHealed)),
+            queued: total(({ queued }) => queued),
+            failed: total(({ itemsFailed }) => itemsFailed),
+          })}
+        </p>
+      </section>
+      <HealNow />
+      <Quarantine />
+    </>
+  );
+}
+
+function HealingDrive({ drive }: { readonly drive: DriveView }): JSX.Element {
+  const { healing, endpoint } = drive;
+  const { percent, itemsHealed = 0, itemsFailed = 0, bytesPerSecond = 0, remainingMs, current = '' } = healing ?? {};
+  return (
+    <div class="healing-drive">
+      <p>
+        <b class="code">{endpoint}</b>{' '}
+        <span class="healed">{percent === undefined ? '–' : `${Math.floor(percent)} %`}</span>
+      </p>
+      <Meter label={t('Healing progress of {name}', { name: endpoint })} value={(percent ?? 0) / 100} tone="good" />
+      <p class="hint">
+        {t('{count|version|versions} healed, {failed} failed', { count: itemsHealed, failed: itemsFailed })}
+        {bytesPerSecond > 0 && ` · ${rate(bytesPerSecond)}`}
+        {remainingMs !== undefined && ` · ${t('{time} remaining', { time: duration(remainingMs) })}`}
+        {current !== '' && ` · ${current}`}
+      </p>
+    </div>
+  );
+}
+
+interface Run {
+  readonly path: string;
+  readonly token: string;
+}
+
+const POLL_MS = 1000;
+const SHOWN_FAILURES = 20;
+
+/** Heals objects now, instead of waiting for the scanner. */
+function HealNow(): JSX.Element {
+  const buckets = useLoad(listBuckets, 'buckets');
+  const [bucket, setBucket] = useState('');
+  const [isDeep, setDeep] = useState(false);
+  const [run, setRun] = useState<Run>();
+  const action = useAction();
+  const start = (event: Event): void => {
+    event.preventDefault();
+    action.run(async () => {
+      const body = { recursive: true, dryRun: false, remove: false, scanMode: isDeep ? 2 : 1 };
+      const started = JSON.parse(await adminRequest('POST', `heal/${bucket}`, {}, body)) as HealStart;
+      setRun({ path: `heal/${bucket}`, token: started.clientToken });
+    });
+  };
+  return (
+    <section class="set">
+      <h2>{t('Manual healing')}</h2>
+      <p class="hint">
+        {t('The scanner heals objects in the background. Start healing here to check all objects now.')}
+      </p>
+      <form class="joined" onSubmit={start}>
+        <Select
+          label={t('Bucket')}
+          value={bucket}
+          options={[['', t('All buckets')], ...(buckets.value ?? []).map(({ name }) => [name, name] as const)]}
+          onChange={setBucket}
+        />
+        <Checkbox label={t('Deep scan (detects bitrot)')} value={isDeep} onChange={setDeep} />
+        <button type="submit" disabled={action.isBusy}>
+          <Icon name="heal" /> {t('Start healing')}
+        </button>
+      </form>
+      {buckets.error !== undefined && <Problem error={buckets.error} />}
+      {action.error !== undefined && <Problem error={action.error} />}
+      {run !== undefined && <HealRun key={run.token} run={run} />}
+    </section>
+  );
+}
+
+const isWhole = ({ after }: HealResultItem): boolean => (after.drives ?? []).every(({ state }) => state === 'ok');
+const wasWhole = ({ before }: HealResultItem): boolean => (before.drives ?? []).every(({ state }) => state === 'ok');
+
+function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
+  const [seen, setSeen] = useState({ looked: 0, healed: 0, failed: 0, summary: 'running', detail: '' });
+  const [failures, setFailures] = useState<readonly HealResultItem[]>([]);
+  const [error, setError] = useState<Error>();
+  useEffect(() => {
+    let isGone = false;
+    const poll = async (): Promise<void> => {
+      while (!isGone) {
+        const status = JSON.parse(await adminRequest('POST', path, { clientToken: token })) as HealStatus;
+        const items = status.Items ?? [];
+        setSeen((before) => ({
+          looked: before.looked + items.length,
+          healed: before.healed + items.filter((item) => !wasWhole(item) && isWhole(item)).length,
+          failed: before.failed + items.filter((item) => !isWhole(item)).length,
+          summary: status.Summary,
+          detail: status.Detail ?? '',
+        }));
+        setFailures((before) => [...before, ...items.filter((item) => !isWhole(item))].slice(0, SHOWN_FAILURES));
+        if (status.Summary !== 'running') return;
+        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      }
+    };
+    poll().catch((reason: unknown) => setError(toError(reason)));
+    return () => {
+      isGone = true;
+    };
+  }, []);
+  return (
+    <div role="status">
+      <p>
+        <b>
+          {seen.summary === 'running' ? t('Healing…') : seen.summary === 'finished' ? t('Finished.') : t('Stopped.')}
+        </b>{' '}
+        {t('{looked} checked, {healed} healed, {failed} still degraded.', {
+          looked: seen.looked,
+          healed: seen.healed,
+          failed: seen.failed,
+        })}{' '}
+        {seen.detail}
+      </p>
+      {error !== undefined && <Problem error={error} />}
+      <ul class="hint">
+        {failures.map((item) => (
+          <li key={item.resultId}>
+            {item.bucket}/{item.object}: {item.detail || t('drives are offline')}
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> =>
+  adminGet('mts/quarantine', {}, signal);
+
+const idsOf = (items: readonly QuarantinedItem[]): readonly string[] => items.map(({ id }) => id).sort();
+
+function Quarantine(): JSX.Element {
+  const { value, error, reload } = useLoad(listQuarantine, 'quarantine');
+  const action = useAction();
+  const restore = ({ id }: QuarantinedItem): void =>
+    action.run(async () => {
+      await adminRequest('POST', 'mts/quarantine/restore', { id });
+      showToast(t('Restored.'));
+      await reload();
+    });
+  const empty = (seen: readonly QuarantinedItem[]): void =>
+    confirmAction({
+      title: t('Empty the quarantine?'),
+      action: t('Delete'),
+      consequences: [t('This permanently deletes {count|entry|entries} and cannot be undone.', { count: seen.length })],
+      run: async () => {
+        expectUnchanged(idsOf(seen), idsOf(await listQuarantine()));
+        await adminRequest('POST', 'mts/quarantine/empty', { olderThanMs: '0' });
+        await reload();
+      },
+    });
+  return (
+    <section class="set">
+      <h2>{t('Quarantine')}</h2>
+      <p class="hint">
+        {t('Dangling versions, which have too few shards to be read, are kept here until you restore or delete them.')}
+      </p>
+      {error !== undefined && <Problem error={error} />}
+      {action.error !== undefined && <Problem error={action.error} />}
+      {value?.length === 0 && <p>{t('The quarantine is empty.')}</p>}
+      {value !== undefined && value.length > 0 && (
+        <>
+          <Table
+            columns={[
+              t('Object'),
+              { title: t('Size'), class: 'number' },
+              { title: t('Quarantined'), class: 'narrow-out' },
+              { title: t('Restore'), isHidden: true },
+            ]}
+          >
+            {value.map((item) => (
+              <tr key={item.id}>
+                <th scope="row" class="wrap">
+                  {item.bucket}/{item.object}
+                  <span class="hint"> {item.reason}</span>
+                </th>
+                <td class="number">{size(item.size)}</td>
+                <td class="narrow-out">{time(item.quarantined)}</td>
+                <td class="last">
+                  <button type="button" class="quiet" disabled={action.isBusy} onClick={() => restore(item)}>
+                    {t('Restore')}
+                  </button>
+                </td>
+              </tr>
+            ))}
+          </Table>
+          <button type="button" class="danger" onClick={() => empty(value)}>
+            {t('Empty quarantine')}
+          </button>
+        </>
+      )}
+    </section>
+  );
+}

@@ -1,0 +1,29 @@
+/** Which servers can be stopped now, and otherwise why not and for how long. */
+import type { JSX } from 'preact';
+import type { ClusterState } from '../../../../shared/health/status/cluster-views.js';
+import { duration } from '../base/format.js';
+import { t } from '../base/text.js';
+
+type Decisions = NonNullable<ClusterState['maintenance']>;
+
+const REASONS_SHOWN = 3;
+
+export function Maintenance({ decisions }: { readonly decisions: Decisions }): JSX.Element {
+  return (
+    <section class="set">
+      <h2>{t('Maintenance')}</h2>
+      <p class="hint">{t('Stop only one server at a time.')}</p>
+      {decisions.map(({ node, canStop, waitMs, obstacles }) => (
+        <p key={node}>
+          <b>{node}</b> {canStop ? t('Can be stopped now.') : t('Cannot be stopped now.')}{' '}
+          <span class="hint">
+            {[
+              ...obstacles.slice(0, REASONS_SHOWN).map(({ reason }) => reason),
+              ...(waitMs === undefined ? [] : [t('{time} remaining', { time: duration(waitMs) })]),
+            ].join(' · ')}
+          </span>
+        </p>
+      ))}
+    </section>
+  );
+}

@@ -1,0 +1,148 @@
+/** A folder listing, fetched page by page as the user scrolls: a million objects are a thousand pages. */
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { toError } from '../../../../shared/base/error-text.js';
+import { Cell, useCell } from '../base/cell.js';
+import { listObjects, listVersions, type Page, type StoredObject, type Version } from '../base/s3.js';
+
+export interface Entry {
+  /** Ends with a slash for a folder. */
+  readonly key: string;
+  /** Below the folder that is shown. */
+  readonly name: string;
+  readonly isFolder: boolean;
+  readonly size: number;
+  readonly modifiedMs: number;
+  /** The latest version is a delete marker; older versions can be restored. */
+  readonly isDeleted: boolean;
+}
+
+export interface ListingQuery {
+  readonly bucket: string;
+  readonly prefix: string;
+  /** The text that names contain (`isDeep`) or start with. */
+  readonly wanted: string;
+  /** Searches all subfolders. */
+  readonly isDeep: boolean;
+  readonly withDeleted: boolean;
+}
+
+export type Order = 'name' | 'size' | 'time';
+
+type Next = Readonly<Record<string, string>> | undefined;
+
+const FOUND_MAX = 10_000;
+/** Fills any screen. Later pages have a thousand entries and load before the user scrolls to them. */
+const FIRST_PAGE = '200';
+
+export class Listing {
+  /** Mutated in place, because copying a million entries is slow. */
+  entries: Entry[] = [];
+  isComplete = false;
+  error: Error | undefined;
+  /** How many objects a search has examined. */
+  looked = 0;
+  /** Incremented on each change. */
+  readonly revision = new Cell(0);
+  readonly #closed = new AbortController();
+  /** Resolves when the first page has loaded or failed. */
+  readonly opened: Promise<void>;
+  #next: Next = { 'max-keys': FIRST_PAGE };
+  #isLoading = false;
+
+  constructor(readonly query: ListingQuery) {
+    this.opened = this.more();
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  /** Fetches the next page that has entries to show, if any. A search continues until it has enough matches. */
+  async more(): Promise<void> {
+    if (this.#isLoading || this.isComplete) return;
+    this.#isLoading = true;
+    this.error = undefined;
+    const { signal } = this.#closed;
+    try {
+      const enough = this.entries.length + (this.query.isDeep ? FOUND_MAX : 1);
+      do await this.#page(signal);
+      while (!this.isComplete && !signal.aborted && this.entries.length < enough);
+    } catch (error) {
+      if (signal.aborted) return;
+      this.error = toError(error);
+    }
+    this.#isLoading = false;
+    this.#changed();
+  }
+
+  /** Sorting by anything but the name needs the complete listing. */
+  sort(order: Order, isReversed: boolean): void {
+    const sign = isReversed ? -1 : 1;
+    const names = new Intl.Collator(undefined, { numeric: true }).compare;
+    const by = (a: Entry, b: Entry): number =>
+      order === 'size' ? a.size - b.size : order === 'time' ? a.modifiedMs - b.modifiedMs : 0;
+    this.entries = this.entries.toSorted(
+      (a, b) => Number(b.isFolder) - Number(a.isFolder) || sign * (by(a, b) || names(a.name, b.name)),
+    );
+    this.#changed();
+  }
+
+  async #page(signal: AbortSignal): Promise<void> {
+    const { bucket, prefix, wanted, isDeep, withDeleted } = this.query;
+    const query = {
+      prefix: isDeep ? prefix : prefix + wanted,
+      ...(!isDeep && { delimiter: '/' }),
+      ...this.#next,
+    };
+    const page: Page<StoredObject | Version> = withDeleted
+      ? await listVersions(bucket, query, signal)
+      : await listObjects(bucket, query, signal);
+    const words = wanted.toLowerCase();
+    const isWanted = (key: string): boolean => !isDeep || key.slice(prefix.length).toLowerCase().includes(words);
+    this.looked += page.items.length;
+    const add = (key: string, facts: Omit<Entry, 'key' | 'name'>): void =>
+      void this.entries.push({ key, name: key.slice(prefix.length), ...facts });
+    for (const key of page.folders) add(key, { isFolder: true, size: 0, modifiedMs: 0, isDeleted: false });
+    for (const item of page.items) {
+      const isOld = 'isLatest' in item && !item.isLatest;
+      // A folder may itself be an empty object.
+      if (isOld || item.key === prefix || !isWanted(item.key)) continue;
+      const { key, size, modifiedMs } = item;
+      const isDeleted = 'isDeleteMarker' in item && item.isDeleteMarker;
+      add(key, { isFolder: key.endsWith('/'), size, modifiedMs, isDeleted });
+    }
+    this.#next = page.next;
+    this.isComplete = page.next === undefined;
+    this.#changed();
+  }
+
+  #changed(): void {
+    this.revision.set(this.revision.value + 1);
+  }
+}
+
+/** How long the previous listing stays visible while the next one loads. */
+const PATIENCE_MS = 200;
+
+/** @param round changing it reloads the listing */
+export function useListing(question: ListingQuery, round: number): Listing {
+  const [listing, setListing] = useState(() => new Listing(question));
+  const isFirst = useRef(true);
+  useEffect(() => {
+    const next = isFirst.current ? listing : new Listing(question);
+    isFirst.current = false;
+    let isGone = false;
+    const show = (): void => {
+      if (!isGone) setListing(next);
+    };
+    void next.opened.then(show);
+    const timer = setTimeout(show, PATIENCE_MS);
+    return () => {
+      isGone = true;
+      clearTimeout(timer);
+      next.close();
+    };
+  }, [JSON.stringify([question, round])]);
+  useCell(listing.revision);
+  return listing;
+}

@@ -1,0 +1,280 @@
+/** Concurrent uploads. Large files use multipart upload and resume after an interruption. */
+import { errorMessage } from '../../../../shared/base/error-text.js';
+import { Cell } from '../base/cell.js';
+import { API, call, CallError, isThere, refusalOf, serverBack, xml } from '../base/http.js';
+import { escapeXml, pathOf } from '../base/s3.js';
+import { session } from '../base/session.js';
+import { t } from '../base/text.js';
+
+export type UploadState = 'waiting' | 'sending' | 'done' | 'failed' | 'exists' | 'canceled';
+
+export interface Upload {
+  readonly id: number;
+  readonly bucket: string;
+  readonly key: string;
+  readonly file: File;
+  readonly state: UploadState;
+  readonly sentBytes: number;
+  readonly message: string;
+}
+
+/** Newest last. */
+export const uploads = new Cell<readonly Upload[]>([]);
+/** Incremented when an upload completes, so that listings reload. */
+export const stored = new Cell(0);
+
+const AT_ONCE = 3;
+const PART_SIZE = 16 * 1024 * 1024;
+const PARTS_MAX = 10_000;
+const FAILURES_MAX = 4;
+
+let lastId = 0;
+const running = new Map<number, AbortController>();
+
+export function upload(bucket: string, files: readonly { readonly key: string; readonly file: File }[]): void {
+  const added = files.map(({ key, file }): Upload => ({
+    id: ++lastId,
+    bucket,
+    key,
+    file,
+    state: 'waiting',
+    sentBytes: 0,
+    message: '',
+  }));
+  uploads.set([...uploads.value.filter(({ state }) => state !== 'done' && state !== 'canceled'), ...added]);
+  start();
+}
+
+export function cancel(id: number): void {
+  running.get(id)?.abort();
+  change(id, { state: 'canceled' });
+}
+
+/** Retries an upload; `isForced` overwrites an existing object. */
+export function again(id: number, isForced = false): void {
+  if (isForced) forced.add(id);
+  change(id, { state: 'waiting', message: '' });
+  start();
+}
+
+export function clearDone(): void {
+  uploads.set(uploads.value.filter(({ state }) => state === 'waiting' || state === 'sending'));
+}
+
+export const isUploading = (): boolean => uploads.value.some(({ state }) => state === 'waiting' || state === 'sending');
+
+const forced = new Set<number>();
+
+// The queue outlives an expired session, but another user must neither see nor send its files.
+let owner = session.value?.user;
+session.follow(() => {
+  const user = session.value?.user;
+  if (user === undefined || user === owner) return;
+  owner = user;
+  uploads.set([]);
+  for (const controller of running.values()) controller.abort();
+});
+
+function change(id: number, changes: Partial<Upload>): void {
+  uploads.set(uploads.value.map((one) => (one.id === id ? { ...one, ...changes } : one)));
+}
+
+function start(): void {
+  for (const one of uploads.value) {
+    if (running.size >= AT_ONCE) return;
+    if (one.state !== 'waiting' || running.has(one.id)) continue;
+    const controller = new AbortController();
+    running.set(one.id, controller);
+    change(one.id, { state: 'sending' });
+    send(one, controller.signal)
+      .then(() => {
+        change(one.id, { state: 'done', sentBytes: one.file.size });
+        stored.set(stored.value + 1);
+      })
+      .catch((error: unknown) => {
+        if (controller.signal.aborted) return;
+        const exists = error instanceof CallError && error.status === 412;
+        const message = errorMessage(error);
+        change(one.id, { state: exists ? 'exists' : 'failed', sentBytes: 0, message });
+      })
+      .finally(() => {
+        running.delete(one.id);
+        start();
+      });
+  }
+}
+
+async function send(one: Upload, signal: AbortSignal): Promise<void> {
+  const { id, bucket, key, file } = one;
+  // Never overwrite an object without confirmation.
+  const condition: Record<string, string> = forced.has(id) ? {} : { 'if-none-match': '*' };
+  const type = file.type === '' ? 'application/octet-stream' : file.type;
+  const report = (sentBytes: number): void => change(id, { sentBytes });
+  if (file.size <= PART_SIZE) {
+    await withRetries(signal, () =>
+      sendBody(pathOf(bucket, key), file, { 'content-type': type, ...condition }, report, signal),
+    );
+    return;
+  }
+  if (!forced.has(id)) await refuseExisting(bucket, key, signal);
+  await sendParts(one, type, condition, report, signal);
+}
+
+async function refuseExisting(bucket: string, key: string, signal: AbortSignal): Promise<void> {
+  const found = await call(pathOf(bucket, key), { method: 'HEAD', signal }).catch((error: unknown) => {
+    if (error instanceof CallError) return undefined;
+    throw error;
+  });
+  if (found !== undefined) throw new CallError(412, 'PreconditionFailed', '');
+}
+
+/** Retries transient failures as soon as the server is reachable. */
+async function withRetries<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  for (let failures = 1; ; failures++) {
+    signal.throwIfAborted();
+    try {
+      return await work();
+    } catch (error) {
+      const isLasting = error instanceof CallError && error.status >= 400 && error.status < 500;
+      if (signal.aborted || isLasting || failures >= FAILURES_MAX) throw error;
+      if (!(error instanceof CallError) || error.status === 0) {
+        await serverBack();
+        failures = 0;
+      }
+    }
+  }
+}
+
+/** Browsers report a file that was changed or deleted after its selection like a lost connection. */
+const failureOf = (body: Blob): Promise<CallError> =>
+  body
+    .slice(0, 1)
+    .arrayBuffer()
+    .then(
+      () => new CallError(0, 'ServerLost', ''),
+      () => new CallError(400, 'UnreadableFile', t('The file cannot be read. Select it again.')),
+    );
+
+/** XMLHttpRequest reports upload progress. */
+function sendBody(
+  path: string,
+  body: Blob,
+  headers: Readonly<Record<string, string>>,
+  onProgress: (sentBytes: number) => void,
+  signal: AbortSignal,
+): Promise<XMLHttpRequest> {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    request.open('PUT', API + path);
+    request.setRequestHeader('x-mts-console', '1');
+    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+    request.upload.onprogress = ({ loaded }) => onProgress(loaded);
+    request.onload = () =>
+      request.status < 300 ? resolve(request) : reject(refusalOf(request.status, request.responseText));
+    request.onerror = () => void failureOf(body).then(reject);
+    request.onabort = () => reject(new DOMException('canceled', 'AbortError'));
+    const stop = (): void => request.abort();
+    signal.addEventListener('abort', stop, { once: true });
+    request.onloadend = () => signal.removeEventListener('abort', stop);
+    request.send(body);
+  });
+}
+
+/** The localStorage key of an unfinished upload, by file and destination. */
+const keptName = ({ bucket, key, file }: Upload): string =>
+  `mts-upload:${bucket}/${key}:${file.size}:${file.lastModified}`;
+
+async function sendParts(
+  one: Upload,
+  type: string,
+  condition: Readonly<Record<string, string>>,
+  report: (sentBytes: number) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const { bucket, key, file } = one;
+  const partSize = Math.max(PART_SIZE, Math.ceil(file.size / PARTS_MAX));
+  const { uploadId, etags } = await begin(one, type, partSize, signal);
+  const count = Math.ceil(file.size / partSize);
+  const sent = new Map([...etags.keys()].map((number) => [number, partSizeOf(file.size, partSize, number)]));
+  const reportProgress = (): void => report([...sent.values()].reduce((sum, bytes) => sum + bytes, 0));
+  const left = Array.from({ length: count }, (_, index) => index + 1).filter((number) => !etags.has(number));
+  const work = async (): Promise<void> => {
+    for (let number = left.shift(); number !== undefined; number = left.shift()) {
+      const part = number;
+      const bytes = file.slice((part - 1) * partSize, part * partSize);
+      const path = pathOf(bucket, key, { partNumber: String(part), uploadId });
+      const onProgress = (loaded: number): void => {
+        sent.set(part, loaded);
+        reportProgress();
+      };
+      const answer = await withRetries(signal, () => sendBody(path, bytes, {}, onProgress, signal));
+      etags.set(part, answer.getResponseHeader('etag') ?? '');
+    }
+  };
+  reportProgress();
+  await Promise.all([work(), work(), work()]);
+  const parts = Array.from(
+    { length: count },
+    (_, index) =>
+      `<Part><PartNumber>${index + 1}</PartNumber><ETag>${escapeXml(etags.get(index + 1) ?? '')}</ETag></Part>`,
+  );
+  const body = `<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`;
+  const answer = await call(pathOf(bucket, key, { uploadId }), { method: 'POST', body, headers: condition, signal });
+  // CompleteMultipartUpload sends its status before the outcome is known.
+  const text = await answer.text();
+  if (text.includes('<Error>')) throw refusalOf(500, text);
+  localStorage.removeItem(keptName(one));
+}
+
+const partSizeOf = (size: number, partSize: number, number: number): number =>
+  Math.min(partSize, size - (number - 1) * partSize);
+
+/** Resumes an unfinished upload of the same file, or starts a new one. */
+async function begin(
+  one: Upload,
+  type: string,
+  partSize: number,
+  signal: AbortSignal,
+): Promise<{ readonly uploadId: string; readonly etags: Map<number, string> }> {
+  const { bucket, key, file } = one;
+  const kept = localStorage.getItem(keptName(one));
+  if (kept !== null) {
+    const etags = await partsOf(bucket, key, kept, (number) => partSizeOf(file.size, partSize, number), signal);
+    if (etags !== undefined) return { uploadId: kept, etags };
+  }
+  const headers = { 'content-type': type };
+  const answer = await xml(pathOf(bucket, key, { uploads: '' }), { method: 'POST', headers, signal });
+  const uploadId = answer.querySelector('UploadId')?.textContent ?? '';
+  localStorage.setItem(keptName(one), uploadId);
+  return { uploadId, etags: new Map() };
+}
+
+/** undefined if the upload no longer exists. */
+async function partsOf(
+  bucket: string,
+  key: string,
+  uploadId: string,
+  sizeOf: (number: number) => number,
+  signal: AbortSignal,
+): Promise<Map<number, string> | undefined> {
+  const etags = new Map<number, string>();
+  for (let marker = ''; ;) {
+    const query = { uploadId, ...(marker !== '' && { 'part-number-marker': marker }) };
+    const page = await xml(pathOf(bucket, key, query), { signal }).catch((error: unknown) => {
+      if (error instanceof CallError && error.status === 404) return undefined;
+      throw error;
+    });
+    if (page === undefined) return undefined;
+    for (const part of page.querySelectorAll('Part')) {
+      const number = Number(part.querySelector('PartNumber')?.textContent);
+      if (Number(part.querySelector('Size')?.textContent) === sizeOf(number))
+        etags.set(number, part.querySelector('ETag')?.textContent ?? '');
+    }
+    if (page.querySelector('IsTruncated')?.textContent !== 'true') return etags;
+    marker = page.querySelector('NextPartNumberMarker')?.textContent ?? '';
+  }
+}
+
+addEventListener('beforeunload', (event) => {
+  if (isUploading() && isThere.value) event.preventDefault();
+});

@@ -1,0 +1,191 @@
+/**
+ * The undelivered events of a target: a directory with one file per event. The files are compatible with MinIO's queues,
+ * so either server delivers what the other left. mts starts names with the time, because MinIO's order is only as precise
+ * as modification times.
+ */
+import { unlink as unlinkFile, writeFile as writeText } from 'node:fs';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+
+import { errorCode, mapParallel } from '../../shared/base/index.js';
+import { QueueHome } from './queue-home.js';
+
+/** These use a third less CPU time than those of fs/promises. */
+const [writeFile, unlink] = [promisify(writeText), promisify(unlinkFile)];
+
+const ENDING = '.event';
+/** Events that are also cached in memory, so a target that keeps up causes no disk reads. */
+const AT_HAND_MAX = 1000;
+const READ_AT_ONCE = 64;
+/** Read errors that say nothing about the file. */
+const TRANSIENT: readonly unknown[] = ['EMFILE', 'ENFILE', 'ENOMEM'];
+const TRANSIENT_RETRY_MS = 250;
+
+/** An entry of a queue. */
+export interface QueueRecord {
+  /** Entries with the same path are delivered in order. */
+  readonly path: string;
+  /** JSON, as stored. */
+  readonly record: string;
+}
+
+export interface QueuedEvent<E extends QueueRecord> {
+  readonly name: string;
+  /** undefined: on disk only. */
+  event: E | undefined;
+  /** Resolves with true when the file is written, and with false if the event is in memory only. */
+  readonly written: Promise<boolean>;
+}
+
+export class EventQueue<E extends QueueRecord> {
+  #waiting: (QueuedEvent<E> | undefined)[] = [];
+  /** The number of leading entries that were taken and cleared, which avoids shifting the array for each event. */
+  #taken = 0;
+  #count = 0;
+  #lastMs = 0;
+  #isFailing = false;
+  /** Includes events that were taken but not removed. */
+  #kept = 0;
+
+  private constructor(
+    /** undefined: the queue is in memory only. */
+    private readonly folder: string | undefined,
+    private readonly limit: number,
+    /** Throws if the text is not a record. */
+    private readonly readRecord: (text: string) => E,
+    private readonly onStoreFailure: (error: unknown) => void,
+    private readonly home: QueueHome,
+  ) {}
+
+  /** Loads the events that an earlier process left. @param onStoreFailure receives the error if an event is in memory only */
+  static async open<E extends QueueRecord>(
+    folder: string | undefined,
+    limit: number,
+    readRecord: (text: string) => E,
+    onStoreFailure: (error: unknown) => void,
+    home = new QueueHome(),
+  ): Promise<EventQueue<E>> {
+    const queue = new EventQueue(folder, limit, readRecord, onStoreFailure, home);
+    if (folder !== undefined) {
+      try {
+        await home.write(folder, (filePath) => mkdir(filePath, { recursive: true }));
+        const left = await home.read(folder, eventsIn);
+        queue.#waiting = left.map(({ name }) => ({ name, event: undefined, written: Promise.resolve(true) }));
+        queue.#kept = left.length;
+        queue.#lastMs = (left.at(-1)?.ms ?? 0) + 1;
+      } catch (error) {
+        onStoreFailure(error);
+      }
+    }
+    return queue;
+  }
+
+  /** The number of events that the target has not acknowledged. */
+  get length(): number {
+    return this.#kept;
+  }
+
+  /** Resolves when the event is persisted; false if the queue is full. */
+  async add(event: E, nowMs: number): Promise<boolean> {
+    if (this.#kept >= this.limit) return false;
+    this.#kept++;
+    // Names are monotonic even if the clock goes back: queued events may come from an earlier process.
+    this.#lastMs = Math.max(this.#lastMs, nowMs);
+    const name = `${String(this.#lastMs).padStart(15, '0')}-${String(this.#count++ % 1e9).padStart(9, '0')}${ENDING}`;
+    const written =
+      this.folder === undefined ? Promise.resolve(false) : this.#write(join(this.folder, name), event.record);
+    const queued = { name, event, written };
+    if (this.#waiting.push(queued) - this.#taken > AT_HAND_MAX) this.evict(queued);
+    await written;
+    return true;
+  }
+
+  async #write(path: string, text: string): Promise<boolean> {
+    try {
+      await this.home.write(path, (filePath) => writeFile(filePath, text));
+      this.#isFailing = false;
+      return true;
+    } catch (error) {
+      // Reported once: the report itself may be queued here, for a log target.
+      if (!this.#isFailing) this.onStoreFailure(error);
+      this.#isFailing = true;
+      return false;
+    }
+  }
+
+  /** Frees the memory of an event once it is on disk. */
+  evict(queued: QueuedEvent<E>): void {
+    void queued.written.then((isOnDisk) => {
+      if (isOnDisk) queued.event = undefined;
+    });
+  }
+
+  get hasNext(): boolean {
+    return this.#taken < this.#waiting.length;
+  }
+
+  /** The next event in order, or undefined. Its file stays on disk. */
+  take(): QueuedEvent<E> | undefined {
+    const next = this.#waiting[this.#taken];
+    if (next === undefined) return undefined;
+    this.#waiting[this.#taken++] = undefined;
+    if (this.#taken >= AT_HAND_MAX) {
+      this.#waiting = this.#waiting.slice(this.#taken);
+      this.#taken = 0;
+    }
+    return next;
+  }
+
+  /** Returns undefined if the file is missing or invalid: a process may have exited while writing it. */
+  async read({ name, event }: QueuedEvent<E>): Promise<E | undefined> {
+    if (event !== undefined || this.folder === undefined) return event;
+    for (;;) {
+      try {
+        return this.parse(await this.home.read(join(this.folder, name), (filePath) => readFile(filePath, 'utf8')));
+      } catch (error) {
+        if (!TRANSIENT.includes(errorCode(error))) return undefined;
+      }
+      await sleep(TRANSIENT_RETRY_MS, undefined, { ref: false });
+    }
+  }
+
+  /** Returns undefined if the text is not a record. */
+  parse(text: string): E | undefined {
+    try {
+      return this.readRecord(text);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Call when the event was delivered or dead-lettered. */
+  async remove({ name, written }: QueuedEvent<E>): Promise<void> {
+    await written;
+    if (this.folder !== undefined)
+      await this.home.remove(join(this.folder, name), (filePath) => unlink(filePath).catch(() => undefined));
+    this.#kept--;
+  }
+}
+
+interface LeftEvent {
+  readonly name: string;
+  readonly ms: number;
+}
+
+/** The oldest first. */
+async function eventsIn(folder: string): Promise<LeftEvent[]> {
+  const names = (await readdir(folder)).filter((name) => name.endsWith(ENDING));
+  const left = await mapParallel(names, READ_AT_ONCE, (name) => dated(folder, name));
+  return left.sort((a, b) => a.ms - b.ms || (a.name < b.name ? -1 : 1));
+}
+
+async function dated(folder: string, name: string): Promise<LeftEvent> {
+  const ms = /^(\d{15})-/.exec(name)?.[1];
+  if (ms !== undefined) return { name, ms: Number(ms) };
+  return stat(join(folder, name)).then(
+    ({ mtimeMs }) => ({ name, ms: Math.floor(mtimeMs) }),
+    () => ({ name, ms: 0 }),
+  );
+}

@@ -1,0 +1,106 @@
+/**
+ * The directory of the queues and dead letters of targets without `queue_dir`. It can move to another drive while they
+ * are in use. Callers name files by their path below the original directory; other paths are left as they are.
+ */
+import { copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
+import { dirname, join, sep } from 'node:path';
+import { isErrno } from '../../shared/base/index.js';
+import { syncPath } from '../../shared/platform/index.js';
+
+export class QueueHome {
+  /** Where files can be, in the order in which they move. New files go into the last. */
+  #roots: readonly string[];
+  readonly #writes = new Set<Promise<unknown>>();
+  #moving: Promise<unknown> = Promise.resolve();
+
+  constructor(private readonly original?: string) {
+    this.#roots = original === undefined ? [] : [original];
+  }
+
+  /** The paths that a file can have, in the order in which to try them. */
+  candidatePaths(path: string): string[] {
+    const { original } = this;
+    if (original === undefined || !path.startsWith(original + sep)) return [path];
+    return this.#roots.map((root) => root + path.slice(original.length));
+  }
+
+  write<T>(path: string, write: (filePath: string) => Promise<T>): Promise<T> {
+    const writing = write(this.candidatePaths(path).at(-1) ?? path);
+    this.#writes.add(writing);
+    return writing.finally(() => this.#writes.delete(writing));
+  }
+
+  /** Throws ENOENT if the file is at none of its paths. */
+  async read<T>(path: string, read: (filePath: string) => Promise<T>): Promise<T> {
+    for (let index = 0; ; index++) {
+      const filePath = this.candidatePaths(path)[index] ?? path;
+      try {
+        return await read(filePath);
+      } catch (error) {
+        const paths = this.candidatePaths(path);
+        if (!isErrno(error, 'ENOENT') || paths.at(-1) === filePath) throw error;
+        index = paths.indexOf(filePath);
+      }
+    }
+  }
+
+  async remove(path: string, remove: (filePath: string) => Promise<void>): Promise<void> {
+    for (const filePath of this.candidatePaths(path)) await remove(filePath);
+  }
+
+  /** Continues in another directory and moves all files there. After an error, they stay usable where they are. */
+  moveTo(root: string): Promise<void> {
+    const moved = this.#moving.then(async () => {
+      const current = this.#roots.at(-1);
+      if (current !== root) {
+        for (const { name } of await entriesOf(current, true)) await mkdir(join(root, name), { recursive: true });
+        this.#roots = [...this.#roots.filter((other) => other !== root), root];
+        await Promise.allSettled(this.#writes);
+      }
+      for (const former of this.#roots.slice(0, -1)) await moveQueueFiles(former, root);
+      this.#roots = [root];
+    });
+    this.#moving = moved.catch(() => undefined);
+    return moved;
+  }
+}
+
+/** Moves the files of every queue below `from`. Each is durable below `to` before it is deleted. */
+export async function moveQueueFiles(from: string, to: string): Promise<void> {
+  for (const queue of await entriesOf(from, true)) {
+    const [source, target] = [join(from, queue.name), join(to, queue.name)];
+    const names = (await entriesOf(source, false)).map(({ name }) => name);
+    if (names.length === 0) continue;
+    await mkdir(target, { recursive: true });
+    for (const name of names) {
+      const isCopied = await copyFile(join(source, name), join(target, name)).then(() => true, ifMissing);
+      if (isCopied === true) await syncPath(join(target, name)).catch(ifMissing);
+    }
+    for (const directory of [target, to, dirname(to)]) await syncPath(directory);
+    // An event that was delivered meanwhile must not come back.
+    for (const name of names)
+      if ((await unlink(join(source, name)).then(() => true, ifMissing)) !== true)
+        await unlink(join(target, name)).catch(ifMissing);
+  }
+}
+
+async function entriesOf(directory: string | undefined, areDirectories: boolean): Promise<{ name: string }[]> {
+  const entries = directory === undefined ? [] : await readdir(directory, { withFileTypes: true }).catch(ifMissing);
+  return (entries ?? []).filter((entry) => entry.isDirectory() === areDirectories);
+}
+
+function ifMissing(error: unknown): undefined {
+  if (!isErrno(error, 'ENOENT')) throw error;
+  return undefined;
+}
+
+/** Creates and flushes a file. */
+export async function createDurable(path: string, text: string): Promise<void> {
+  const handle = await open(path, 'wx', 0o600);
+  try {
+    await handle.writeFile(text);
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}

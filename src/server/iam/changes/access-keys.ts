@@ -1,0 +1,164 @@
+/** Access keys (service accounts): credentials for applications, with their user's permissions or a subset. */
+import { StorageError } from '../../../shared/base/index.js';
+import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
+import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
+import { signToken, tokenClaims, type Claims } from '../accounts/session-token.js';
+import { isNoPolicy } from '../policy/policy.js';
+import { heldPolicy, validatePolicy } from '../policy/schema.js';
+import type { Draft } from './draft.js';
+import { accessKeyOf, refuseSiteKey } from './known.js';
+import { checkAccessKey, checkSecretKey } from './names.js';
+import { removeDerived, statusOf } from './users.js';
+
+const POLICY_LENGTH_MAX = 4096;
+const LASTS_MS = { min: 15 * 60_000, max: 365 * 24 * 3_600_000 };
+const NEVER = '1970-01-01T00:00:00Z';
+/** As in MinIO, only the first character is restricted. */
+const NAME = /^[a-z]\P{Cc}*$/iu;
+const NAME_BYTES_MAX = 32;
+const DESCRIPTION_BYTES_MAX = 256;
+
+/** The settable attributes of an access key; undefined leaves one unchanged. */
+export interface AccessKeyInfo {
+  readonly secretKey?: string | undefined;
+  readonly isEnabled?: boolean | undefined;
+  readonly name?: string | undefined;
+  readonly description?: string | undefined;
+  /** An undefined `ms` means no expiration. */
+  readonly expires?: { readonly ms: number | undefined } | undefined;
+  /** The policy that restricts the key; with an empty document, it inherits all of the user's permissions. */
+  readonly policy?: unknown;
+  /** The policy is in effect on a peer site, so the limits for new policies do not apply. */
+  readonly isFromPeer?: boolean;
+}
+
+export interface NewAccessKey extends AccessKeyInfo {
+  /** Generated if omitted, like the secret key. */
+  readonly accessKey?: string | undefined;
+  readonly user: string;
+  /** The user's groups and claims from an external identity provider. */
+  readonly groups: readonly string[];
+  readonly claims: Claims;
+}
+
+export async function addAccessKey(draft: Draft, options: NewAccessKey): Promise<Account> {
+  refuseSiteKey(options.accessKey);
+  return putAccessKey(draft, options, false);
+}
+
+/**
+ * Creates or replaces an access key from an export in one write, so a refused one leaves the existing key as it is. The
+ * limits on the name, description and lifetime of new keys do not apply: the exporting server may have had others.
+ */
+export function importAccessKey(draft: Draft, options: NewAccessKey): Promise<Account> {
+  return putAccessKey(draft, options, true);
+}
+
+async function putAccessKey(draft: Draft, options: NewAccessKey, isImport: boolean): Promise<Account> {
+  if (!isImport) checkLimits(options, draft.nowMs);
+  const { directory, root } = draft;
+  const { user, groups, claims } = options;
+  if ((options.accessKey === undefined) !== (options.secretKey === undefined))
+    throw new StorageError('secret-key-invalid', 'Specify both the access key and the secret key, or neither');
+  const { accessKey = newAccessKey(), secretKey = newSecretKey() } = options;
+  checkAccessKey(accessKey);
+  if (accessKey === user || accessKey === root)
+    throw new StorageError('identity-refused', `${accessKey} is a user name and cannot also be an access key`);
+  if (directory.account(accessKey) !== undefined && !(isImport && directory.accessKeys.has(accessKey)))
+    throw new StorageError('access-key-taken', `The access key ${accessKey} already exists; choose another one`);
+  if (directory.accessKeys.has(user))
+    throw new StorageError('access-key-taken', `${user} is an access key; only a user can own access keys`);
+  const credentials = changed(
+    { accessKey, parentUser: user, status: 'on', expiration: NEVER, ...(groups.length > 0 && { groups }) },
+    { ...claims, accessKey, parent: user, 'sa-policy': 'inherited-policy' },
+    { ...options, secretKey },
+  );
+  return write(draft, accessKey, credentials);
+}
+
+export async function updateAccessKey(
+  draft: Draft,
+  accessKey: string,
+  conditionValues: AccessKeyInfo,
+): Promise<Account> {
+  const { sessionToken } = accessKeyOf(draft, accessKey);
+  checkLimits(conditionValues, draft.nowMs);
+  const credentials = objectOf((await draft.read(pathOf.accessKey(accessKey)))?.['credentials']) ?? {};
+  return write(draft, accessKey, changed(credentials, tokenClaims(sessionToken), conditionValues));
+}
+
+export async function removeAccessKey(draft: Draft, accessKey: string): Promise<void> {
+  accessKeyOf(draft, accessKey);
+  await draft.remove(pathOf.accessKey(accessKey));
+}
+
+/** Revokes a user's temporary credentials; a non-empty `kind` selects those with that `tokenRevokeType`. */
+export async function revokeTemporary(draft: Draft, user: string, kind: string): Promise<void> {
+  const { directory } = draft;
+  const isMeant = (accessKey: string): boolean => {
+    const account = directory.temporary.get(accessKey);
+    return account !== undefined && (kind === '' || tokenClaims(account.sessionToken)['tokenRevokeType'] === kind);
+  };
+  await removeDerived(draft, directory.derivedFrom(user).filter(isMeant));
+}
+
+/** Removes up to `limit` expired temporary credentials. Returns true if more may remain. */
+export async function removeExpired(draft: Draft, limit: number): Promise<boolean> {
+  const expired = [...draft.directory.temporary].flatMap(([accessKey, { expiresMs = Infinity }]) =>
+    expiresMs <= draft.nowMs ? [accessKey] : [],
+  );
+  await removeDerived(draft, expired.slice(0, limit));
+  return expired.length > limit;
+}
+
+async function write(draft: Draft, accessKey: string, credentials: Document): Promise<Account> {
+  await draft.write(pathOf.accessKey(accessKey), { version: 1, credentials, updatedAt: draft.updatedAt });
+  return accessKeyOf(draft, accessKey);
+}
+
+/** An access key signs its own token, which has its policy. */
+function changed(before: Document, claims: Claims, conditionValues: AccessKeyInfo): Document {
+  const { name, description, expires, isEnabled } = conditionValues;
+  const secretKey = conditionValues.secretKey ?? String(before['secretKey']);
+  if (conditionValues.secretKey !== undefined) checkSecretKey(secretKey);
+  return {
+    ...before,
+    secretKey,
+    sessionToken: signToken(
+      conditionValues.policy === undefined ? claims : narrowed(claims, conditionValues),
+      secretKey,
+    ),
+    ...(isEnabled !== undefined && { status: statusOf(isEnabled) }),
+    ...(name !== undefined && { name }),
+    ...(description !== undefined && { description }),
+    ...(expires !== undefined && { expiration: expirationOf(expires.ms) }),
+  };
+}
+
+function narrowed(before: Claims, { policy, isFromPeer = false }: AccessKeyInfo): Claims {
+  const { sessionPolicy: _, ...claims } = before;
+  // Validated first: a document whose only field is misspelt would pass for an empty one.
+  const text = JSON.stringify((isFromPeer ? heldPolicy : validatePolicy)(policy ?? {}));
+  if (isNoPolicy(policy)) return { ...claims, 'sa-policy': 'inherited-policy' };
+  if (!isFromPeer && Math.min(text.length, JSON.stringify(policy).length) > POLICY_LENGTH_MAX)
+    throw new StorageError(
+      'policy-too-large',
+      `The policy of an access key must not exceed ${POLICY_LENGTH_MAX} characters`,
+    );
+  return { ...claims, 'sa-policy': 'embedded-policy', sessionPolicy: Buffer.from(text).toString('base64') };
+}
+
+function checkLimits({ name = '', description = '', expires }: AccessKeyInfo, nowMs: number): void {
+  if (name !== '' && (!NAME.test(name) || Buffer.byteLength(name) > NAME_BYTES_MAX))
+    throw new StorageError(
+      'name-invalid',
+      `The name of an access key must start with a letter, and have at most ${NAME_BYTES_MAX} bytes and no control characters`,
+    );
+  if (Buffer.byteLength(description) > DESCRIPTION_BYTES_MAX)
+    throw new StorageError('name-invalid', `The description must not exceed ${DESCRIPTION_BYTES_MAX} bytes`);
+  if (expires?.ms !== undefined && (expires.ms < nowMs + LASTS_MS.min || expires.ms > nowMs + LASTS_MS.max))
+    throw new StorageError('duration-invalid', 'An access key must expire between 15 minutes and 365 days from now');
+}
+
+const expirationOf = (ms: number | undefined): string =>
+  ms === undefined ? NEVER : new Date(ms).toISOString().replace(/\.\d+/, '');

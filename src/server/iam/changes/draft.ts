@@ -1,0 +1,116 @@
+/** IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them. */
+import type { Clock } from '../../../shared/base/index.js';
+import type { Directory } from '../accounts/directory.js';
+import { parseDocument, type Document } from '../accounts/documents.js';
+import type { IamDocuments, Identities } from '../identities.js';
+import { completeRevocations } from './silo-cleanup.js';
+
+/** The operations available to a change while it holds the exclusive lock. */
+export interface Draft {
+  readonly directory: Directory;
+  /** The access key of the root user, which has no document. */
+  readonly root: string;
+  readonly nowMs: number;
+  /** The time of the change, as documents carry it. */
+  readonly updatedAt: string;
+  /** Reads the current version from the drives. */
+  read(path: string): Promise<Document | undefined>;
+  write(path: string, document: Document): Promise<void>;
+  /** Does nothing if the document does not exist. */
+  remove(path: string): Promise<void>;
+}
+
+interface ChangesOptions {
+  readonly identities: Identities;
+  readonly documents: IamDocuments;
+  readonly root: string;
+  readonly clock: Pick<Clock, 'now'>;
+  /** Runs work while no other server changes identities. */
+  readonly exclusively: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Loads unannounced changes by other processes. Throws store errors. */
+  readonly refresh: () => Promise<void>;
+  /** Resolves when all other serving processes have reloaded these documents. */
+  readonly announce: (paths: readonly string[]) => Promise<void>;
+  /** Throws if the requester of a change may no longer make it. */
+  readonly authorize?: () => void;
+}
+
+export class Changes {
+  constructor(private readonly options: ChangesOptions) {}
+
+  /** The access key of the root user. */
+  get root(): string {
+    return this.options.root;
+  }
+
+  /** The same identities, changed through other documents. */
+  through(documents: IamDocuments): Changes {
+    return new Changes({ ...this.options, documents });
+  }
+
+  /** The same identities, for one requester. `authorize` runs under the lock, where no revocation can overtake it. */
+  authorizedBy(authorize: () => void): Changes {
+    return new Changes({ ...this.options, authorize });
+  }
+
+  /** The complete directory, once it is loaded. */
+  directory(): Promise<Directory> {
+    return this.options.identities.whole();
+  }
+
+  /**
+   * Like `directory`, but includes temporary credentials that other processes just issued, which are not announced.
+   * Throws store errors.
+   */
+  async latest(): Promise<Directory> {
+    await this.options.refresh();
+    return this.directory();
+  }
+
+  /** The paths of temporary credentials that `latest` lacks because they cannot be read. */
+  unreadableTemporary(): readonly string[] {
+    return this.options.identities.unreadable('sts/');
+  }
+
+  /** Makes all processes load documents that have only now become decryptable. */
+  async found(paths: readonly string[]): Promise<void> {
+    if (paths.length === 0) return;
+    await Promise.all([this.options.identities.learn(paths), this.options.announce(paths)]);
+  }
+
+  /** Resolves when the change is durable and in effect everywhere; writes made before a failure also take effect. */
+  async make<T>(work: (draft: Draft) => Promise<T>): Promise<T> {
+    const { identities, documents, root, clock, exclusively, announce } = this.options;
+    const directory = await this.directory();
+    const result = await exclusively(async () => {
+      this.options.authorize?.();
+      const nowMs = clock.now();
+      const changed = new Set<string>();
+      const change = async (path: string, apply: () => Promise<void>): Promise<void> => {
+        changed.add(path);
+        await apply();
+        await identities.learn([path]);
+      };
+      const draft: Draft = {
+        directory,
+        root,
+        nowMs,
+        updatedAt: new Date(nowMs).toISOString(),
+        async read(path) {
+          const bytes = await documents.read(path);
+          return bytes === undefined ? undefined : parseDocument(bytes);
+        },
+        write: (path, document) => change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)))),
+        remove: (path) => change(path, () => documents.remove(path)),
+      };
+      try {
+        await completeRevocations(draft, identities);
+        return await work(draft);
+      } finally {
+        if (changed.size > 0) await announce([...changed]);
+      }
+    });
+    await documents.settled?.();
+    return result;
+  }
+}

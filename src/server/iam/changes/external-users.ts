@@ -1,0 +1,71 @@
+/** Keeps the credentials of LDAP users in step with the directory: removes those of users who left, updates groups. */
+import { groupBy } from '../../../shared/base/index.js';
+import { objectOf, pathOf, type Account } from '../accounts/documents.js';
+import { tokenClaims } from '../accounts/session-token.js';
+import type { LdapSource } from '../sources/ldap.js';
+import type { Changes, Draft } from './draft.js';
+import { removeDerived } from './users.js';
+
+const FAILURES_PER_CHECK = 3;
+
+interface LdapSync {
+  /** Users who have left the directory; their credentials were removed. */
+  readonly left: readonly string[];
+  /** Users who could not be checked or updated. One user's failure does not stop the others. */
+  readonly failures: readonly { readonly user: string; readonly error: unknown }[];
+}
+
+/** Throws if the directory is unreachable or shows no user base DN; nothing is removed then. */
+export async function syncLdapUsers(changes: Changes, ldap: LdapSource): Promise<LdapSync> {
+  await ldap.checkUsersVisible();
+  const { accessKeys, temporary } = await changes.latest();
+  const derived = [...accessKeys.values(), ...temporary.values()].filter(({ parent }) => ldap.isUser(parent));
+  const byUser = groupBy(derived, ({ parent }) => parent);
+  const left: string[] = [];
+  const failures: LdapSync['failures'][number][] = [];
+  for (const [user, accounts] of byUser) {
+    try {
+      if (!(await followUser(changes, ldap, user, accounts))) left.push(user);
+    } catch (error) {
+      failures.push({ user, error });
+      // An outage must not cost a timeout for every remaining user.
+      if (failures.length % FAILURES_PER_CHECK === 0) await ldap.checkUsersVisible();
+    }
+  }
+  return { left, failures };
+}
+
+/** False if the user has left. */
+async function followUser(
+  changes: Changes,
+  ldap: LdapSource,
+  user: string,
+  accounts: readonly Account[],
+): Promise<boolean> {
+  const claims = accounts.map(({ sessionToken }) => tokenClaims(sessionToken));
+  const claimed = (name: string): string | undefined =>
+    claims.map((one) => one[name]).find((value) => typeof value === 'string');
+  const written = claimed('ldapActualUser') ?? user;
+  if (!(await ldap.hasUser(written))) {
+    await changes.make((draft) => removeDerived(draft, draft.directory.derivedFrom(user)));
+    return false;
+  }
+  const groups = await ldap.groupsOf(claimed('ldapUsername') ?? '', written);
+  const stale = accounts.filter((account) => !isSame(account.groups, groups));
+  if (stale.length > 0) await changes.make((draft) => setGroups(draft, stale, groups));
+  return true;
+}
+
+const isSame = (one: readonly string[], other: readonly string[]): boolean =>
+  one.length === other.length && one.every((group) => other.includes(group));
+
+async function setGroups(draft: Draft, accounts: readonly Account[], groups: readonly string[]): Promise<void> {
+  for (const { accessKey } of accounts) {
+    const isKey = draft.directory.accessKeys.has(accessKey);
+    const path = isKey ? pathOf.accessKey(accessKey) : pathOf.temporary(accessKey);
+    const document = await draft.read(path);
+    const credentials = objectOf(document?.['credentials']);
+    if (credentials !== undefined)
+      await draft.write(path, { ...document, credentials: { ...credentials, groups }, updatedAt: draft.updatedAt });
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Delegation never escalates: a requester may create, change or import only credentials with no more permissions and no
+ * later expiry than their own, unless they may attach policies and so can grant anything.
+ */
+import { StorageError } from '../../../shared/base/index.js';
+import type { Directory } from '../accounts/directory.js';
+import { sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
+import type { Account } from '../accounts/documents.js';
+import type { Authority, Requester } from '../authority.js';
+import { isWithin, type Permissions } from '../policy/containment.js';
+import { isNoPolicy, parsePolicy, type Policy } from '../policy/policy.js';
+import { validatePolicy } from '../policy/schema.js';
+import type { AccessKeyInfo, NewAccessKey } from './access-keys.js';
+import type { Draft } from './draft.js';
+import { accessKeyOf } from './known.js';
+import type { PolicyHolder } from './policies.js';
+
+/** The `tokenRevokeType` of the console's sessions. */
+export const CONSOLE_SESSION = 'console';
+
+const ATTACHING = ['admin:AttachUserOrGroupPolicy', 'admin:UpdatePolicyAssociation'] as const;
+/** The claims of an access key that say nothing about its owner. */
+const KEY_CLAIMS = ['accessKey', 'parent', 'sa-policy', 'sessionPolicy', 'exp'];
+
+type Owner = Pick<NewAccessKey, 'user' | 'groups' | 'claims'>;
+
+/** The checks throw escalation-refused. It takes the requester's permissions as they are before the change. */
+export class Grantor {
+  readonly #isUnlimited: boolean;
+  readonly #permissions: Permissions;
+  readonly #endsMs: number;
+
+  /** @param may whether the request is allowed an action such as `admin:CreatePolicy` */
+  constructor(
+    private readonly authority: Pick<Authority, 'policiesOf' | 'policyRules'>,
+    private readonly draft: Pick<Draft, 'directory' | 'root'>,
+    private readonly who: Requester,
+    private readonly may: (action: `admin:${string}`) => boolean,
+  ) {
+    this.#isUnlimited = ATTACHING.some(may);
+    this.#permissions = this.#permissionsOf(who, who.session);
+    this.#endsMs = isLogin(who) ? Infinity : (draft.directory.account(who.accessKey)?.expiresMs ?? Infinity);
+  }
+
+  checkNewKey(key: NewAccessKey): void {
+    if (this.#isUnlimited) return;
+    const subject = `An access key of ${key.user}`;
+    const policy =
+      key.policy === undefined || isNoPolicy(key.policy) ? undefined : parsePolicy(validatePolicy(key.policy));
+    this.#checkPermissions(subject, this.#permissionsOf(key, policy), key.user);
+    this.#checkLifetime(subject, key.expires?.ms);
+  }
+
+  /** Anyone who may change access keys may rename, disable or expire any of them. */
+  checkKeyChange(accessKey: string, change: AccessKeyInfo): void {
+    if (this.#isUnlimited) return;
+    const account = accessKeyOf(this.draft, accessKey);
+    const { ms } = change.expires ?? { ms: account.expiresMs };
+    const isExtended = (ms ?? Infinity) > (account.expiresMs ?? Infinity);
+    const isRevived = change.isEnabled === true && !account.isEnabled;
+    if (change.secretKey === undefined && change.policy === undefined && !isExtended && !isRevived) return;
+    const subject = `The access key ${accessKey}`;
+    const document = change.policy === undefined ? sessionPolicyOf(account.sessionToken) : change.policy;
+    const policy = document === undefined || isNoPolicy(document) ? undefined : parsePolicy(validatePolicy(document));
+    this.#checkPermissions(subject, this.#permissionsOf(ownerOf(account), policy), account.parent);
+    this.#checkLifetime(subject, ms);
+  }
+
+  /** An archive can make up the owner of a key, and claims that policies take for those of an identity provider. */
+  checkImportedKey(key: NewAccessKey): void {
+    if (this.#isUnlimited) return;
+    const isKnown = key.user === this.draft.root || this.draft.directory.users.has(key.user);
+    if (!isKnown || key.groups.length > 0 || Object.keys(key.claims).some((name) => !KEY_CLAIMS.includes(name)))
+      refuse(`An access key of ${key.user} with an unknown owner, groups or claims cannot be compared with your own`);
+    this.checkNewKey(key);
+  }
+
+  /** For setting a user's secret key. A new user can inherit policies that are still attached to the name. */
+  checkUser(name: string): void {
+    if (this.#isUnlimited || name === this.who.accessKey || name === this.draft.root) return;
+    const permissions = this.#permissionsOf({ user: name, groups: [], claims: {} }, undefined);
+    this.#checkPermissions(`The user ${name}`, permissions, name);
+    if (this.draft.directory.users.has(name) || permissions.flat().length > 0)
+      this.#checkLifetime(`The user ${name}`, undefined);
+  }
+
+  /** For importing a named policy. @param document undefined for its removal */
+  checkPolicy(name: string, document: object | undefined): void {
+    if (this.#isUnlimited || this.may(document === undefined ? 'admin:DeletePolicy' : 'admin:CreatePolicy')) return;
+    const stored = this.draft.directory.policy(name);
+    if (stored === undefined) {
+      if (document !== undefined) this.#checkGrant(`The policy ${name}`, [parsePolicy(document)]);
+    } else if (document === undefined || !isSame(stored.policy, parsePolicy(document)))
+      refuse(`Changing the policy ${name} can change the permissions of its holders`);
+  }
+
+  /** For importing the members of a group. */
+  checkMembers(group: string, members: readonly string[]): void {
+    if (this.#isUnlimited || this.may('admin:AddUserToGroup')) return;
+    const { directory } = this.draft;
+    if (members.some((member) => !directory.groupsOf(member).includes(group)))
+      this.#checkGrant(`The group ${group}`, directory.policies(directory.groupAttachments.get(group)?.policies ?? []));
+  }
+
+  /** For importing all attachments of a user or group. Detaching a policy can lift a Deny. */
+  checkAttachments(holder: PolicyHolder, names: readonly string[]): void {
+    if (this.#isUnlimited) return;
+    const { directory } = this.draft;
+    const [name, before] = attachmentsOf(directory, holder);
+    if (before.some((one) => !names.includes(one))) refuse(`The import would detach a policy from ${name}`);
+    const added = names.filter((one) => !before.includes(one));
+    this.#checkGrant(`The policies for ${name}`, directory.policies(added));
+  }
+
+  #checkGrant(subject: string, policies: readonly Policy[]): void {
+    if (policies.length === 0) return;
+    this.#checkPermissions(subject, [policies], undefined);
+    this.#checkLifetime(subject, undefined);
+  }
+
+  #checkPermissions(subject: string, permissions: Permissions, user: string | undefined): void {
+    const comparison = { isSameUser: user === this.who.user, rules: this.authority.policyRules };
+    if (!isWithin(permissions, this.#permissions, comparison))
+      refuse(`${subject} could have permissions that ${this.who.accessKey} does not have`, 'give it a narrower policy');
+  }
+
+  #checkLifetime(subject: string, expiresMs = Infinity): void {
+    // Expirations are stored in whole seconds.
+    if (Math.floor(expiresMs / 1000) * 1000 > this.#endsMs)
+      refuse(
+        `${subject} would outlive ${this.who.accessKey}, which expires at ${new Date(this.#endsMs).toISOString()}`,
+        'give it an earlier expiration',
+      );
+  }
+
+  /** Counts the policies of a disabled user or group too: they can be enabled again. */
+  #permissionsOf(owner: Owner, session: Policy | undefined): Permissions {
+    const { directory, root } = this.draft;
+    const limits = session === undefined ? [] : [[session]];
+    if (owner.user === root) return limits;
+    const groups = [...owner.groups, ...directory.groupsOf(owner.user)];
+    const attached = [
+      directory.userAttachments.get(owner.user) ?? directory.externalAttachments.get(owner.user),
+      ...groups.map((group) => directory.groupAttachments.get(group)),
+    ].flatMap((attachment) => attachment?.policies ?? []);
+    const isByClaims = attached.length === 0 || 'roleArn' in owner.claims;
+    return [isByClaims ? this.authority.policiesOf(owner) : directory.policies(attached), ...limits];
+  }
+}
+
+/**
+ * True for a session that stands for its user, who has no other way to create access keys: a console login, or an
+ * unrestricted LDAP or OpenID login.
+ */
+function isLogin({ user, claims, session }: Requester): boolean {
+  if ('sa-policy' in claims || session !== undefined) return false;
+  const isOpenId = 'iss' in claims && !/^tls[:/]/.test(user);
+  return claims['tokenRevokeType'] === CONSOLE_SESSION || 'ldapUser' in claims || isOpenId;
+}
+
+const ownerOf = ({ parent, groups, sessionToken }: Account): Owner => ({
+  user: parent,
+  groups,
+  claims: tokenClaims(sessionToken),
+});
+
+const isSame = (one: Policy, other: Policy): boolean =>
+  JSON.stringify(one.statements) === JSON.stringify(other.statements);
+
+function attachmentsOf(
+  directory: Directory,
+  holder: PolicyHolder,
+): readonly [name: string, policies: readonly string[]] {
+  const [name, all] =
+    'user' in holder
+      ? [holder.user, directory.userAttachments]
+      : 'externalUser' in holder
+        ? [holder.externalUser, directory.externalAttachments]
+        : ['group' in holder ? holder.group : holder.externalGroup, directory.groupAttachments];
+  return [name, all.get(name)?.policies ?? []];
+}
+
+function refuse(problem: string, remedy?: string): never {
+  const advice = `${remedy === undefined ? '' : `${remedy}, or `}use credentials with admin:AttachUserOrGroupPolicy`;
+  throw new StorageError('escalation-refused', `${problem}; ${advice}`);
+}

@@ -1,0 +1,48 @@
+/**
+ * Replaces Silo's revocation records with their effect. A change would otherwise overwrite a record and restore what it
+ * revoked, and so would MinIO, which does not know the records.
+ */
+import { StorageError } from '../../../shared/base/index.js';
+import type { Directory } from '../accounts/directory.js';
+import { identityAt, type Document } from '../accounts/documents.js';
+import { withoutRecords } from '../accounts/silo-records.js';
+import type { Identities } from '../identities.js';
+
+/** The part of a change's draft that is needed. */
+interface Documents {
+  readonly directory: Directory;
+  read(path: string): Promise<Document | undefined>;
+  write(path: string, document: Document): Promise<void>;
+  remove(path: string): Promise<void>;
+}
+
+/** Removes what is revoked, and only then the records, so that an interrupted run can be repeated. */
+export async function completeRevocations(
+  draft: Documents,
+  identities: Pick<Identities, 'learn' | 'unreadable'>,
+): Promise<void> {
+  const { revocations, groups } = draft.directory;
+  if (revocations.records.length === 0) return;
+  // Another node may have completed them and used the names again.
+  await identities.learn(revocations.records);
+  await identities.learn([...revocations.revoked]);
+  const [unreadable] = identities.unreadable('');
+  if (unreadable !== undefined)
+    throw new StorageError('read-quorum', `The IAM document ${unreadable} cannot be read; check the drives and retry`);
+  for (const path of [...revocations.revoked]) {
+    const group = groupAt(path);
+    if (group === undefined) await draft.remove(path);
+    else await draft.write(path, { ...(await draft.read(path)), members: groups.get(group)?.members ?? [] });
+  }
+  // Groups are last: their record proves the memberships of users who still have one.
+  const { records } = revocations;
+  for (const path of [...records.filter((one) => !groupAt(one)), ...records.filter(groupAt)]) {
+    const document = await draft.read(path);
+    await (document === undefined ? draft.remove(path) : draft.write(path, withoutRecords(document)));
+  }
+}
+
+function groupAt(path: string): string | undefined {
+  const identity = identityAt(path);
+  return identity?.kind === 'group' ? identity.name : undefined;
+}

@@ -1,0 +1,260 @@
+/**
+ * This process's cache of a deployment's identities: loaded from the drives after startup, looked up if an access key
+ * is unknown, and reloaded when another process changes them.
+ */
+import {
+  errorMessage,
+  forEachParallel,
+  isStorageError,
+  pause,
+  StorageError,
+  withLimit,
+  type Log,
+} from '../../shared/base/index.js';
+import { Directory } from './accounts/directory.js';
+import { parseDocumentOrTombstone, pathOf, type Document } from './accounts/documents.js';
+import { sessionPolicyOf } from './accounts/session-token.js';
+import type { PolicyListener } from './policy/warnings.js';
+
+/** Documents below `.minio.sys/config/iam/`. */
+export interface IamDocuments {
+  /** Lists the documents under a prefix, unordered. The tag changes with every write. */
+  list(folder: string): AsyncIterable<{ readonly path: string; readonly tag: string }>;
+  /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
+  read(path: string): Promise<Uint8Array | undefined>;
+  write(path: string, bytes: Uint8Array): Promise<void>;
+  /** Does nothing if the document does not exist. */
+  remove(path: string): Promise<void>;
+  /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
+  settled?(): Promise<void>;
+}
+
+/** Permissions cannot be evaluated without these. */
+const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
+/** An account is loaded after its dependencies: its policies and its parent user. */
+const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
+
+const READ_AT_ONCE = 32;
+const RETRY_MS = 1000;
+/** How long a request waits for identities that are still being read. */
+const READY_MS = 10_000;
+/** How long an administrator waits for all of them. */
+const WHOLE_MS = 60_000;
+/** Limits concurrent lookups, so that guessing access keys does not cause a drive read for every guess. */
+const LOOKS_MAX = 16;
+/** A placeholder. It matches no listed tag, so the next refresh reads the document or detects its deletion. */
+const UNLISTED = 'unlisted';
+
+export class Identities {
+  readonly #directory = new Directory();
+  readonly #closing = new AbortController();
+  /** By path: reads of one document are serialized, so that the latest one wins. */
+  readonly #readings = new Map<string, Promise<boolean>>();
+  readonly #tags = new Map<string, string>();
+  #hasRights = false;
+  #rights: Promise<void> | undefined;
+  #all: Promise<void> | undefined;
+  #isComplete = false;
+  /** Set while the KMS cannot decrypt the documents. That may last, so requests fail instead of waiting. */
+  #locked: StorageError | undefined;
+  #looks = 0;
+  /** Documents whose latest reload failed. */
+  readonly #unreadable = new Set<string>();
+
+  constructor(
+    private readonly documents: IamDocuments,
+    private readonly log: Log,
+    private readonly onPolicy?: PolicyListener,
+  ) {}
+
+  /** Throws not-initialized until policies and groups are loaded. Accounts may still be missing: `look` finds them. */
+  directory(): Directory {
+    if (!this.#hasRights) throw notRead();
+    return this.#directory;
+  }
+
+  /** Resolves when `directory` is usable; throws not-initialized on timeout. */
+  async ready(): Promise<void> {
+    void this.load();
+    if (!this.#hasRights && this.#locked !== undefined) throw this.#locked;
+    await withLimit(this.#rights ?? Promise.resolve(), READY_MS);
+    this.directory();
+  }
+
+  /** The complete directory. Throws not-initialized if loading takes too long. */
+  async whole(): Promise<Directory> {
+    if (this.#locked !== undefined) throw this.#locked;
+    await withLimit(this.load(), WHOLE_MS);
+    if (!this.#isComplete) throw notRead();
+    return this.#directory;
+  }
+
+  /** Resolves when all are read, or the server closes. Never rejects. */
+  load(): Promise<void> {
+    this.#rights ??= this.#loadWithRetry(RIGHTS).then(() => void (this.#hasRights = !this.#closing.signal.aborted));
+    return (this.#all ??= this.#rights
+      .then(() => this.#loadWithRetry(ACCOUNTS))
+      .then(() => void (this.#isComplete = !this.#closing.signal.aborted)));
+  }
+
+  /**
+   * Looks up an unknown access key on the drives and returns true if it is found: another server may have created it,
+   * or loading may not have reached it yet.
+   */
+  async look(accessKey: string): Promise<boolean> {
+    // Such a path segment would lead to another document.
+    if (accessKey.split('/').some((part) => part === '' || part === '.' || part === '..')) return false;
+    if (this.#looks >= LOOKS_MAX && this.#isComplete) return false;
+    this.#looks++;
+    try {
+      const paths = [pathOf.user(accessKey), pathOf.accessKey(accessKey), pathOf.temporary(accessKey)];
+      const found = await Promise.all(paths.map((path) => this.#learn(path)));
+      if (!found.includes(true)) return false;
+      const user = this.#directory.account(accessKey)?.parent || accessKey;
+      const needed = [pathOf.attachedToUser(user), pathOf.attachedToOutsider(user)];
+      if (user !== accessKey) needed.push(pathOf.user(user));
+      await Promise.all(needed.map((path) => this.#learn(path)));
+      return true;
+    } finally {
+      this.#looks--;
+    }
+  }
+
+  /** True only once all accounts are read. */
+  lacks(accessKey: string): boolean {
+    return this.#isComplete && this.#directory.account(accessKey) === undefined;
+  }
+
+  /** The paths under a prefix whose latest reload failed. */
+  unreadable(folder: string): readonly string[] {
+    return [...this.#unreadable].filter((path) => path.startsWith(folder));
+  }
+
+  /** Resolves when the document is durable and loaded in this process. */
+  async keep(path: string, document: Document): Promise<void> {
+    await this.documents.write(path, Buffer.from(JSON.stringify(document)));
+    await this.#learn(path);
+    await this.documents.settled?.();
+  }
+
+  /** Reloads changed documents. Never rejects: an unreadable account is evicted and looked up on its next use. */
+  learn(paths: readonly string[]): Promise<void> {
+    return this.#reload(paths);
+  }
+
+  /** Like `learn`, and also retries the documents whose latest reload failed. */
+  reload(paths: readonly string[]): Promise<void> {
+    return this.#reload([...new Set([...paths, ...this.#unreadable])]);
+  }
+
+  /** @param listed the tags of a listing that preceded this call */
+  async #reload(paths: readonly string[], listed?: ReadonlyMap<string, string>): Promise<void> {
+    await forEachParallel(paths, READ_AT_ONCE, async (path) => {
+      try {
+        await this.#learn(path, listed?.get(path));
+      } catch (error) {
+        if (path.endsWith('/identity.json')) this.#directory.learn(path, undefined);
+        this.#tags.set(path, UNLISTED);
+        if (this.#unreadable.has(path)) return;
+        this.#unreadable.add(path);
+        this.log.warn(`the changed IAM document ${path} cannot be read; it will be retried`, {
+          path,
+          reason: errorMessage(error),
+        });
+      }
+    });
+  }
+
+  /** Detects and loads unannounced changes. Returns their paths. Throws store errors. */
+  async refresh(): Promise<readonly string[]> {
+    await this.whole();
+    const listed = new Map<string, string>();
+    const gone = new Set(this.#tags.keys());
+    for (const folder of [...RIGHTS, ...ACCOUNTS]) {
+      for await (const { path, tag } of this.documents.list(folder)) {
+        gone.delete(path);
+        if (this.#tags.get(path) !== tag) listed.set(path, tag);
+      }
+    }
+    for (const path of gone) this.#tags.set(path, UNLISTED);
+    const changed = [...listed.keys(), ...gone];
+    await this.#reload(changed, listed);
+    return changed;
+  }
+
+  close(): void {
+    this.#closing.abort();
+  }
+
+  /** Reads all documents under the prefixes, retrying until it succeeds. */
+  async #loadWithRetry(folders: readonly string[]): Promise<void> {
+    const { signal } = this.#closing;
+    let said = '';
+    while (!signal.aborted) {
+      try {
+        for (const folder of folders) await this.#read(folder);
+        this.#locked = undefined;
+        return;
+      } catch (error) {
+        this.#locked = isStorageError(error, 'kms-away', 'kms-denied') ? error : undefined;
+        const reason = errorMessage(error);
+        if (reason !== said && !signal.aborted)
+          this.log.warn('IAM data cannot be read yet; only the root user can authenticate', { reason });
+        said = reason;
+        await pause(RETRY_MS, signal);
+      }
+    }
+  }
+
+  async #read(folder: string): Promise<void> {
+    await forEachParallel(this.documents.list(folder), READ_AT_ONCE, async ({ path, tag }) => {
+      this.#tags.set(path, tag);
+      if (!(await this.#learn(path))) this.log.warn(`the IAM document ${path} cannot be read and is ignored`, { path });
+    });
+  }
+
+  /** Returns false if the document is missing or unusable. Records `tag` only once the document is read. */
+  #learn(path: string, tag?: string): Promise<boolean> {
+    const before = this.#readings.get(path) ?? Promise.resolve(false);
+    const reading = before
+      .catch(() => false)
+      .then(async () => {
+        const bytes = await this.documents.read(path);
+        const isUsable = this.#directory.learn(path, bytes === undefined ? undefined : parseDocumentOrTombstone(bytes));
+        this.#unreadable.delete(path);
+        if (tag === undefined) this.#trackUnlisted(path, bytes !== undefined);
+        else this.#tags.set(path, tag);
+        if (isUsable) this.#reportPolicy(path);
+        return isUsable;
+      });
+    this.#readings.set(path, reading);
+    const done = (): void => {
+      if (this.#readings.get(path) === reading) this.#readings.delete(path);
+    };
+    reading.then(done, done);
+    return reading;
+  }
+
+  /** A listed tag is kept, so that the next refresh also reports the change to the request workers. */
+  #trackUnlisted(path: string, exists: boolean): void {
+    if ((this.#tags.get(path) ?? UNLISTED) !== UNLISTED) return;
+    if (exists) this.#tags.set(path, UNLISTED);
+    else this.#tags.delete(path);
+  }
+
+  #reportPolicy(path: string): void {
+    if (this.onPolicy === undefined) return;
+    const name = path.slice(path.indexOf('/') + 1, path.lastIndexOf('/'));
+    if (path === pathOf.policy(name))
+      this.onPolicy(`policy ${JSON.stringify(name)}`, this.#directory.policy(name)?.document);
+    else if (path === pathOf.accessKey(name) || path === pathOf.temporary(name))
+      this.onPolicy(
+        `the policy of access key ${JSON.stringify(name)}`,
+        sessionPolicyOf(this.#directory.account(name)?.sessionToken ?? ''),
+        path === pathOf.temporary(name) ? 'session' : undefined,
+      );
+  }
+}
+
+const notRead = (): StorageError =>
+  new StorageError('not-initialized', 'IAM data has not been loaded from the drives yet');

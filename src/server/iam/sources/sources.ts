@@ -1,0 +1,93 @@
+/** The configured sources of external identities. A misconfigured source rejects logins, and the reason is logged. */
+import { UsageError, type Clock, type Log } from '../../../shared/base/index.js';
+import type { Claims } from '../accounts/session-token.js';
+import { CertificateSource } from './certificate.js';
+import { LdapSource } from './ldap.js';
+import { OpenIdSource } from './openid.js';
+import { isOn, type Values } from './source.js';
+
+export interface SourceSettings {
+  /** `identity_openid` by target; `_` is the one without a name. */
+  readonly openId: ReadonlyMap<string, Values>;
+  /** `identity_ldap`. */
+  readonly ldap: Values;
+  /** `identity_tls`. */
+  readonly certificates: Values;
+}
+
+interface SourceTools {
+  /** Part of role ARNs. */
+  readonly region: string;
+  /** Additional CA certificates, PEM. */
+  readonly authorities: readonly string[];
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface Sources {
+  /** Providers by the names of their settings. */
+  readonly providers: ReadonlyMap<string, OpenIdSource>;
+  readonly ldap: LdapSource | undefined;
+  readonly certificates: CertificateSource | undefined;
+  /** The provider of a role, or else the provider without a role, whose tokens name their policies. */
+  readonly providerOf: (roleArn: string) => OpenIdSource | undefined;
+  /**
+   * False for an LDAP user who can no longer be checked against the directory: the LDAP settings are invalid, or their
+   * base DNs exclude the user. Their credentials would otherwise outlive their entry.
+   */
+  readonly covers: (user: string, claims: Claims) => boolean;
+}
+
+export function openSources(settings: SourceSettings, { log, ...tools }: SourceTools): Sources {
+  const open = <T>(name: string, make: () => T | undefined): T | undefined => {
+    try {
+      return make();
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      log.error(`${name} is misconfigured, so its users cannot authenticate: ${error.message}`);
+      return undefined;
+    }
+  };
+  const providers = new Map<string, OpenIdSource>();
+  const byRole = new Map<string, OpenIdSource>();
+  for (const [name, values] of settings.openId)
+    open(name === '_' ? 'identity_openid' : `identity_openid:${name}`, () => {
+      if (!isWanted(values, 'config_url', 'client_id', 'client_secret')) return;
+      const source = new OpenIdSource(values, tools);
+      const other = byRole.get(source.roleArn);
+      if (other?.clientId === source.clientId) throw new UsageError('another provider has the same client_id');
+      if (other !== undefined) throw new UsageError('only one provider may omit role_policy');
+      providers.set(name, source);
+      byRole.set(source.roleArn, source);
+    });
+  let isLdapOff = false;
+  const ldap = open('identity_ldap', () => {
+    isLdapOff = !isWanted(settings.ldap, 'server_addr');
+    return isLdapOff ? undefined : new LdapSource(settings.ldap, tools.authorities, tools.clock);
+  });
+  // Parsing a DN for every request would be slow; the claims of a session are one object for its lifetime.
+  const covered = new WeakSet<Claims>();
+  const certificates = open('identity_tls', () =>
+    isOn(settings.certificates, 'enable')
+      ? new CertificateSource(isOn(settings.certificates, 'skip_verify'), tools.clock)
+      : undefined,
+  );
+  return {
+    providers,
+    ldap,
+    certificates,
+    // Clients that must specify a role send an arbitrary one if there is none.
+    providerOf: (roleArn) => byRole.get(roleArn) ?? byRole.get(''),
+    covers: (user, claims) => {
+      if (isLdapOff || !('ldapUser' in claims) || covered.has(claims)) return true;
+      if (ldap?.isUser(user) !== true) return false;
+      covered.add(claims);
+      return true;
+    },
+  };
+}
+
+/** Configurations that predate `enable` turn a source on by naming its server. */
+function isWanted(values: Values, ...names: readonly string[]): boolean {
+  return values('enable') === '' ? names.some((name) => values(name) !== '') : isOn(values, 'enable');
+}

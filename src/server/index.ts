@@ -1,7 +1,0 @@
-/**
- * server: assembles the modules into `mts server`, `startServer` and the health probes. It decides the startup and
- * shutdown order, and nothing about objects.
- */
-export { runServer } from './process/run-server.js';
-export { givenVariables, withFiles, wordsOf } from './settings/index.js';
-export { startServer, type RunningServer, type StartServerOptions } from './start-server.js';

@@ -1,0 +1,49 @@
+/**
+ * Runs the servers of `startServer` in a thread, because tests replace timers, the clock and other globals. All servers
+ * share one thread, so that only the first waits for the code to load.
+ */
+import { URL } from 'node:url';
+import { MessageChannel, SHARE_ENV, type Worker } from 'node:worker_threads';
+
+import { startThread, UsageError } from '../../../shared/base/index.js';
+import type { RunningServer, StartServerOptions } from '../start-server.js';
+import type { ServerMessage, StartRequest } from './messages.js';
+
+const YOUNG_HEAP_MB = 24;
+
+/** Before Node.js 24, a test's VM context has no `Symbol.asyncDispose`, and a compiled `await using` looks for this. */
+const COMPILED_DISPOSE = Symbol.for('Symbol.asyncDispose');
+
+let thread: Worker | undefined;
+
+/** An uncaught exception in the thread is one in the caller too. Only the port of a server keeps the process alive. */
+function openThread(): Worker {
+  const started = startThread(new URL('./embedded-thread.js', import.meta.url), YOUNG_HEAP_MB, { env: SHARE_ENV });
+  started.once('exit', () => (thread = undefined)).unref();
+  return started;
+}
+
+export function startInThread({ log, ...given }: StartServerOptions): Promise<RunningServer> {
+  const { port1: port, port2 } = new MessageChannel();
+  // A caller's own properties may not be cloneable.
+  const options = JSON.parse(JSON.stringify(given)) as StartRequest['options'];
+  const request: StartRequest = { options, hasLog: log !== undefined, port: port2 };
+  (thread ??= openThread()).postMessage(request, [port2]);
+  return new Promise((started, notStarted) => {
+    const close = (): Promise<void> => {
+      port.postMessage('close');
+      return closed;
+    };
+    const methods = { close, [Symbol.asyncDispose]: close, [COMPILED_DISPOSE]: close };
+    const closed = new Promise<void>((resolve, reject) => {
+      port.once('close', () => reject(new Error('The thread of the server has ended.')));
+      port.on('message', (message: ServerMessage) => {
+        if (message.kind === 'log') log?.[message.level](...message.entry);
+        else if (message.kind === 'started') started({ ...message.address, ...methods });
+        else if (message.kind === 'closed') resolve();
+        else reject(message.kind === 'refused' ? new UsageError(message.message, message.hint) : message.error);
+      });
+    });
+    closed.catch(notStarted);
+  });
+}

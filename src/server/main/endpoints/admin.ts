@@ -1,0 +1,193 @@
+/** Assembles the admin API of a server, and its control over the server. */
+import {
+  clusterDeadLetters,
+  clusterDiagnostics,
+  createAdminHandler,
+  HealSequences,
+  localReport,
+  NodeHealth,
+  peerNodes,
+  ResourceMeter,
+  serveAdmin,
+  soleNode,
+  type AdminHandler,
+  type AdminContext,
+  type IdentitySync,
+  type NodeReport,
+  type Nodes,
+} from '../../admin/index.js';
+import { allSets, type ListedLocker, type OpenedDeployment } from '../../../engine/cluster/index.js';
+import type { EventTargets, LogTargets } from '../../events/index.js';
+import type { Peer, PeerService } from '../../../shared/net/index.js';
+import type { Traffic } from '../../s3/index.js';
+import type { Store } from '../../../engine/store/index.js';
+import { clusterTiers, type RemoteTiers } from '../../tiers/index.js';
+import type { SettingsDocument } from '../node/settings-document.js';
+import type { RequestWorkers } from '../workers/request-workers.js';
+import type { FreezeGate } from './gate.js';
+
+interface AdminOptions extends Pick<
+  AdminContext,
+  | 'kms'
+  | 'authority'
+  | 'changes'
+  | 'authorities'
+  | 'region'
+  | 'version'
+  | 'environment'
+  | 'clock'
+  | 'random'
+  | 'log'
+  | 'tracer'
+> {
+  /** `host:port` of this server. */
+  readonly endpoint: string;
+  readonly opened: OpenedDeployment;
+  readonly store: Store;
+  readonly tiers: RemoteTiers;
+  readonly targets: EventTargets;
+  readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
+  readonly locker: ListedLocker;
+  readonly isReadOnly: boolean;
+  readonly replication: AdminContext['replication'];
+  readonly identitySync: () => IdentitySync;
+  readonly adoptRoot: AdminContext['adoptRoot'];
+  readonly sites: AdminContext['sites'];
+  readonly settings: SettingsDocument;
+  readonly traffic: Traffic;
+  readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles' | 'skippedDrives'> | undefined;
+  readonly gate: FreezeGate;
+  /** undefined for a single-node server. */
+  readonly cluster?:
+    | {
+        readonly peers: readonly Peer[];
+        readonly service: PeerService;
+        readonly locks: () => NonNullable<NodeReport['locks']>;
+      }
+    | undefined;
+  readonly onRestart: () => void;
+  readonly onStop: () => void;
+}
+
+export interface OpenAdmin {
+  readonly handler: AdminHandler;
+  readonly nodes: Nodes;
+  readonly health: NodeHealth;
+  /** Aborted when streams end. */
+  readonly closing: AbortSignal;
+  /** Ends streams, so that their connections do not hold up the listener's closing. */
+  endStreams(): void;
+  /** Stops heals that clients started. */
+  close(): Promise<void>;
+}
+
+export function openAdmin(options: AdminOptions): OpenAdmin {
+  const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
+  const startedMs = clock.now();
+  const { cluster } = options;
+  const { deployment, statuses } = opened;
+  const health = new NodeHealth({ self: endpoint, deployment, statuses, store, cluster, workers: options.workers });
+  const conditionValues = {
+    health: () => health.report(),
+    version,
+    startedMs,
+    clock,
+    environment,
+    traffic: options.traffic,
+    kms: options.kms,
+    eventTargets: options.targets,
+    recordTargets: options.records,
+    workers: async () => (await options.workers?.reports()) ?? [],
+    healing: store.healing,
+    resources: new ResourceMeter(),
+    waiting: () => gate.waiting,
+    more: () => ({
+      identitySync: options.identitySync(),
+      tiering: store.tiering.activity(),
+      tierReads: options.tiers.reads.counts,
+      ...(cluster !== undefined && { locks: cluster.locks() }),
+    }),
+  };
+  const report = (): Promise<NodeReport> => localReport(conditionValues);
+  const { healing } = store;
+  // A single drive has no other drives to heal from.
+  const sequences = allSets(opened.deployment).some((set) => set.size > 1)
+    ? new HealSequences({ healing, clock, random, log })
+    : undefined;
+  const closing = new AbortController();
+  const service = {
+    restart: options.onRestart,
+    stop: options.onStop,
+    freeze: () => gate.shut(),
+    unfreeze: () => gate.open(),
+  };
+  if (cluster !== undefined)
+    serveAdmin({
+      service: cluster.service,
+      report,
+      control: service,
+      onLeaving: () => health.leave(),
+      sequences,
+      tracer,
+      log,
+    });
+  const nodes =
+    cluster === undefined
+      ? soleNode(endpoint, report)
+      : peerNodes({
+          self: endpoint,
+          report,
+          peers: cluster.peers,
+          statuses,
+          now: () => clock.now(),
+        });
+  const handler = createAdminHandler({
+    context: {
+      nodes,
+      health,
+      deployment,
+      locker: options.locker,
+      store,
+      replication: options.replication,
+      kms: options.kms,
+      events: { targets: options.targets.names },
+      deadLetters: clusterDeadLetters(endpoint, cluster, () => [
+        ...options.targets.deadLetterSources,
+        ...options.records.deadLetterSources,
+      ]),
+      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses }),
+      healing,
+      tiers: clusterTiers(options),
+      batch: { ...options, deployment: opened.deployment },
+      jobs: store.jobs,
+      pools: store.pools,
+      authority: options.authority,
+      changes: options.changes,
+      adoptRoot: options.adoptRoot,
+      sites: options.sites,
+      settings: options.settings,
+      environment,
+      authorities: options.authorities,
+      sequences,
+      statuses,
+      service,
+      log,
+      tracer,
+      clock,
+      random,
+      version,
+      region,
+    },
+    arePublicMetrics: environment['MINIO_PROMETHEUS_AUTH_TYPE']?.toLowerCase() === 'public',
+    serverName: `mts/${version}`,
+    closing: closing.signal,
+  });
+  return {
+    handler,
+    nodes,
+    health,
+    closing: closing.signal,
+    endStreams: () => closing.abort(new Error('the server is shutting down')),
+    close: async () => sequences?.close(),
+  };
+}

@@ -1,0 +1,75 @@
+/**
+ * `/minio/health/...`: the probes for load balancers, orchestrators and `mc ready`. They are unsigned and have no body.
+ * OPTIONS, which some load balancers send, is treated like GET.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+
+import type { NodeHealth } from '../../admin/index.js';
+import { clusterHealth, decideStop } from '../../../shared/health/index.js';
+import { corsHeaders, isPreflight } from '../../s3/index.js';
+
+export interface HealthOptions {
+  /** undefined while the server starts. */
+  readonly node: NodeHealth | undefined;
+  /** True if no storage class is configured. */
+  readonly hasDefaultClasses: () => boolean;
+}
+
+const PREFIX = '/minio/health/';
+
+export function isHealthPath(url: string): boolean {
+  return url.startsWith(PREFIX);
+}
+
+/** Handles a health probe. Returns false for any other request, including a CORS preflight. */
+export function handleHealth(request: IncomingMessage, response: ServerResponse, options: HealthOptions): boolean {
+  const [path = '', query = ''] = (request.url ?? '').split('?', 2);
+  if (!isHealthPath(path) || isPreflight(request)) return false;
+  request.resume();
+  const cors: Record<string, string> = {};
+  corsHeaders(request, cors);
+  for (const [name, value] of Object.entries(cors)) response.setHeader(name, value);
+  if (!['GET', 'HEAD', 'OPTIONS'].includes(request.method ?? '')) end(response, 405, { Allow: 'GET, HEAD, OPTIONS' });
+  else void answer(path.slice(PREFIX.length), new URLSearchParams(query), response, options);
+  return true;
+}
+
+async function answer(
+  probe: string,
+  query: URLSearchParams,
+  response: ServerResponse,
+  options: HealthOptions,
+): Promise<void> {
+  const { node } = options;
+  const starting = { 'x-minio-server-status': 'offline' };
+  if (probe === 'live' || probe === 'ready') return end(response, 200, node === undefined ? starting : {});
+  if (probe !== 'cluster' && probe !== 'cluster/read') return end(response, 404, {});
+  if (node === undefined) return end(response, 503, starting);
+  const need = probe === 'cluster' ? 'write' : 'read';
+  // A load balancer needs to know whether this node can serve, whatever the others see.
+  const facts = await node.ownView();
+  const { canRead, canWrite, isOutOfSpace, sets: all } = clusterHealth(facts);
+  const sets = all.filter((_, index) => facts.sets[index]?.isRetired !== true);
+  const healing = sets.reduce((sum, set) => sum + set.healing, 0);
+  const headers = {
+    ...(need === 'read'
+      ? { 'X-Minio-Read-Quorum': String(Math.max(...sets.map(({ readQuorum }) => readQuorum))) }
+      : { 'X-Minio-Write-Quorum': String(Math.max(...sets.map(({ writeQuorum }) => writeQuorum))) }),
+    ...(healing > 0 && { 'X-Minio-Healing-Drives': String(healing) }),
+    'X-Minio-Storage-Class-Defaults': String(options.hasDefaultClasses()),
+  };
+  const isServing = need === 'read' ? canRead : canWrite;
+  if (query.get('maintenance') !== 'true') return end(response, isServing ? 200 : 503, headers);
+  // A full cluster must remain restartable: that is how it gets another pool.
+  if (!isServing && !isOutOfSpace) return end(response, 503, headers);
+  const { canStop, obstacles } = decideStop(await node.gather(), node.self, need);
+  if (canStop) return end(response, 200, headers);
+  // The probe is unsigned, so it names no drive or node.
+  const kinds = [...new Set(obstacles.map(({ kind }) => kind))].join(',');
+  return end(response, 412, { ...headers, 'X-Mts-Maintenance-Obstacles': kinds });
+}
+
+function end(response: ServerResponse, status: number, headers: Readonly<Record<string, string>>): void {
+  response.writeHead(status, { ...headers, 'Content-Length': '0' });
+  response.end();
+}

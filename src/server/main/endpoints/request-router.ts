@@ -1,0 +1,66 @@
+/** Routes requests in the node's main process: health probes immediately, all others once the server has started. */
+import { isAdminPath, type WaitingApi } from '../../admin/index.js';
+import type { WaitingState } from '../../../engine/cluster/index.js';
+import type { Listener, RequestHandler } from '../../../shared/net/index.js';
+import { isForConsole } from '../../console/index.js';
+import type { OpenAdmin } from './admin.js';
+import { FreezeGate } from './gate.js';
+import { handleHealth, type HealthOptions } from './health.js';
+import { StartupHandler } from './starting.js';
+
+/** Nodes that start together need less, and their clients should get the response of the started server. */
+const USUAL_WAIT_MS = 2000;
+
+interface Endpoints {
+  /** True if no storage class is configured. */
+  readonly hasDefaultClasses: () => boolean;
+  readonly s3: RequestHandler;
+  readonly admin: OpenAdmin;
+  /** undefined if the console is disabled. */
+  readonly web: RequestHandler | undefined;
+}
+
+export class RequestRouter {
+  /** Shut by operators who freeze the service. */
+  readonly gate = new FreezeGate();
+  readonly #starting = new StartupHandler();
+  #health: HealthOptions = { node: undefined, hasDefaultClasses: () => true };
+  #admin: OpenAdmin | undefined;
+  readonly #listeners: Pick<Listener, 'close'>[] = [];
+
+  readonly answer: RequestHandler = (request, response) => {
+    if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
+  };
+
+  open({ hasDefaultClasses, s3, admin, web }: Endpoints): void {
+    const { gate } = this;
+    this.#health = { node: admin.health, hasDefaultClasses };
+    this.#admin = admin;
+    this.#starting.open((request, response) => {
+      if (isAdminPath(request.url ?? '')) admin.handler(request, response);
+      else if (web !== undefined && isForConsole(request)) web(request, response);
+      else if (gate.isOpen) s3(request, response);
+      else gate.pass(() => s3(request, response));
+    });
+  }
+
+  /** Serves the recovery calls while the node waits for others; `state` is undefined when the wait is over. */
+  showWaiting(api: WaitingApi, state: WaitingState | undefined): void {
+    const isShown = state !== undefined && state.waitedMs >= USUAL_WAIT_MS;
+    this.#starting.offerTo(isShown ? (request, response) => api.handle(request, response, state) : undefined);
+  }
+
+  /** Adds a listener that requests come from. */
+  follow(listener: Pick<Listener, 'close'>): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Waits up to `limitMs` for requests in flight. Calling it again with a lower limit shortens the wait. */
+  async close(limitMs: number): Promise<void> {
+    this.#starting.giveUp();
+    this.#admin?.health.leave();
+    this.#admin?.endStreams();
+    this.gate.open();
+    await Promise.all(this.#listeners.map((listener) => listener.close(limitMs)));
+  }
+}

@@ -1,0 +1,84 @@
+/** The S3 API, the same in the node's process and in its request workers. */
+import type { Clock, Log, Random, Tracer } from '../../../shared/base/index.js';
+import { loadSnappy, type CompressionRules, type Kms } from '../../../engine/content/index.js';
+import { useDirectIo } from '../../../engine/drive/index.js';
+import type { EventDispatcher } from '../../events/index.js';
+import { policyWarnings, type Authority, type PolicyListener } from '../../iam/index.js';
+import type { TargetProxy, Replication } from '../../replication/index.js';
+import { createS3Handler, type S3RequestHandler, type Traffic } from '../../s3/index.js';
+import type { Sites } from '../../sites/index.js';
+import type { Store } from '../../../engine/store/index.js';
+import type { CacheSync } from '../node/cache-sync.js';
+import type { IdentitySettings } from '../node/identities.js';
+import type { ServedSettings } from '../node/served-settings.js';
+import { compressionIn, originsIn, regionIn, usesDirectIo } from '../settings/index.js';
+import { SERVER_NAME } from '../version.js';
+
+export interface S3Settings extends IdentitySettings {
+  /** Encrypts all new objects, even if the client does not request it. */
+  readonly encryptsAll: boolean;
+  /** Their subdomains are buckets. */
+  readonly domains: readonly string[];
+  readonly hasConsole: boolean;
+  /** The console has no port of its own. */
+  readonly isBesideConsole: boolean;
+}
+
+interface Tools {
+  readonly served: ServedSettings;
+  readonly caches: Pick<CacheSync, 'overdue'>;
+  readonly store: Store;
+  readonly kms: Kms | undefined;
+  readonly authority: Authority;
+  /** The node's own listener, so that each policy is reported once. Default: a new one. */
+  readonly onPolicy?: PolicyListener | undefined;
+  readonly events: EventDispatcher;
+  readonly replication?: Replication;
+  readonly sites?: Sites;
+  readonly proxy?: TargetProxy;
+  readonly deploymentId: string;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly tracer: Tracer;
+  readonly traffic: Traffic;
+  readonly defer: (close: () => Promise<void>) => void;
+}
+
+export function openS3(
+  { encryptsAll, domains, isBesideConsole, trustedProxies, policyRules }: S3Settings,
+  { served, caches, ...tools }: Tools,
+): S3RequestHandler {
+  let compression: CompressionRules | undefined;
+  served.follow((latest) => {
+    useDirectIo(usesDirectIo(latest));
+    const wasEnabled = compression !== undefined;
+    compression = compressionIn(latest);
+    if (compression !== undefined && !wasEnabled) void warnWithoutCompressor(tools.log);
+  });
+  const handler = createS3Handler({
+    region: regionIn(served.atStart),
+    encryptsAll,
+    compression: () => compression,
+    domains,
+    origins: () => originsIn(served.latest),
+    isBesideConsole,
+    onPolicy: policyWarnings(tools.log, { policyRules, trustedProxies }),
+    serverName: SERVER_NAME,
+    ...tools,
+  });
+  return (request, response, websiteDomains) => {
+    const check = caches.overdue();
+    if (check === undefined) handler(request, response, websiteDomains);
+    else void check.then(() => response.destroyed || handler(request, response, websiteDomains));
+  };
+}
+
+async function warnWithoutCompressor(log: Log): Promise<void> {
+  if ((await loadSnappy()) !== undefined) return;
+  // The executable contains the module, and has already reported why it does not load.
+  const advice = process.getBuiltinModule('node:sea').isSea() ? '' : '; reinstall mts without --omit=optional';
+  log.warn(
+    `compression is enabled, but the native Snappy module cannot be loaded, so new objects are stored uncompressed${advice}`,
+  );
+}

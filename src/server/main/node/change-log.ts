@@ -1,0 +1,65 @@
+/** The list of the latest changes to IAM documents and settings, which every serving process polls. */
+import { isStorageError, type Random } from '../../../shared/base/index.js';
+import type { Locker } from '../../../engine/cluster/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { storedDocument } from '../../../shared/encoding/index.js';
+import type { SystemDocuments } from './system-documents.js';
+
+const PATH = 'mts/config-changes.json';
+/** Differs from the document's own name, which is locked while it is written. */
+const LOCK = `${SYSTEM_VOLUME}/mts/config-changes`;
+const LOCK_TIMEOUT_MS = 10_000;
+/** A process that has missed more than this reloads everything. */
+const PATHS_MAX = 128;
+
+export interface LoggedChange {
+  /** Random, so that a log that was lost or replaced cannot be mistaken for its predecessor. */
+  readonly id: string;
+  /** Below `.minio.sys`. */
+  readonly paths: readonly string[];
+}
+
+/** The first entry of every log, which a missing log consists of. */
+const ORIGIN: LoggedChange = { id: '', paths: [] };
+
+const codec = storedDocument<{ readonly changes: readonly LoggedChange[] }>({
+  name: 'log of configuration changes',
+  version: 1,
+  schema: (v) => v.openFields({ changes: v.array(v.openFields({ id: v.string(), paths: v.array(v.string()) })) }),
+});
+
+export interface ChangeLogOptions {
+  readonly documents: Pick<SystemDocuments, 'readStored' | 'writePlain'>;
+  readonly locker: Locker;
+  readonly random: Random;
+}
+
+export class ChangeLog {
+  constructor(private readonly options: ChangeLogOptions) {}
+
+  /** Oldest first. Throws state-unreadable and store errors. */
+  async read(): Promise<readonly LoggedChange[]> {
+    const bytes = await this.options.documents.readStored(PATH);
+    return bytes === undefined ? [ORIGIN] : codec.decode(bytes, PATH).changes;
+  }
+
+  /** Resolves when the entry is durable. Throws state-unreadable and store errors. */
+  async append(paths: readonly string[]): Promise<void> {
+    const { documents, locker, random } = this.options;
+    const lock = await locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+    try {
+      // Dropping entries is safe: it makes their readers reload everything.
+      const earlier = await this.read().catch((error: unknown) => {
+        if (!isStorageError(error, 'read-quorum')) throw error;
+        return [];
+      });
+      const id = random.uuid();
+      const changes = paths.length > PATHS_MAX ? [{ id, paths: [] }] : [...earlier, { id, paths }];
+      while (changes.reduce((sum, change) => sum + change.paths.length, 0) > PATHS_MAX) changes.shift();
+      await lock.check();
+      await documents.writePlain(PATH, codec.encode({ changes }));
+    } finally {
+      lock.release();
+    }
+  }
+}

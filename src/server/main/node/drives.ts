@@ -1,0 +1,50 @@
+/** Opens the drives of a layout: local ones in threads, remote ones over the internode connections. */
+import { assert, type Tracer } from '../../../shared/base/index.js';
+import type { ClusterLayout, DriveEndpoint } from '../../../engine/cluster/index.js';
+import { LocalDrive, RemoteDrive, serveDrives, type DiskThreads, type Drive } from '../../../engine/drive/index.js';
+import type { Peers } from './peers.js';
+
+interface NodeDrivesOptions {
+  readonly layout: ClusterLayout;
+  readonly threads: DiskThreads;
+  /** undefined for a single-node server. */
+  readonly peers: Peers | undefined;
+  readonly tracer: Tracer;
+  readonly isReadOnly: boolean;
+}
+
+export class NodeDrives {
+  /** The drives that are served to other nodes, by directory. */
+  readonly #own = new Map<string, LocalDrive>();
+
+  constructor(private readonly options: NodeDrivesOptions) {
+    if (options.peers !== undefined)
+      serveDrives(options.peers.server, {
+        find: (path) => this.#own.get(path),
+        openUnattached: (path) => this.#openLocal(path, path),
+      });
+  }
+
+  /** @param isGuest only inspects what is mounted there: other nodes keep using the previously opened drive */
+  open({ path, name, node }: DriveEndpoint, { isGuest }: { readonly isGuest: boolean }): Drive {
+    const { peers } = this.options;
+    if (peers !== undefined && node?.isThisNode === false)
+      return new RemoteDrive({ peer: peers.peer(node), endpoint: name, path });
+    const drive = this.#openLocal(path, name);
+    if (!isGuest) this.#own.set(path, drive);
+    return drive;
+  }
+
+  /** Opens another instance of a drive, by its name in the layout. */
+  openUnattached(name: string): Drive {
+    const drives = this.options.layout.pools.flatMap((pool) => pool.drives);
+    const endpoint = drives.find((drive) => drive.name === name);
+    assert(endpoint !== undefined, 'request workers ask for drives of the layout');
+    return this.open(endpoint, { isGuest: true });
+  }
+
+  #openLocal(path: string, name: string): LocalDrive {
+    const { threads, tracer, isReadOnly } = this.options;
+    return new LocalDrive(path, { tracer, name, isReadOnly, startThread: (data) => threads.start(data) });
+  }
+}

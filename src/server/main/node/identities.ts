@@ -1,0 +1,125 @@
+/** Sets up IAM from the identities on the drives and the root user, who exists only in the server's settings. */
+import { StorageError, type Clock, type Log } from '../../../shared/base/index.js';
+import type { Locker } from '../../../engine/cluster/index.js';
+import type { DocumentKeys, Kms, KmsSettings } from '../../../engine/content/index.js';
+import type { Environment } from '../../../shared/config/index.js';
+import {
+  Authority,
+  Identities,
+  openSources,
+  sourceSettings,
+  type IamDocuments,
+  type PolicyListener,
+  type RootUser,
+  type Rules,
+  type Sources,
+} from '../../iam/index.js';
+import { SiteRecorder } from '../../sites/index.js';
+import { isRootDisabled, regionIn } from '../settings/index.js';
+import { guardLocalPolicies } from './authorization-guard.js';
+import type { ServedSettings } from './served-settings.js';
+import type { SystemDocuments } from './system-documents.js';
+
+/** The prefix of IAM documents. */
+export const IDENTITIES = 'config/iam/';
+
+export interface IdentitySettings extends RootUser {
+  /** The previous root credentials. */
+  readonly former: RootUser | undefined;
+  /** Variables that override stored settings. */
+  readonly environment: Environment;
+  /** Additional CA certificates for verifying other servers and clients, PEM. */
+  readonly authorities: readonly string[];
+  readonly kms: KmsSettings;
+  readonly policyRules: Rules;
+  /** undefined if MTS_TRUSTED_PROXIES is not set. */
+  readonly trustedProxies: readonly string[] | undefined;
+}
+
+interface Tools {
+  readonly documents: SystemDocuments;
+  readonly served: ServedSettings;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly onPolicy?: PolicyListener | undefined;
+  readonly locker: Locker;
+  readonly deploymentId: string;
+  /** Makes the node's main process send recorded changes to the peer sites. Never rejects. */
+  readonly deliverToSites: (newBucket?: string) => Promise<void>;
+}
+
+export interface OpenIdentities {
+  /** Changes through these are recorded for the peer sites; those through `unrecorded` are not. */
+  readonly documents: IamDocuments;
+  readonly unrecorded: IamDocuments;
+  readonly recorder: SiteRecorder;
+  readonly identities: Identities;
+  readonly authority: Authority;
+  readonly close: () => Promise<void>;
+}
+
+export function openIdentities(
+  settings: IdentitySettings,
+  { documents: all, served, clock, log, onPolicy, locker, deploymentId, deliverToSites }: Tools,
+): OpenIdentities {
+  const unrecorded = below(IDENTITIES, all);
+  const recorder = new SiteRecorder({
+    documents: all,
+    locker,
+    clock,
+    deploymentId,
+    root: settings.accessKey,
+    identities: () => identities,
+    deliver: deliverToSites,
+  });
+  const documents = recorder.identityDocuments(unrecorded);
+  const identities: Identities = new Identities(documents, log, onPolicy);
+  let sources: Sources | undefined;
+  const openAll = async (): Promise<void> => {
+    await served.load(all);
+    const { atStart } = served;
+    const { authorities } = settings;
+    sources = openSources(sourceSettings(atStart), { region: regionIn(atStart), authorities, clock, log });
+  };
+  let isDisabled = false;
+  served.follow((latest) => (isDisabled = isRootDisabled(latest)));
+  const checkNonRoot = guardLocalPolicies(served, log);
+  // The root user need not wait for the others.
+  const loaded = Promise.all([identities.load(), openAll()]);
+  return {
+    documents,
+    unrecorded,
+    recorder,
+    identities,
+    authority: new Authority({ ...settings, isDisabled: () => isDisabled, checkNonRoot }, identities, clock, () => {
+      if (sources !== undefined) return sources;
+      throw new StorageError('not-initialized', 'The settings have not been read from the drives yet');
+    }),
+    close: async () => {
+      identities.close();
+      served.close();
+      await loaded;
+    },
+  };
+}
+
+/** The keys that decrypt a server's documents. */
+export const keysOf = (
+  { former, ...root }: Pick<IdentitySettings, 'former' | keyof RootUser>,
+  kms: Kms | undefined,
+): DocumentKeys => ({
+  kms,
+  rootCredential: credentialOf(root),
+  formerRootCredential: former && credentialOf(former),
+});
+
+const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
+
+const below = (folder: string, documents: SystemDocuments): IamDocuments => ({
+  async *list(prefix) {
+    for await (const { path, tag } of documents.list(folder + prefix)) yield { path: path.slice(folder.length), tag };
+  },
+  read: (path) => documents.read(folder + path),
+  write: (path, bytes) => documents.write(folder + path, bytes),
+  remove: (path) => documents.remove(folder + path),
+});

@@ -1,0 +1,78 @@
+/** Parses and validates the drive arguments before any drive is touched. */
+import { UsageError, type Log } from '../../../shared/base/index.js';
+import {
+  checkSubmounts,
+  mountTable,
+  parseDriveArguments,
+  UnresolvedHostError,
+  type ClusterLayout,
+  type DriveEndpoint,
+} from '../../../engine/cluster/index.js';
+import { systemHosts, type ListenAddress } from '../../../shared/net/index.js';
+import { requirePosix } from '../../../engine/drive/index.js';
+import { pauseUnless } from './stopping.js';
+
+const LOOKUP_AGAIN_MS = 1000;
+const LOOKUPS_PER_WARNING = 30;
+
+interface LayoutOptions {
+  readonly listen: ListenAddress;
+  readonly scheme: 'http' | 'https';
+  readonly setDriveCount?: string | undefined;
+  /** Resolves when the server is stopped. Without it, a host name that does not resolve is an error at once. */
+  readonly stopped?: Promise<unknown> | undefined;
+  readonly log: Log;
+}
+
+/** Throws a UsageError or a StoppedError. */
+export async function readLayout(drives: readonly string[], options: LayoutOptions): Promise<ClusterLayout> {
+  if (drives.some((drive) => drive.includes('://'))) requirePosix('run a cluster');
+  const layout = await parseWhenResolved(drives, options);
+  checkScheme(layout, options.scheme);
+  checkSubmounts(await mountTable(), ownFolders(layout));
+  return layout;
+}
+
+/** In a StatefulSet, a pod's name resolves only some time after its container has started. */
+async function parseWhenResolved(
+  drives: readonly string[],
+  { listen, setDriveCount, stopped, log }: LayoutOptions,
+): Promise<ClusterLayout> {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await parseDriveArguments(drives, { listen, hosts: systemHosts, setDriveCount });
+    } catch (error) {
+      if (!(error instanceof UnresolvedHostError) || stopped === undefined) throw error;
+      if (attempt % LOOKUPS_PER_WARNING === 0)
+        log.warn(
+          `waiting for this node's host name to resolve: ${error.message}. If this continues, check the host names ` +
+            'in the drive URLs, /etc/hosts and DNS',
+        );
+    }
+    await pauseUnless(stopped, LOOKUP_AGAIN_MS);
+  }
+}
+
+/** The directories of this node's drives. */
+export function ownFolders({ pools }: ClusterLayout): string[] {
+  const drives: DriveEndpoint[] = pools.flatMap((pool) => pool.drives);
+  return drives.filter(({ node }) => node?.isThisNode !== false).map(({ path }) => path);
+}
+
+/** True for the node that performs one-time tasks: it formats new pools. */
+export function isFirst({ nodes }: ClusterLayout): boolean {
+  return nodes.length === 0 || nodes[0]?.isThisNode === true;
+}
+
+/** The scheme of the drive URLs is used for internode traffic, so this node must serve it. */
+function checkScheme({ scheme, nodes }: ClusterLayout, served: 'http' | 'https'): void {
+  if (nodes.length === 0 || scheme === served) return;
+  throw new UsageError(
+    scheme === 'https'
+      ? 'the drive URLs are https, but this server has no certificate'
+      : 'the drive URLs are http, but this server has a certificate and serves only https',
+    scheme === 'https'
+      ? 'put public.crt and private.key in the --certs-dir directory on every node'
+      : 'use https:// in the drive URLs on every node',
+  );
+}

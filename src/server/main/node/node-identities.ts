@@ -1,0 +1,84 @@
+/** Identities in a node's main process: loading, changes, cleanup, and their replication to peer sites. */
+import type { IdentitySync } from '../../admin/index.js';
+import type { Log } from '../../../shared/base/index.js';
+import type { Locker } from '../../../engine/cluster/index.js';
+import {
+  policyWarnings,
+  sourceSettings,
+  type Authority,
+  type Changes,
+  type PolicyListener,
+  type RootUser,
+} from '../../iam/index.js';
+import type { Replication } from '../../replication/index.js';
+import { Sites } from '../../sites/index.js';
+import type { Store } from '../../../engine/store/index.js';
+import { Closing } from '../closing.js';
+import type { OpenNode } from '../open-node.js';
+import { regionIn } from '../settings/index.js';
+import { startIdentityCleanup } from '../upkeep/identities.js';
+import type { CacheSync } from './cache-sync.js';
+import { adoptFormerRoot, adoptRootOnce, type AdoptedRoot } from './former-root.js';
+import { openIdentities, type IdentitySettings } from './identities.js';
+import { shareIdentities } from './shared-identities.js';
+import type { SystemDocuments } from './system-documents.js';
+
+interface Tools extends Pick<OpenNode, 'served' | 'kms' | 'peers' | 'workers' | 'isReadOnly' | 'clock'> {
+  readonly store: Store;
+  readonly documents: SystemDocuments;
+  readonly caches: CacheSync;
+  readonly locker: Locker;
+  readonly log: Log;
+  readonly deploymentId: string;
+  readonly replication: Replication;
+}
+
+export interface NodeIdentities {
+  readonly authority: Authority;
+  readonly changes: Changes;
+  readonly identitySync: () => IdentitySync;
+  readonly sites: Sites;
+  /** The store for clients' requests: it records changes of buckets for the peer sites. */
+  readonly clientStore: Store;
+  readonly onPolicy: PolicyListener | undefined;
+  readonly adoptRoot: (former: RootUser) => Promise<AdoptedRoot>;
+  readonly close: () => Promise<void>;
+}
+
+export function openNodeIdentities(settings: IdentitySettings, tools: Tools): NodeIdentities {
+  const { isReadOnly, log } = tools;
+  const services = new Closing();
+  const onPolicy = policyWarnings(log, settings);
+  if (settings.policyRules === 'minio')
+    log.warn('MTS_POLICY_EVALUATION=minio: policies can grant more than they say; unset it once they are corrected');
+  const deliverToSites = (newBucket?: string): Promise<void> => sites.deliver(newBucket);
+  const open = openIdentities(settings, { ...tools, onPolicy, deliverToSites });
+  services.defer(open.close);
+  const { changes, identitySync } = shareIdentities({ ...tools, open, root: settings.accessKey });
+  const sites: Sites = new Sites({
+    ...tools,
+    recorder: open.recorder,
+    changes: changes.through(open.unrecorded),
+    identityDocuments: open.unrecorded,
+    sources: open.authority.sources,
+    sourceSettings: () => sourceSettings(tools.served.atStart),
+    region: () => regionIn(tools.served.atStart),
+    authorities: settings.authorities,
+  });
+  services.defer(() => sites.close());
+  if (!isReadOnly) {
+    sites.start();
+    services.defer(startIdentityCleanup(open.authority, changes, log));
+    if (settings.former !== undefined) services.defer(adoptFormerRoot(settings.former, settings, changes, tools));
+  }
+  return {
+    authority: open.authority,
+    changes,
+    identitySync,
+    sites,
+    clientStore: isReadOnly ? tools.store : open.recorder.store(tools.store),
+    onPolicy,
+    adoptRoot: (former) => adoptRootOnce(former, settings, changes, tools),
+    close: () => services.close(),
+  };
+}

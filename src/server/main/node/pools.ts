@@ -1,0 +1,107 @@
+/** Keeps this node's processes and event queues in step with decommissions and rebalances, and continues MinIO's. */
+import { errorMessage, isStorageError, scheduleByTimers, type Log } from '../../../shared/base/index.js';
+import type { ClusterLayout } from '../../../engine/cluster/index.js';
+import { QueueHome, moveQueueFiles } from '../../events/index.js';
+import { PeriodicTask } from '../../../engine/jobs/index.js';
+import type { Pools } from '../../../engine/store/index.js';
+import type { Closing } from '../closing.js';
+import type { RequestWorkers } from '../workers/request-workers.js';
+import { queueFolder } from './event-targets.js';
+import { ownFolders } from './layout.js';
+import type { Peers } from './peers.js';
+
+const CHECK_EVERY_MS = 15_000;
+
+interface NodePoolsOptions {
+  readonly layout: ClusterLayout;
+  readonly peers: Peers | undefined;
+  readonly workers: RequestWorkers | undefined;
+  readonly isReadOnly: boolean;
+  readonly log: Log;
+}
+
+export class NodePools {
+  #pools: Pools | undefined;
+  #home: QueueHome | undefined;
+
+  constructor(private readonly options: NodePoolsOptions) {}
+
+  /** Makes all processes of all nodes reload the state of the pools. False if one of them did not confirm it. */
+  readonly announce = async (): Promise<boolean> => {
+    const confirmed = await Promise.all([this.#refresh(), this.options.peers?.confirm('pools.changed') ?? true]);
+    return confirmed.every(Boolean);
+  };
+
+  /** Call it before the first request is served. */
+  follow(pools: Pools): void {
+    this.#pools = pools;
+    this.options.peers?.server.handle('pools.changed', () => this.#refresh());
+  }
+
+  /** The directory for event queues, with those that an earlier start kept on other drives of this node. */
+  async openQueues(): Promise<{ readonly folder: string | undefined; readonly home: QueueHome }> {
+    const { layout, isReadOnly } = this.options;
+    const folder = isReadOnly ? undefined : await this.#queueFolder();
+    for (const pool of folder === undefined ? [] : layout.pools) {
+      const other = queueFolder(ownFolders({ ...layout, pools: [pool] })[0]);
+      if (folder !== undefined && other !== undefined && other !== folder)
+        await moveQueueFiles(other, folder).catch((error: unknown) => this.#warnOfQueues(error));
+    }
+    this.#home = new QueueHome(folder);
+    return { folder, home: this.#home };
+  }
+
+  /** Continues what is recorded as running but has no job. A failed decommission is retried once, as MinIO does. */
+  start(services: Closing): void {
+    const { layout, log } = this.options;
+    const pools = this.#pools;
+    if (pools === undefined || layout.pools.length === 1) return;
+    let retriesFailed = true;
+    const check = async (): Promise<void> => {
+      const leaving = await pools.leaving();
+      this.#relocateQueues();
+      for (const [index, state] of retriesFailed ? leaving : [])
+        if (state === 'emptied')
+          log.warn(`pool ${index + 1} is decommissioned; remove it from the drive arguments of all nodes`);
+      const isFirstCheck = retriesFailed;
+      retriesFailed = false;
+      if ([...leaving.values()].some((state) => state !== 'emptied'))
+        await (await pools.moves()).adopt({ retriesFailed: isFirstCheck });
+    };
+    const task = new PeriodicTask(scheduleByTimers, CHECK_EVERY_MS, check, (error) => {
+      if (!isStorageError(error, 'read-quorum', 'write-quorum'))
+        log.warn('a decommission or rebalance cannot be continued; retrying', { reason: errorMessage(error) });
+    });
+    task.start();
+    services.defer(() => task.close());
+  }
+
+  async #refresh(): Promise<boolean> {
+    const [, areWorkersDone] = await Promise.all([
+      this.#pools?.refresh(),
+      this.options.workers?.refreshPools() ?? true,
+    ]);
+    this.#relocateQueues();
+    return areWorkersDone;
+  }
+
+  #relocateQueues(): void {
+    const home = this.#home;
+    if (home === undefined || this.options.isReadOnly) return;
+    this.#queueFolder()
+      .then((folder) => (folder === undefined ? undefined : home.moveTo(folder)))
+      .catch((error: unknown) => this.#warnOfQueues(error));
+  }
+
+  /** On this node's first drive outside the pools that are being decommissioned, if it has one. */
+  async #queueFolder(): Promise<string | undefined> {
+    const { layout } = this.options;
+    const leaving = await this.#pools?.leaving();
+    const pools = layout.pools.filter((_, index) => (leaving?.get(index) ?? 'rebalancing') === 'rebalancing');
+    return queueFolder(ownFolders({ ...layout, pools })[0] ?? ownFolders(layout)[0]);
+  }
+
+  #warnOfQueues(error: unknown): void {
+    this.options.log.warn('event queues could not be moved to another drive', { reason: errorMessage(error) });
+  }
+}

@@ -1,0 +1,114 @@
+/** Stores the settings of `mc admin config` and `mc idp` in one document, with a history of the changes as typed. */
+import { randomUUID } from 'node:crypto';
+
+import { StorageError } from '../../../shared/base/index.js';
+import type { Locker } from '../../../engine/cluster/index.js';
+import { openStored, type StoredSettings } from '../../../shared/config/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import type { SystemDocuments } from './system-documents.js';
+
+export const SETTINGS_PATH = 'config/config.json';
+const HISTORY = 'config/history/';
+const ENDING = '.kv';
+
+/** Differs from the document's own name, which is locked while it is written. */
+const LOCK = `${SYSTEM_VOLUME}/config`;
+const LOCK_TIMEOUT_MS = 10_000;
+
+export interface PastChange {
+  readonly id: string;
+  readonly madeMs: number;
+  /** undefined if it was encrypted with another key. */
+  readonly text: string | undefined;
+}
+
+export class SettingsDocument {
+  constructor(
+    private readonly documents: Pick<SystemDocuments, 'list' | 'read' | 'write' | 'remove'>,
+    private readonly locker: Locker,
+    /** Resolves when all reachable processes have reloaded the document. */
+    private readonly announce: () => Promise<void>,
+  ) {}
+
+  /** Throws key-wrong if it was encrypted with another key: unreadable settings must not be overwritten. */
+  async read(): Promise<StoredSettings> {
+    return (await this.#find()) ?? {};
+  }
+
+  /** Resolves when the change is durable and in effect everywhere. If `edit` throws, nothing is written. */
+  async change(
+    edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>,
+    typed?: string,
+  ): Promise<void> {
+    const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+    try {
+      await this.#write(await edit(await this.read()));
+      if (typed !== undefined) await this.documents.write(HISTORY + randomUUID() + ENDING, Buffer.from(typed));
+    } finally {
+      lock.release();
+    }
+    await this.announce();
+  }
+
+  async isThere(): Promise<boolean> {
+    return (await this.#find()) !== undefined;
+  }
+
+  /** Stores the initial settings. Returns false if another node did so first. */
+  async begin(settings: StoredSettings): Promise<boolean> {
+    const lock = await this.locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+    try {
+      if (await this.isThere()) return false;
+      await this.#write(settings);
+    } finally {
+      lock.release();
+    }
+    await this.announce();
+    return true;
+  }
+
+  /** The most recent changes, oldest first. */
+  async history(countMax: number): Promise<PastChange[]> {
+    const all = await this.#past();
+    const last = countMax <= 0 ? all : all.slice(-countMax);
+    return Promise.all(last.map(async (change) => ({ ...change, text: await this.pastText(change.id) })));
+  }
+
+  /** Returns undefined if the change or its key is missing. */
+  async pastText(id: string): Promise<string | undefined> {
+    const bytes = /^[\w-]+$/.test(id) ? await this.documents.read(HISTORY + id + ENDING) : undefined;
+    return bytes && Buffer.from(bytes).toString('utf8');
+  }
+
+  /** Does nothing if the change does not exist. */
+  async forget(id: string): Promise<void> {
+    if (/^[\w-]+$/.test(id)) await this.documents.remove(HISTORY + id + ENDING);
+  }
+
+  async forgetAll(): Promise<void> {
+    for (const { id } of await this.#past()) await this.forget(id);
+  }
+
+  async #past(): Promise<Omit<PastChange, 'text'>[]> {
+    const found = [];
+    for await (const { path, changedMs } of this.documents.list(HISTORY))
+      found.push({ id: path.slice(HISTORY.length, -ENDING.length), madeMs: changedMs });
+    return found.sort((a, b) => a.madeMs - b.madeMs);
+  }
+
+  async #find(): Promise<StoredSettings | undefined> {
+    const bytes = await this.documents.read(SETTINGS_PATH);
+    if (bytes !== undefined) return openStored(bytes) ?? {};
+    for await (const { path } of this.documents.list(SETTINGS_PATH))
+      if (path === SETTINGS_PATH)
+        throw new StorageError(
+          'key-wrong',
+          'The stored settings are encrypted with a key that this server does not have',
+        );
+    return undefined;
+  }
+
+  #write(settings: StoredSettings): Promise<void> {
+    return this.documents.write(SETTINGS_PATH, Buffer.from(JSON.stringify(settings)));
+  }
+}

@@ -1,0 +1,94 @@
+/** Synchronizes identities across processes: a change takes effect in all of them before it is acknowledged. */
+import type { IdentitySync } from '../../admin/index.js';
+import { errorMessage, type Clock, type Log } from '../../../shared/base/index.js';
+import type { Locker } from '../../../engine/cluster/index.js';
+import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
+import { Changes } from '../../iam/index.js';
+import type { RequestWorkers } from '../workers/request-workers.js';
+import type { CacheSync } from './cache-sync.js';
+import { IDENTITIES, type OpenIdentities } from './identities.js';
+import type { Peers } from './peers.js';
+
+const LOCK = `${SYSTEM_VOLUME}/config/iam`;
+const LOCK_TIMEOUT_MS = 10_000;
+
+interface Options {
+  readonly open: Pick<OpenIdentities, 'identities' | 'documents'>;
+  readonly caches: CacheSync;
+  /** The root user's access key. */
+  readonly root: string;
+  readonly peers: Pick<Peers, 'broadcast' | 'followIdentities'> | undefined;
+  readonly workers: RequestWorkers | undefined;
+  readonly locker: Locker;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface SharedIdentities {
+  readonly changes: Changes;
+  readonly identitySync: () => IdentitySync;
+}
+
+export function shareIdentities(options: Options): SharedIdentities {
+  const { open, caches, root, peers, workers, locker, clock, log } = options;
+  const { identities, documents } = open;
+  const learnHere = async (paths: readonly string[]): Promise<void> => {
+    await Promise.all([identities.learn(paths), workers?.learnIdentities(paths)]);
+  };
+  let sync: IdentitySync = { successes: 0, failures: 0, last: undefined };
+  const timed = async <T>(loading: Promise<T>): Promise<T> => {
+    const startedMs = clock.monotonicMs();
+    const result = await loading;
+    const last = { endedMs: clock.now(), durationMs: clock.monotonicMs() - startedMs };
+    sync = { ...sync, successes: sync.successes + 1, last };
+    return result;
+  };
+  void timed(identities.load());
+  let isFailing = false;
+  const refresh = async (): Promise<void> => {
+    try {
+      const changed = await timed(identities.refresh());
+      isFailing = false;
+      if (changed.length > 0) await workers?.learnIdentities(changed);
+    } catch (error) {
+      sync = { ...sync, failures: sync.failures + 1 };
+      if (!isFailing)
+        log.warn('checking other nodes for user and policy changes failed; retrying', {
+          reason: errorMessage(error),
+        });
+      isFailing = true;
+      throw error;
+    }
+  };
+  peers?.followIdentities(learnHere);
+  caches.follow(IDENTITIES, {
+    reload: (paths) => identities.reload(paths),
+    isBehind: () => identities.unreadable('').length > 0,
+    reloadAll: refresh,
+  });
+  return {
+    changes: new Changes({
+      identities,
+      documents,
+      root,
+      clock,
+      refresh,
+      async exclusively(work) {
+        const lock = await locker.acquire([LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+        try {
+          return await work();
+        } finally {
+          lock.release();
+        }
+      },
+      announce: async (paths) => {
+        await Promise.all([
+          caches.record(paths.map((path) => IDENTITIES + path)),
+          peers?.broadcast('identities.changed', paths),
+          workers?.learnIdentities(paths),
+        ]);
+      },
+    }),
+    identitySync: () => sync,
+  };
+}

@@ -1,0 +1,196 @@
+/** The first step of opening a server: its settings, listener, peers and drives. */
+import { RecentLog, WaitingApi } from '../admin/index.js';
+import { SystemClock, systemRandom, Tracer, type Clock, type Log, type Random } from '../../shared/base/index.js';
+import {
+  ListedLocker,
+  LocalLocker,
+  type ClusterLayout,
+  type OpenedDeployment,
+  type WaitingState,
+} from '../../engine/cluster/index.js';
+import { kmsSettings, type Kms } from '../../engine/content/index.js';
+import { DiskThreads, LocalDrive } from '../../engine/drive/index.js';
+import {
+  parseListenAddress,
+  reachableHosts,
+  type Certificate,
+  type ListenAddress,
+  type Listener,
+} from '../../shared/net/index.js';
+import { Traffic } from '../s3/index.js';
+import { findFsDrive, type FsDrive } from '../../engine/store/index.js';
+import type { Closing } from './closing.js';
+import type { RequestRouter } from './endpoints/request-router.js';
+import type { S3Settings } from './endpoints/s3.js';
+import { openNodeDeployment, type DeploymentSettings } from './node/deployment.js';
+import { NodeDrives } from './node/drives.js';
+import { ServedSettings } from './node/served-settings.js';
+import { followClasses } from './node/storage-classes.js';
+import { fsDeployment } from './node/fs-drive.js';
+import { openNodeKms } from './node/kms.js';
+import { ownFolders, readLayout } from './node/layout.js';
+import { Peers } from './node/peers.js';
+import {
+  checkCompression,
+  clientCaCertificates,
+  configured,
+  consoleAddress,
+  defaultBuckets,
+  domains,
+  encryptsAll,
+  formerRoot,
+  hasConsole,
+  isRootDisabled,
+  policyRules,
+  sharesPublicOrigin,
+  trustedProxies,
+  type Environment,
+  type OldConfig,
+} from './settings/index.js';
+import { VERSION } from './version.js';
+import type { RequestWorkers } from './workers/request-workers.js';
+import { startListening } from './workers/start-listening.js';
+
+export interface ServerConfig extends DeploymentSettings {
+  /** Drive arguments as typed: directories, ranges. */
+  readonly drives: readonly string[];
+  /** `:9000`, `127.0.0.1:0`. */
+  readonly address: string;
+  readonly accessKey: string;
+  readonly secretKey: string;
+  readonly certificate?: Certificate | undefined;
+  /** Additional CA certificates for verifying other servers, PEM. */
+  readonly authorities?: readonly string[];
+  /** MINIO_ERASURE_SET_DRIVE_COUNT. */
+  readonly setDriveCount?: string | undefined;
+  readonly log: Log;
+  /** `admin info` shows the MINIO_ variables; the server also reads its remaining settings from here. */
+  readonly environment?: Environment | undefined;
+  /** The initial stored settings if the drives have none. */
+  readonly oldConfig?: OldConfig | undefined;
+  /** Processes that serve requests. Default 1: this process. `auto` follows the available cores and memory. */
+  readonly requestWorkers?: number | 'auto';
+  /** The `KEY=VALUE` options of the SFTP server, which is off without any. */
+  readonly sftp?: readonly string[];
+}
+
+/** What exists before the store opens. */
+export interface OpenNode {
+  readonly address: ListenAddress;
+  readonly scheme: 'http' | 'https';
+  /** `host:port`, as other nodes and clients reach it. */
+  readonly self: string;
+  readonly s3: S3Settings;
+  readonly served: ServedSettings;
+  readonly isReadOnly: boolean;
+  readonly layout: ClusterLayout;
+  readonly fsDrive: FsDrive | undefined;
+  readonly drives: NodeDrives;
+  readonly opened: OpenedDeployment;
+  readonly locker: ListedLocker;
+  readonly peers: Peers | undefined;
+  readonly workers: RequestWorkers | undefined;
+  readonly listener: Listener;
+  readonly kms: Kms | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: RecentLog;
+  readonly tracer: Tracer;
+  readonly traffic: Traffic;
+}
+
+function s3Settings({ accessKey, secretKey, authorities = [], environment = {} }: ServerConfig): S3Settings {
+  checkCompression(environment);
+  // Rejects an invalid list before any drive is touched.
+  defaultBuckets(environment);
+  return {
+    accessKey,
+    secretKey,
+    former: formerRoot(environment),
+    kms: kmsSettings(environment, authorities),
+    encryptsAll: encryptsAll(environment),
+    domains: domains(environment),
+    trustedProxies: trustedProxies(environment),
+    policyRules: policyRules(environment),
+    environment: configured(environment),
+    hasConsole: hasConsole(environment),
+    isBesideConsole: hasConsole(environment) && (sharesPublicOrigin(environment) || consoleAddress(environment) === ''),
+    authorities,
+  };
+}
+
+/** Listens for requests, which wait until the endpoints open, and opens the drives together with the other nodes. */
+export async function openNode(config: ServerConfig, front: RequestRouter, services: Closing): Promise<OpenNode> {
+  const { certificate, environment = {}, setDriveCount, stopped } = config;
+  const address = parseListenAddress(config.address);
+  const scheme = certificate === undefined ? 'http' : 'https';
+  const clock = new SystemClock();
+  const random = systemRandom;
+  const tracer = new Tracer();
+  const log = new RecentLog(config.log, clock);
+  const s3 = s3Settings(config);
+  const { accessKey, secretKey, former } = s3;
+  const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true, services });
+  const clientAuthorities = clientCaCertificates(environment, s3.authorities);
+
+  const layout = await readLayout(config.drives, { listen: address, scheme, setDriveCount, stopped, log });
+  const threads = await DiskThreads.of(ownFolders(layout));
+  const fsDrive = await findFsDrive(layout);
+  const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
+
+  const peers =
+    layout.nodes.length === 0 ? undefined : new Peers({ layout, accessKey, secretKey, former, clock, random, log });
+  const leave = async (): Promise<void> => peers?.close();
+  services.defer(leave);
+  const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly });
+
+  // A read-only server runs as one process, so it needs no coordination of changes between processes.
+  const count = isReadOnly ? 1 : (config.requestWorkers ?? 1);
+  const workerSettings = { ...s3, address, certificate, clientAuthorities };
+  const { workers, listener } = await startListening(count, workerSettings, {
+    layout,
+    front,
+    peers,
+    clock,
+    log,
+    tracer,
+  });
+
+  const fs = fsDrive && fsDeployment(fsDrive, new LocalDrive(fsDrive.path, { tracer, isReadOnly }));
+  const served = new ServedSettings(s3.environment, log);
+  // The root user can query a node that waits for others.
+  const root = { accessKey, secretKey, isDisabled: () => isRootDisabled(served.latest) };
+  const waitingApi = peers && new WaitingApi({ root, layout, peers: peers.all, version: VERSION, clock, random });
+  const onWaiting = waitingApi && ((state: WaitingState | undefined) => front.showWaiting(waitingApi, state));
+  const opened = fs ?? (await openNodeDeployment(config, { layout, drives, peers, onWaiting, clock, random, log }));
+  services.defer(opened.close);
+  // Other nodes see this one leave before its drives close.
+  services.defer(leave);
+
+  followClasses(served, opened, log);
+  const locker = new ListedLocker(peers?.lockGroup(opened.deployment) ?? new LocalLocker(), clock);
+  const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
+  const traffic = new Traffic();
+  return {
+    address,
+    scheme,
+    self,
+    s3,
+    served,
+    isReadOnly,
+    layout,
+    fsDrive,
+    drives,
+    opened,
+    locker,
+    peers,
+    workers,
+    listener,
+    kms,
+    clock,
+    random,
+    log,
+    tracer,
+    traffic,
+  };
+}

@@ -1,0 +1,87 @@
+/** Pure functions that format the startup banner. */
+import { plural } from '../../../shared/base/index.js';
+import type { DriveStatus } from '../../../engine/cluster/index.js';
+import { hostPort, reachableHosts, urlOf, type ListenAddress } from '../../../shared/net/index.js';
+import type { FrontEndAddresses } from '../endpoints/front-ends.js';
+import type { RootKeys } from '../settings/index.js';
+
+export interface BannerInfo extends FrontEndAddresses {
+  readonly version: string;
+  readonly address: ListenAddress;
+  readonly scheme: 'http' | 'https';
+  readonly port: number;
+  /** undefined if the console is disabled. */
+  readonly consolePort?: number | undefined;
+  readonly keys: RootKeys;
+  readonly drives: readonly DriveStatus[];
+  /** A sentence about what is served. */
+  readonly notice?: string | undefined;
+}
+
+interface DriveCounts {
+  readonly online: number;
+  readonly offline: number;
+  readonly healing: number;
+}
+
+function countDrives(drives: readonly DriveStatus[]): DriveCounts {
+  const online = drives.filter((drive) => drive.isOnline).length;
+  return { online, offline: drives.length - online, healing: drives.filter((drive) => drive.isHealing).length };
+}
+
+/** The server's URLs; the local one is last. */
+function endpointUrls({ address, scheme, port }: Pick<BannerInfo, 'address' | 'scheme' | 'port'>): string[] {
+  return reachableHosts(address.host).map((host) => urlOf(scheme, host, port));
+}
+
+function frontEndUrls({ scheme, website, sftp }: BannerInfo): { websites?: string[]; sftp?: string[] } {
+  return {
+    ...(website && { websites: website.domains.map((domain) => urlOf(scheme, `BUCKET.${domain}`, website.port)) }),
+    ...(sftp && { sftp: reachableHosts(sftp.host).map((host) => `sftp://${hostPort(host, sftp.port)}`) }),
+  };
+}
+
+/** The human-readable banner. Test suites that launch MinIO wait for the line that begins with `API: `. */
+export function bannerLines(conditionValues: BannerInfo): string[] {
+  const { version, keys, drives } = conditionValues;
+  const urls = endpointUrls(conditionValues);
+  const { online, offline, healing } = countDrives(drives);
+  const lines = [`mts ${version}`, `API: ${urls.join('  ')}`];
+  if (conditionValues.consolePort !== undefined)
+    lines.push(`WebUI: ${endpointUrls({ ...conditionValues, port: conditionValues.consolePort }).join('  ')}`);
+  if (keys.areDefaults) lines.push(`   RootUser: ${keys.accessKey}`, `   RootPass: ${keys.secretKey}`);
+  const { websites, sftp } = frontEndUrls(conditionValues);
+  if (websites !== undefined) lines.push(`Websites: ${websites.join('  ')}`);
+  if (sftp !== undefined) lines.push(`SFTP: ${sftp.join('  ')}`);
+  lines.push(
+    `Drives: ${plural(online, 'drive')} online, ${plural(offline, 'drive')} offline${healing > 0 ? `, ${healing} to heal` : ''}`,
+  );
+  if (conditionValues.notice !== undefined) lines.push(`NOTE: ${conditionValues.notice}`);
+  if (keys.areDefaults)
+    lines.push('WARNING: the default credentials are in use; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
+  const shown = keys.areDefaults ? `${keys.accessKey} ${keys.secretKey}` : 'ACCESS_KEY SECRET_KEY';
+  lines.push(`CLI: mts alias set local ${urls.at(-1) ?? ''} ${shown}`);
+  return lines;
+}
+
+/** The same as one log record; it includes credentials only if they are the defaults. */
+export function bannerFields(conditionValues: BannerInfo): Record<string, unknown> {
+  const { version, keys, drives } = conditionValues;
+  const { online, offline, healing } = countDrives(drives);
+  return {
+    version,
+    api: endpointUrls(conditionValues),
+    ...(conditionValues.consolePort !== undefined && {
+      webUI: endpointUrls({ ...conditionValues, port: conditionValues.consolePort }),
+    }),
+    ...frontEndUrls(conditionValues),
+    drivesOnline: online,
+    drivesOffline: offline,
+    drivesHealing: healing,
+    ...(conditionValues.notice !== undefined && { notice: conditionValues.notice }),
+    ...(keys.areDefaults && { rootUser: keys.accessKey, rootPassword: keys.secretKey }),
+  };
+}
+
+export const DEFAULT_KEYS_WARNING =
+  'the server uses the default credentials; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD';

@@ -1,0 +1,27 @@
+/** A full drive fails every write, and an outage every request: logging each failure would fill the log's disk. */
+import type { Log } from '../../../shared/base/index.js';
+
+/** Per message and drive. */
+const LINES_MAX = 10;
+const PERIOD_MS = 60_000;
+
+/** Logs the first warnings and errors of each kind, then the number suppressed in that minute. */
+export function rateLimitedLog(log: Log): Log {
+  const counts = new Map<string, number>();
+  const sparing =
+    (level: 'warn' | 'error') =>
+    (message: string, fields?: Record<string, unknown>): void => {
+      const drive = fields?.['drive'];
+      const kind = JSON.stringify([level, message, drive]);
+      const count = (counts.get(kind) ?? 0) + 1;
+      counts.set(kind, count);
+      if (count <= LINES_MAX) log[level](message, fields);
+      if (count > 1) return;
+      setTimeout(() => {
+        const more = (counts.get(kind) ?? 0) - LINES_MAX;
+        counts.delete(kind);
+        if (more > 0) log[level](`${message}: ${more} more in a minute`, { drive });
+      }, PERIOD_MS).unref();
+    };
+  return { info: (message, fields) => log.info(message, fields), warn: sparing('warn'), error: sparing('error') };
+}

@@ -1,0 +1,413 @@
+/**
+ * The composition root: opens each service after its dependencies, and closes them in reverse order. Several servers
+ * can run in one process; nothing here is global.
+ */
+import type { DriveStatus } from '../../engine/cluster/index.js';
+import { EventTargets, type EventDispatcher } from '../events/index.js';
+import type { Certificate, ListenAddress } from '../../shared/net/index.js';
+import type { Replication } from '../replication/index.js';
+import type { Expired, RecordedChange, Store, TierEvent } from '../../engine/store/index.js';
+import { Closing } from './closing.js';
+import { openAdmin, type OpenAdmin } from './endpoints/admin.js';
+import { openEventDispatcher, publishExpiration, publishTierEvent } from './endpoints/events.js';
+import { openConsole } from './endpoints/console.js';
+import {
+  frontEndSettings,
+  openFrontEnds,
+  type FrontEndAddresses,
+  type FrontEndSettings,
+} from './endpoints/front-ends.js';
+import { RequestRouter } from './endpoints/request-router.js';
+import { openS3 } from './endpoints/s3.js';
+import { Hook } from './hook.js';
+import { openNode, type OpenNode, type ServerConfig } from './open-node.js';
+import type { CacheSync } from './node/cache-sync.js';
+import { keysOf } from './node/identities.js';
+import { openCaches } from './node/node-caches.js';
+import { openNodeSettings } from './node/node-settings.js';
+import { openNodeIdentities, type NodeIdentities } from './node/node-identities.js';
+import { SystemDocuments } from './node/system-documents.js';
+import { fsNotice } from './node/fs-drive.js';
+import { startJobs } from './node/jobs.js';
+import { pacing } from './node/pacing.js';
+import { isFirst } from './node/layout.js';
+import type { NodePools } from './node/pools.js';
+import {
+  openReplication,
+  publishReplicationOutcome,
+  startReplication,
+  type ReplicationOutcome,
+} from './node/replication.js';
+import { openSharedStore } from './node/shared-store.js';
+import {
+  consoleAddress,
+  defaultBuckets,
+  hasDefaultClasses,
+  lifecycleDayMs,
+  publicUrls,
+  regionIn,
+} from './settings/index.js';
+import { WINDOWS_NOTICE } from '../../engine/drive/index.js';
+import { IS_WINDOWS } from '../../shared/platform/index.js';
+import { createDefaultBuckets } from './upkeep/default-buckets.js';
+import { jobSpeed } from './settings/speeds.js';
+import { startHousekeeping } from './upkeep/housekeeping.js';
+import { sendLogs } from './upkeep/records.js';
+import { logUnsupportedRules } from './upkeep/unsupported.js';
+import { VERSION } from './version.js';
+
+export interface OpenServer {
+  /** Resolves when an operator requests a restart or stop through the admin API. */
+  readonly asked: Promise<'restart' | 'stop'>;
+  readonly address: ListenAddress;
+  readonly scheme: 'http' | 'https';
+  readonly port: number;
+  /** undefined if the console is disabled. */
+  readonly consolePort: number | undefined;
+  readonly frontEnds: FrontEndAddresses;
+  drives(): DriveStatus[];
+  /** A notice for the operator about what is served; undefined if nothing is unusual. */
+  readonly notice: string | undefined;
+  readonly setCertificate: (certificate: Certificate) => void;
+  /** Logs unsupported features that are configured on the drives, naming a few buckets or all. Never rejects. */
+  logUnsupportedRules(options: { readonly isWhole: boolean }): Promise<void>;
+  /** Waits up to `limitMs` for requests in flight, then closes the drives. Call it again to shorten the wait. */
+  close(limitMs: number): Promise<void>;
+}
+
+/** What the endpoints and the background work use. */
+interface Services extends Pick<OpenServer, 'asked'> {
+  readonly store: Store;
+  readonly pools: NodePools;
+  /** MTS_LIFECYCLE_DAY. */
+  readonly dayMs: number | undefined;
+  readonly documents: SystemDocuments;
+  readonly caches: CacheSync;
+  readonly replication: Replication;
+  readonly identities: NodeIdentities;
+  readonly targets: EventTargets;
+  readonly events: EventDispatcher;
+  readonly admin: OpenAdmin;
+}
+
+/** Opens a server. If it cannot start, throws a UsageError with nothing written and nothing left open. */
+export async function openServer(config: ServerConfig): Promise<OpenServer> {
+  const front = new RequestRouter();
+  const services = new Closing();
+  let closed: Promise<void> | undefined;
+  const close = (limitMs: number): Promise<void> => {
+    // Requests finish before the services that handle them close.
+    const ended = front.close(limitMs);
+    return (closed ??= ended.then(() => services.close()));
+  };
+  try {
+    const fronts = await frontEndSettings(config);
+    const node = await openNode(config, front, services);
+    const running = await openServices(config, node, front, services);
+    const { consolePort, frontEnds, setCertificate } = await openEndpoints(
+      { ...config, fronts },
+      node,
+      running,
+      front,
+      services,
+    );
+    if (!node.isReadOnly) startBackgroundWork(node, running, services);
+    const { address, scheme, listener, opened, fsDrive, log } = node;
+    const { store, documents, targets, identities, asked } = running;
+    const { onPolicy, sites } = identities;
+    return {
+      asked,
+      address,
+      scheme,
+      port: listener.port,
+      consolePort,
+      frontEnds,
+      drives: opened.statuses,
+      notice: fsDrive ? fsNotice(fsDrive) : IS_WINDOWS ? WINDOWS_NOTICE : undefined,
+      setCertificate,
+      logUnsupportedRules: async ({ isWhole }) => {
+        if (!fsDrive) await logUnsupportedRules(store, documents, log, { isWhole, targets, onPolicy, sites });
+      },
+      close,
+    };
+  } catch (error) {
+    await close(0);
+    throw error;
+  }
+}
+
+/** Opens the store and everything that keeps its state there. */
+async function openServices(
+  config: ServerConfig,
+  node: OpenNode,
+  front: RequestRouter,
+  services: Closing,
+): Promise<Services> {
+  const { environment = {}, oldConfig, standardClass, reducedClass, allowRootDrive } = config;
+  const { self, s3, served, isReadOnly, layout, fsDrive, drives, opened, locker, peers, workers } = node;
+  const { kms, clock, random, log, tracer, traffic } = node;
+  const { authorities } = s3;
+  const deploymentId = opened.deployment.id;
+  const expired = new Hook<Expired>();
+  const tierEvent = new Hook<TierEvent>();
+  const recorded = new Hook<RecordedChange>();
+  const replicated = new Hook<ReplicationOutcome>();
+
+  const dayMs = lifecycleDayMs(environment, log);
+  const { isBusy, speeds, scannerCycleMs } = pacing({
+    served,
+    jobs: jobSpeed(environment),
+    workers,
+    peers,
+    traffic,
+    clock,
+  });
+  const { store, tiers, pools, announceBucket } = await openSharedStore({
+    layout,
+    fsDrive,
+    opened,
+    isReadOnly,
+    locker,
+    peers,
+    workers,
+    kms,
+    authorities,
+    onExpired: expired.call,
+    onTierEvent: tierEvent.call,
+    onRecorded: recorded.call,
+    lifecycleDayMs: dayMs,
+    isBusy,
+    speeds,
+    scannerCycleMs,
+    services,
+    clock,
+    random,
+    log,
+  });
+  await store.recover();
+  if (isFirst(layout)) await store.rememberPools();
+  const documents = new SystemDocuments(store, keysOf(s3, kms));
+  const caches = await openCaches({ documents, locker, peers, workers, clock, random, log }, services);
+  const settings = await openNodeSettings({
+    served,
+    caches,
+    documents,
+    oldConfig,
+    isReadOnly,
+    peers,
+    workers,
+    locker,
+    log,
+  });
+  const replication = openReplication({
+    store,
+    deploymentId,
+    node: self,
+    peers,
+    locker,
+    kms,
+    authorities,
+    onOutcome: replicated.call,
+    clock,
+    random,
+    log,
+  });
+  recorded.connect(async (change) => replication.recorded(change));
+
+  const identities = openNodeIdentities(s3, {
+    store,
+    documents,
+    served,
+    caches,
+    replication,
+    deploymentId,
+    isReadOnly,
+    peers,
+    workers,
+    locker,
+    kms,
+    clock,
+    log,
+  });
+  const { sites } = identities;
+  services.defer(identities.close);
+  caches.start();
+  await served.loadedSoon();
+  const { folder, home } = await pools.openQueues();
+  const targets = await EventTargets.open(served.atStart, { folder, home, authorities, clock, log });
+  services.defer(() => targets.close());
+  const records = sendLogs({ served, folder, home, authorities, deploymentId, node: self, tracer, clock, log });
+  services.defer(() => records.close());
+  const endpoint = `${node.scheme}://${self}`;
+  // Workers release the requests that they hold, so the event and audit targets must be open by now.
+  await workers?.serve(
+    { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
+    { opened, drives, locker, store, announceBucket, targets, replication, sites },
+  );
+
+  const { asked, admin } = openAdminApi(config, node, front, {
+    identities,
+    replication,
+    tiers,
+    settings,
+    targets,
+    records,
+  });
+  services.defer(() => admin.close());
+  const region = regionIn(served.atStart);
+  const events = openEventDispatcher({ targets, store, admin, endpoint, region, deploymentId, tracer, clock });
+  expired.connect((expiration) => publishExpiration(events, expiration));
+  tierEvent.connect((event) => publishTierEvent(events, event, kms));
+  replicated.connect((outcome) => publishReplicationOutcome(events, outcome, log));
+  return { store, pools, dayMs, documents, caches, replication, identities, targets, events, admin, asked };
+}
+
+type AdminServices = Pick<Services, 'identities' | 'replication'> &
+  Pick<Parameters<typeof openAdmin>[0], 'tiers' | 'settings' | 'targets' | 'records'>;
+
+function openAdminApi(
+  { environment = {} }: ServerConfig,
+  { self, s3, served, isReadOnly, opened, locker, peers, workers, kms, clock, random, log, tracer, traffic }: OpenNode,
+  { gate }: RequestRouter,
+  { identities, replication, tiers, settings, targets, records }: AdminServices,
+): Pick<Services, 'admin' | 'asked'> {
+  const { clientStore, authority, changes, identitySync, adoptRoot, sites } = identities;
+  let ask: (what: 'restart' | 'stop') => void = () => undefined;
+  const asked = new Promise<'restart' | 'stop'>((resolve) => (ask = resolve));
+  const admin = openAdmin({
+    endpoint: self,
+    version: VERSION,
+    region: regionIn(served.atStart),
+    environment,
+    isReadOnly,
+    opened,
+    store: clientStore,
+    tiers,
+    kms,
+    authorities: s3.authorities,
+    targets,
+    records,
+    replication,
+    authority,
+    changes,
+    identitySync,
+    adoptRoot,
+    sites,
+    settings,
+    locker,
+    workers,
+    cluster: peers && { peers: peers.all, service: peers.server, locks: peers.grantedLocks },
+    gate,
+    onRestart: () => ask('restart'),
+    onStop: () => ask('stop'),
+    clock,
+    random,
+    log,
+    tracer,
+    traffic,
+  });
+  return { admin, asked };
+}
+
+/** Starts routing requests to their endpoints. */
+async function openEndpoints(
+  { certificate, environment = {}, fronts }: ServerConfig & { readonly fronts: FrontEndSettings },
+  node: OpenNode,
+  { caches, replication, identities, events, admin }: Services,
+  front: RequestRouter,
+  services: Closing,
+): Promise<Pick<OpenServer, 'consolePort' | 'frontEnds' | 'setCertificate'>> {
+  const { s3: settings, served, isReadOnly, opened, listener, kms, clock, random, log, tracer, traffic } = node;
+  const { clientStore: store, authority, changes, onPolicy, sites } = identities;
+  const { deployment } = opened;
+  const s3 = openS3(settings, {
+    store,
+    served,
+    caches,
+    kms,
+    authority,
+    onPolicy,
+    events,
+    replication,
+    proxy: replication.proxy,
+    sites,
+    deploymentId: deployment.id,
+    defer: (close) => services.defer(close),
+    clock,
+    random,
+    log,
+    tracer,
+    traffic,
+  });
+  const { consoleUrl, serverUrl } = settings.hasConsole ? publicUrls(environment) : {};
+  const web = settings.hasConsole
+    ? await openConsole(
+        {
+          address: consoleAddress(environment),
+          consoleUrl,
+          serverUrl,
+          certificate,
+          trustedProxies: settings.trustedProxies,
+          region: regionIn(served.atStart),
+          s3,
+          websiteDomains: fronts.website?.domains ?? [],
+          s3Port: listener.port,
+          admin,
+          authority,
+          changes,
+          clock,
+          random,
+          log,
+        },
+        services,
+      )
+    : undefined;
+  if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
+  const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
+  front.open({
+    hasDefaultClasses: () => hasDefaultClasses(served.latest),
+    s3,
+    admin,
+    web: web?.answer,
+  });
+  return {
+    consolePort: web?.port,
+    frontEnds: frontEnds.addresses,
+    setCertificate: (renewed) => {
+      listener.setCertificate(renewed);
+      web?.setCertificate(renewed);
+      frontEnds.setCertificate(renewed);
+    },
+  };
+}
+
+function startBackgroundWork(
+  { s3, served, opened, kms, clock, random, log, tracer, traffic }: OpenNode,
+  { store, pools, dayMs, caches, replication, identities, events }: Services,
+  services: Closing,
+): void {
+  const { authority, onPolicy, sites } = identities;
+  store.healing.start();
+  const staleUploadMs = (): number => served.latest.milliseconds('api.stale_uploads_expiry');
+  services.defer(startHousekeeping(store, { staleUploadMs, lifecycleDayMs: dayMs, random, log }));
+  startReplication(replication, services);
+  startJobs(store, services, {
+    store,
+    deployment: opened.deployment,
+    s3,
+    served,
+    caches,
+    kms,
+    authorities: s3.authorities,
+    authority,
+    onPolicy,
+    sites,
+    events,
+    clock,
+    random,
+    log,
+    tracer,
+    traffic,
+  });
+  pools.start(services);
+}

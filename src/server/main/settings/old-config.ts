@@ -1,0 +1,65 @@
+/**
+ * The `config.json` that MinIO kept in its configuration directory until 2019. It supplies the root credentials if the
+ * environment has none, and the settings if the drives have none.
+ */
+import { access, constants, readFile } from 'node:fs/promises';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+
+import { decodeText, errorMessage, isErrno, UsageError, type Log } from '../../../shared/base/index.js';
+import { readConfigJson, type ConfigJson } from '../../../shared/config/index.js';
+import type { Environment } from './environment.js';
+
+export interface OldConfig extends ConfigJson {
+  readonly file: string;
+}
+
+const ROOT_VARIABLES = ['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY'];
+
+/** MinIO's configuration directory, which now holds only the certificates and the old file. */
+export const settingsFolder = (given: string | undefined): string => given ?? join(homedir(), '.minio');
+
+/** True if the home directory exists, but this user may not enter it. */
+export const isHomeClosed = (): Promise<boolean> =>
+  access(homedir(), constants.X_OK).then(
+    () => false,
+    (error: unknown) => isErrno(error, 'EACCES'),
+  );
+
+/**
+ * Returns undefined if there is no file. Throws a UsageError if it is invalid, its directory was specified and no
+ * credentials are set: the operator did not intend the default credentials.
+ */
+export async function readOldConfig(
+  folder: string | undefined,
+  environment: Environment,
+  log: Log,
+): Promise<OldConfig | undefined> {
+  const file = join(settingsFolder(folder), 'config.json');
+  try {
+    return { file, ...readConfigJson(decodeText(await readFile(file)), file) };
+  } catch (error) {
+    if (isErrno(error, 'ENOENT', 'ENOTDIR') || (folder === undefined && (await isHomeClosed()))) return undefined;
+    const reason = errorMessage(error);
+    if (folder !== undefined && !hasKeys(environment))
+      throw new UsageError(
+        `${error instanceof UsageError ? '' : `${file} cannot be read: `}${reason}, and no root credentials ` +
+          'are set',
+        'correct it, or set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD',
+      );
+    log.error(`ignoring ${file}: ${reason}`);
+    return undefined;
+  }
+}
+
+/** The environment overrides the file. */
+export function withOldConfig(environment: Environment, old: OldConfig | undefined): Environment {
+  const { MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, ...others } = old?.environment ?? {};
+  const added = { ...others, ...(!hasKeys(environment) && { MINIO_ROOT_USER, MINIO_ROOT_PASSWORD }) };
+  return {
+    ...environment,
+    ...Object.fromEntries(Object.entries(added).filter(([name]) => (environment[name] ?? '') === '')),
+  };
+}
+
+const hasKeys = (environment: Environment): boolean => ROOT_VARIABLES.some((name) => (environment[name] ?? '') !== '');

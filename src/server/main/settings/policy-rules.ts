@@ -1,0 +1,11 @@
+/** The setting that restores MinIO's policy evaluation for a transition. */
+import { UsageError } from '../../../shared/base/index.js';
+import type { Rules } from '../../iam/index.js';
+import type { Environment } from './environment.js';
+
+/** Throws a UsageError. */
+export function policyRules({ MTS_POLICY_EVALUATION: text }: Environment): Rules {
+  const name = text?.trim().toLowerCase() || 'aws';
+  if (name === 'aws' || name === 'minio') return name;
+  throw new UsageError(`MTS_POLICY_EVALUATION is invalid: ${JSON.stringify(text)}`, 'set it to aws or minio');
+}

@@ -1,0 +1,138 @@
+/** Checks the MinIO variables that are set: rejects or reports unsupported ones, and reports mistyped ones. */
+import { closest, switchOf, UsageError, type Log } from '../../../shared/base/index.js';
+import type { Environment } from './environment.js';
+import { KNOWN_SETTINGS, type KnownSetting } from './known.js';
+
+/** Variables that Kubernetes and Docker set in every container if a service is named minio. */
+const OF_ORCHESTRATOR = /_SERVICE_(HOST|PORT)(_|$)|_PORT(_\d+_(TCP|UDP)(_(PROTO|PORT|ADDR))?)?$|_ENV_/;
+
+/** A variable that nearly matches one of these names is treated as a typo. */
+const EXACT_NAMES = KNOWN_SETTINGS.flatMap(({ name, treatment }) =>
+  name.endsWith('*') || treatment === 'no effect' ? [] : [name],
+);
+const KEY_NAMES = new Set(['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY']);
+
+/** These are split into words, as a shell does. */
+const LISTS_OF_WORDS = new Set(['MINIO_ARGS', 'MINIO_ENDPOINTS', 'MINIO_OPTS', 'MINIO_VOLUMES']);
+const QUOTES_REMEDY = 'remove the quotes if they are unintended; `docker --env-file` does not strip them';
+
+interface EnvironmentReport {
+  /** One warning for each feature that will not work. */
+  readonly missed: readonly string[];
+  /** Names that have no effect. */
+  readonly idle: readonly string[];
+}
+
+interface Given {
+  readonly name: string;
+  readonly value: string;
+  readonly known: KnownSetting | undefined;
+  /** The value asks for what mts does anyway. */
+  readonly isFulfilled: boolean;
+  /** MinIO fetches the value from another server. */
+  readonly isRemote: boolean;
+}
+
+/** The variables that an operator has set for MinIO, each with its treatment. */
+export function givenVariables(environment: Environment): Given[] {
+  return Object.entries(environment).flatMap(([name, text = '']): Given[] => {
+    const value = text.trim();
+    if (!/^_?MINIO_/i.test(name) || value === '' || OF_ORCHESTRATOR.test(name)) return [];
+    const known = knownSetting(name);
+    return [{ name, value, known, isFulfilled: isFulfilled(known, value), isRemote: /^env(\+tls)?:\/\//.test(value) }];
+  });
+}
+
+/** @param changes false if the drives are read-only. Throws a UsageError that lists all rejected variables. */
+export function validateEnvironment(
+  environment: Environment,
+  { changes }: { readonly changes: boolean },
+): EnvironmentReport {
+  const given = givenVariables(environment);
+  for (const { name, isRemote } of given) if (isRemote) refuseRemoteValue(name);
+  const wanted = given.filter((one) => !one.isFulfilled);
+  refuse(wanted.filter(({ known }) => known?.treatment === 'refused' && (changes || known.isAboutChanges !== true)));
+  const mistyped = wanted.flatMap(({ name, known }) => {
+    const meant = known?.name === name ? undefined : closest(name.toUpperCase(), EXACT_NAMES);
+    return meant === undefined || meant === name ? [] : [{ name, meant }];
+  });
+  refuseMistypedKeys(environment, mistyped);
+  const missing = new Map<string, string[]>();
+  for (const { name, known } of wanted)
+    if (known?.treatment === 'not served') missing.set(known.meaning, [...(missing.get(known.meaning) ?? []), name]);
+  return {
+    missed: [
+      ...given
+        .filter(isQuoted)
+        .map(
+          ({ name }) =>
+            `the value of ${name} is enclosed in quotes, which are treated as part of the value: ${QUOTES_REMEDY}`,
+        ),
+      ...mistyped.map(({ name, meant }) => `${name} is not a known setting and has no effect; did you mean ${meant}?`),
+      ...[...missing].map(([meaning, names]) => `${names.join(', ')}: ${meaning}`),
+    ],
+    idle: wanted.flatMap(({ name, known }) =>
+      (known === undefined || known.treatment === 'no effect') && mistyped.every((one) => one.name !== name)
+        ? [name]
+        : [],
+    ),
+  };
+}
+
+export function logEnvironmentReport({ missed, idle }: EnvironmentReport, log: Log): void {
+  for (const sentence of missed) log.warn(sentence);
+  if (idle.length > 0) log.info(`ignoring MinIO settings that have no effect in mts: ${idle.join(', ')}`);
+}
+
+/** The first matching row; undefined for a name that MinIO does not know either. */
+export function knownSetting(name: string): KnownSetting | undefined {
+  return KNOWN_SETTINGS.find((row) =>
+    row.name.endsWith('*') ? name.startsWith(row.name.slice(0, -1)) : row.name === name,
+  );
+}
+
+/** True for the values that MinIO treats as on, and for `yes`. */
+export function isSwitchedOn(value = ''): boolean {
+  return /^yes$/i.test(value) || switchOf(value) === true;
+}
+
+/** True if the value matches what mts does anyway. */
+export function isFulfilled(known: KnownSetting | undefined, value: string): boolean {
+  return known?.fulfilledBy !== undefined && isSwitchedOn(value) === (known.fulfilledBy === 'on');
+}
+
+function isQuoted({ name, value }: Given): boolean {
+  return /^(["']).*\1$/s.test(value) && value.length > 1 && !LISTS_OF_WORDS.has(name);
+}
+
+/** Reports all variables at once, so that the operator need not restart once for each. */
+function refuse(refused: readonly Given[]): void {
+  if (refused.length === 0) return;
+  const complaints = refused.map(({ name, value, known }) => {
+    // Other values may hold passwords.
+    const setting = known?.fulfilledBy === undefined ? name : `${name}=${value}`;
+    return `${setting} cannot be applied: ${known?.meaning ?? ''}`;
+  });
+  throw new UsageError(
+    complaints.join('; '),
+    [...new Set(refused.map(({ name, known }) => `${name}: ${known?.remedy ?? ''}`))].join('; '),
+  );
+}
+
+function refuseRemoteValue(name: string): never {
+  throw new UsageError(
+    `${name} refers to a remote server for its value, which mts does not support`,
+    `set ${name} to the value itself`,
+  );
+}
+
+/** A typo in a credential variable must not start a server with the default credentials. */
+function refuseMistypedKeys(environment: Environment, mistyped: readonly { name: string; meant: string }[]): void {
+  const key = mistyped.find(({ meant }) => KEY_NAMES.has(meant));
+  if (key === undefined || [...KEY_NAMES].some((name) => (environment[name] ?? '') !== '')) return;
+  throw new UsageError(
+    `${key.name} is not a known setting, and no root credentials are set: the server would use the default ` +
+      'credentials',
+    `rename it to ${key.meant}, or unset ${key.name}`,
+  );
+}

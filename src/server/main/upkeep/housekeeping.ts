@@ -1,0 +1,46 @@
+/** Periodic cleanup: stale multipart uploads and interrupted writes. */
+import { errorMessage, scheduleByTimers, type Log, type Random } from '../../../shared/base/index.js';
+import { PeriodicTask } from '../../../engine/jobs/index.js';
+
+interface TidyStore {
+  /** Removes uploads begun longer ago than this. */
+  expireUploads(olderThanMs: number): Promise<unknown>;
+  recover(options: { readonly abandonedMs: number }): Promise<unknown>;
+}
+
+const HOUR_MS = 3_600_000;
+/** A transaction takes less than a second. One that is untouched for this long lost its server or a drive. */
+const ABANDONED_MS = 60_000;
+/** The staging directories are nearly always empty, so reading them is cheap. */
+const RECOVERY_PAUSE_MS = 10_000;
+
+interface HousekeepingOptions {
+  /** The age at which an incomplete upload is aborted. */
+  readonly staleUploadMs: () => number;
+  /** The length of a day in lifecycle rules, which also abort uploads; undefined outside test mode. */
+  readonly lifecycleDayMs?: number | undefined;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+/** The result stops the loops and waits for them. */
+export function startHousekeeping(store: TidyStore, options: HousekeepingOptions): () => Promise<void> {
+  const { lifecycleDayMs = Infinity, random, log } = options;
+  const loops = [
+    new PeriodicTask(
+      scheduleByTimers,
+      // Jitter keeps servers that started together from working in the same minute.
+      () => Math.min(HOUR_MS, lifecycleDayMs / 4) * (0.75 + random.fraction() / 2),
+      async () => void (await store.expireUploads(options.staleUploadMs())),
+      (error) => log.warn('removing stale uploads failed; retrying in an hour', { reason: errorMessage(error) }),
+    ),
+    new PeriodicTask(
+      scheduleByTimers,
+      RECOVERY_PAUSE_MS,
+      async () => void (await store.recover({ abandonedMs: ABANDONED_MS })),
+      (error) => log.warn('recovery of interrupted writes failed; retrying shortly', { reason: errorMessage(error) }),
+    ),
+  ];
+  for (const loop of loops) loop.start({ isDelayed: true });
+  return async () => void (await Promise.all(loops.map((loop) => loop.close())));
+}

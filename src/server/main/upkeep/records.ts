@@ -1,0 +1,54 @@
+/** Sends the audit log and the server log to the configured targets. */
+import { logEntry, type RecentLog } from '../../admin/index.js';
+import type { Clock, Tracer } from '../../../shared/base/index.js';
+import { LogTargets, type QueueHome } from '../../events/index.js';
+import type { ServedSettings } from '../node/served-settings.js';
+
+interface Options {
+  readonly served: ServedSettings;
+  /** For dead letters; undefined on a read-only server. */
+  readonly folder: string | undefined;
+  readonly home: QueueHome;
+  readonly authorities: readonly string[];
+  readonly deploymentId: string;
+  /** `host:port` of this node. */
+  readonly node: string;
+  readonly tracer: Tracer;
+  readonly log: RecentLog;
+  readonly clock: Clock;
+}
+
+interface SentRecords extends Pick<LogTargets, 'states' | 'deadLetterSources'> {
+  close(): Promise<void>;
+}
+
+export function sendLogs({ served, deploymentId, node, tracer, log, ...options }: Options): SentRecords {
+  const targets = new LogTargets({ ...options, deploymentId, log });
+  let stop: (() => void) | undefined;
+  served.follow((latest) => {
+    targets.follow(latest);
+    const stopPrevious = stop;
+    // Audit records are not even built if there is no audit target.
+    stop = targets.takes('request')
+      ? tracer.listen(['request'], ({ record }) =>
+          targets.publish('request', { deploymentid: deploymentId, ...record }),
+        )
+      : undefined;
+    // In this order, request workers never stop recording in between.
+    stopPrevious?.();
+  });
+  const endLog = log.listen((record) => {
+    if (targets.takes('log')) targets.publish('log', logEntry(deploymentId, node, record));
+  });
+  return {
+    states: () => targets.states(),
+    get deadLetterSources() {
+      return targets.deadLetterSources;
+    },
+    close: async () => {
+      stop?.();
+      endLog();
+      await targets.close();
+    },
+  };
+}

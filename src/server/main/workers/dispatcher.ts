@@ -1,0 +1,160 @@
+/**
+ * Owns the node's port. It hands each connection to the next free request worker, and serves it in the main process
+ * while no worker is available.
+ */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+
+import { setBurst, type Clock } from '../../../shared/base/index.js';
+import {
+  acceptConnections,
+  isPeerUpgrade,
+  isWorkerUpgrade,
+  serveConnections,
+  type Acceptor,
+  type Certificate,
+  type ConnectionServer,
+  type PeerServer,
+  type RequestHandler,
+} from '../../../shared/net/index.js';
+import type { WorkerSettings } from './messages.js';
+import type { WorkerLink } from './worker-link.js';
+
+/** How long a redirected node has to connect again. Older releases wait up to 2 s. */
+const REDIRECT_MS = 5000;
+/** The main process has more concurrent requests than this only until the workers have started. */
+const STEADY_REQUESTS_MAX = 4;
+
+export interface DispatcherOptions {
+  readonly settings: Pick<WorkerSettings, 'address' | 'certificate' | 'clientAuthorities' | 'trustedProxies'>;
+  /** Handles requests in the main process. */
+  readonly handler: RequestHandler;
+  /** For other nodes; undefined for a single-node server. */
+  readonly peers: PeerServer | undefined;
+  readonly clock: Clock;
+}
+
+export class Dispatcher {
+  readonly #own: ConnectionServer;
+  #acceptor: Acceptor | undefined;
+  /** The one that was offered a connection last is at the end. */
+  #workers: WorkerLink[] = [];
+  /** A worker is offered one connection at a time, so that a busy one gets fewer. */
+  readonly #offered = new Set<WorkerLink>();
+  readonly #waiting: Socket[] = [];
+  /** By address: the deadlines of the connections that are expected from other nodes. */
+  readonly #expected = new Map<string, number[]>();
+  #requestsMax = 0;
+  /** Connections of other nodes' workers that the main process serves. */
+  #workerConnections = 0;
+  #isClosed = false;
+
+  constructor(private readonly options: DispatcherOptions) {
+    const { settings, handler, peers } = options;
+    this.#own = serveConnections({
+      ...settings,
+      handler: (request, response) => {
+        this.#requestsMax = Math.max(this.#requestsMax, this.#own.requestCount);
+        this.#markBurst(this.#requestsMax);
+        handler(request, response);
+      },
+      upgrades: peers && { isForPeers: isPeerUpgrade, upgrade: (...upgrade) => this.#upgrade(peers, ...upgrade) },
+    });
+  }
+
+  /** True while new connections go to workers. */
+  get hasWorkers(): boolean {
+    return this.#workers.length > 0;
+  }
+
+  /** Returns the port. Throws a UsageError if it cannot listen on the address. */
+  async listen(): Promise<number> {
+    this.#acceptor = await acceptConnections(this.options.settings.address, (socket) => this.#take(socket));
+    return this.#acceptor.port;
+  }
+
+  /** Sets the workers that take connections. The clients of the main process move to them after their next request. */
+  use(workers: readonly WorkerLink[]): void {
+    const kept = this.#workers.filter((worker) => workers.includes(worker));
+    this.#workers = [...new Set([...kept, ...workers])];
+    this.#own.setDraining(this.hasWorkers);
+    this.#distribute();
+  }
+
+  /** Serves the connections from this address in the main process, until the node that a worker redirected is back. */
+  expectNode(address: string): void {
+    const nowMs = this.options.clock.monotonicMs();
+    for (const [other, deadlines] of this.#expected)
+      if (deadlines.every((deadlineMs) => deadlineMs <= nowMs)) this.#expected.delete(other);
+    const pending = (this.#expected.get(address) ?? []).filter((deadlineMs) => deadlineMs > nowMs);
+    this.#expected.set(address, [...pending, nowMs + REDIRECT_MS]);
+  }
+
+  /** Whether workers could have shared the main process's load since the last call. */
+  sampleIsDivisible(): boolean {
+    const requests = this.#requestsMax;
+    this.#requestsMax = this.#own.requestCount;
+    this.#markBurst(requests);
+    return requests > 1 || this.#workerConnections > 0;
+  }
+
+  setCertificate(certificate: Certificate): void {
+    this.#own.setCertificate(certificate);
+  }
+
+  /** Stops accepting, and waits up to `limitMs` for the requests in the main process. */
+  close(limitMs: number): Promise<void> {
+    if (!this.#isClosed) this.#acceptor?.close();
+    this.use([]);
+    this.#isClosed = true;
+    return this.#own.close(limitMs);
+  }
+
+  /** Workers pass the shards of small objects to the main process, so its burst lasts as long as they run. */
+  #markBurst(requests: number): void {
+    setBurst(this.hasWorkers || requests > STEADY_REQUESTS_MAX);
+  }
+
+  #take(socket: Socket): void {
+    const deadlineMs = this.#expected.size === 0 ? undefined : this.#expected.get(socket.remoteAddress ?? '')?.at(-1);
+    if (deadlineMs !== undefined && deadlineMs > this.options.clock.monotonicMs()) return this.#own.adopt(socket);
+    this.#waiting.push(socket);
+    this.#distribute();
+  }
+
+  #distribute(): void {
+    if (!this.hasWorkers) {
+      for (const socket of this.#waiting.splice(0))
+        if (this.#isClosed) socket.destroy();
+        else this.#own.adopt(socket);
+    }
+    for (const worker of this.#workers.filter((one) => !this.#offered.has(one))) {
+      const socket = this.#waiting.shift();
+      if (socket === undefined) return;
+      void this.#offer(worker, socket);
+    }
+  }
+
+  async #offer(worker: WorkerLink, socket: Socket): Promise<void> {
+    this.#offered.add(worker);
+    this.#workers.push(...this.#workers.splice(this.#workers.indexOf(worker), 1));
+    const isAccepted = await worker.offer(socket);
+    this.#offered.delete(worker);
+    // This closes only the main process's copy of the socket.
+    if (isAccepted) socket.destroy();
+    else {
+      this.#waiting.unshift(socket);
+      this.#workers = this.#workers.filter((other) => other !== worker);
+    }
+    this.#distribute();
+  }
+
+  #upgrade(peers: PeerServer, request: IncomingMessage, socket: Duplex, early: Buffer): void {
+    if (isWorkerUpgrade(request)) {
+      this.#workerConnections++;
+      socket.once('close', () => this.#workerConnections--);
+    } else this.#expected.get(request.socket.remoteAddress ?? '')?.shift();
+    peers.upgrade(request, socket, early);
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Calls from the node's main process to its request workers, and their messages to it, over the IPC
+ * channel. Drive and lock calls use the internode protocol instead (node-endpoint.ts).
+ */
+import type { Log, TraceEvent, TraceKind } from '../../../shared/base/index.js';
+import type { WorkerReport } from '../../admin/index.js';
+import type { ClusterLayout } from '../../../engine/cluster/index.js';
+import type { StoredSettings } from '../../../shared/config/index.js';
+import type { Certificate, ListenAddress } from '../../../shared/net/index.js';
+import type { S3Settings } from '../endpoints/s3.js';
+
+/** How a worker reaches its node's process. */
+export interface NodeAddress {
+  readonly socketPath: string;
+  readonly key: Uint8Array;
+}
+
+export interface WorkerSettings extends S3Settings {
+  /** From 1. */
+  readonly number: number;
+  /** Workers of this node. */
+  readonly count: number;
+  readonly node: NodeAddress;
+  /** The node's address, on which its main process listens. */
+  readonly address: ListenAddress;
+  readonly certificate: Certificate | undefined;
+  readonly clientAuthorities: readonly string[] | undefined;
+  /** Other nodes connect to the same port. */
+  readonly isClustered: boolean;
+}
+
+export interface ServedDeployment {
+  readonly layout: ClusterLayout;
+  readonly standardClass: string | undefined;
+  readonly reducedClass: string | undefined;
+  readonly allowRootDrive: boolean;
+  /** `http://host:port` of the node. */
+  readonly endpoint: string;
+  /** The stored settings that the node started with. */
+  readonly storedSettings: StoredSettings;
+}
+
+export interface WorkerStatus {
+  /** To the socket of the main process, without which it cannot lock or commit. */
+  readonly isConnected: boolean;
+  /** Of clients and of other nodes' workers. */
+  readonly connections: number;
+  /** The share of the time since the last status that its event loop was busy. */
+  readonly utilization: number;
+}
+
+/** `configure` precedes `serve`, which precedes `accept`. The others come at any time. */
+export interface WorkerCalls {
+  configure(settings: WorkerSettings): void;
+  /** Opens the deployment. Resolves when the worker is ready for connections. */
+  serve(deployment: ServedDeployment): Promise<void>;
+  /** Serves the connection whose handle came with the message. False if the handle did not arrive. */
+  accept(handle: unknown): boolean;
+  status(): WorkerStatus;
+  /** While it is true, the worker asks its clients to leave. */
+  setDraining(isDraining: boolean): void;
+  setCertificate(certificate: Certificate): void;
+  forgetBucket(bucket: string): void;
+  /** Reloads changed IAM documents. */
+  learnIdentities(paths: readonly string[]): Promise<void>;
+  /** Reloads which pools objects are being moved out of. */
+  refreshPools(): Promise<void>;
+  /** Reads the settings on the drives again. */
+  refreshSettings(): Promise<void>;
+  /** S3 requests wait while it is true. */
+  freeze(isFrozen: boolean): void;
+  /** Sends only trace events of these kinds from now on. */
+  trace(kinds: readonly TraceKind[]): void;
+  /** The endpoints of the drives that its running uploads are written without. */
+  skippedDrives(): readonly string[];
+  report(): Promise<WorkerReport>;
+  cpuProfile(durationMs: number): Promise<string>;
+  /** Waits up to `limitMs` for requests in flight, then exits. */
+  close(limitMs: number): Promise<void>;
+}
+
+export type WorkerCall = {
+  [Name in keyof WorkerCalls]: {
+    readonly id: number;
+    readonly name: Name;
+    readonly args: Parameters<WorkerCalls[Name]>;
+  };
+}[keyof WorkerCalls];
+
+export type WorkerMessage =
+  | { readonly kind: 'ready' }
+  | { readonly kind: 'answer'; readonly id: number; readonly value: unknown }
+  /** With a hint it is a UsageError. */
+  | { readonly kind: 'failure'; readonly id: number; readonly message: string; readonly hint: string | undefined }
+  | {
+      readonly kind: 'log';
+      readonly level: keyof Log;
+      readonly message: string;
+      readonly fields: Record<string, unknown> | undefined;
+    }
+  | { readonly kind: 'trace'; readonly event: TraceEvent };

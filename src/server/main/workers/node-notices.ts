@@ -1,0 +1,33 @@
+/** Only a node's main process heals, so its request workers report damaged objects to it. */
+import type { ErasureSet, OpenedDeployment } from '../../../engine/cluster/index.js';
+import type { Peer, PeerService } from '../../../shared/net/index.js';
+import type { HealNotices } from '../../../engine/store/index.js';
+
+type Notice = readonly [poolIndex: number, setIndex: number, volume: string, path: string, heal: Heal];
+/** The scan mode of a queued heal, or `now`. */
+type Heal = 'normal' | 'deep' | 'now';
+
+const CALL = 'object.damaged';
+
+export function nodeNotices(node: Peer): HealNotices {
+  const report = async (
+    { poolIndex, setIndex }: ErasureSet,
+    volume: string,
+    path: string,
+    heal: Heal,
+  ): Promise<void> => {
+    const notice: Notice = [poolIndex, setIndex, volume, path, heal];
+    await node.call(CALL, notice, { connectionKind: 'control' }).catch(() => undefined);
+  };
+  return { damaged: (...object) => void report(...object), healNow: (...object) => report(...object, 'now') };
+}
+
+export function serveNotices(service: PeerService, opened: OpenedDeployment, notices: HealNotices): void {
+  service.handle(CALL, async ({ payload }) => {
+    const [poolIndex, setIndex, volume, path, heal] = payload as Notice;
+    const set = opened.deployment.pools[poolIndex]?.sets[setIndex];
+    if (set === undefined) return;
+    if (heal === 'now') await notices.healNow(set, volume, path);
+    else notices.damaged(set, volume, path, heal);
+  });
+}

@@ -1,0 +1,45 @@
+/** The main process's services for its request workers: drive changes, locks and notifications. */
+import { serveNodeLocks, type Locker, type OpenedDeployment } from '../../../engine/cluster/index.js';
+import { serveDrives } from '../../../engine/drive/index.js';
+import type { EventTargets } from '../../events/index.js';
+import type { PeerService } from '../../../shared/net/index.js';
+import type { Replication } from '../../replication/index.js';
+import type { Sites } from '../../sites/index.js';
+import type { RecordedChange, Store } from '../../../engine/store/index.js';
+import type { NodeDrives } from '../node/drives.js';
+import { serveNotices } from './node-notices.js';
+import { serveQuotas } from './node-quotas.js';
+
+export interface NodeContext {
+  readonly opened: OpenedDeployment;
+  readonly drives: NodeDrives;
+  readonly locker: Locker;
+  readonly store: Store;
+  /** Resolves when all other processes that serve the drives know that a bucket changed. */
+  readonly announceBucket: (bucket: string) => Promise<unknown>;
+  readonly targets: EventTargets;
+  readonly replication: Replication;
+  readonly sites: Sites;
+}
+
+export function serveWorkers(
+  service: PeerService,
+  { opened, drives, locker, store, announceBucket, targets, replication, sites }: NodeContext,
+): void {
+  // Serves the drives of all nodes. Workers name them as on the command line.
+  serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
+  serveNodeLocks(service, locker, () => store.reported.changed());
+  serveQuotas(service, store.quotas);
+  service.handle('bucket.changed', async ({ payload }) => {
+    store.forgetBucket(payload as string);
+    await announceBucket(payload as string);
+  });
+  service.handle('event.tell', ({ payload }) => targets.publish(...(payload as Parameters<EventTargets['publish']>)));
+  service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
+  service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));
+  service.handle('replication.proxied', ({ payload }) =>
+    replication.proxied(...(payload as Parameters<Replication['proxied']>)),
+  );
+  service.handle('sites.deliver', ({ payload }) => sites.deliver((payload as string) || undefined));
+  serveNotices(service, opened, store.reported);
+}

@@ -1,0 +1,218 @@
+/** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
+import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
+import {
+  assert,
+  errorMessage,
+  pause,
+  scheduleByTimers,
+  withLimit,
+  type Log,
+  type Tracer,
+} from '../../../shared/base/index.js';
+import { PeriodicTask } from '../../../engine/jobs/index.js';
+import type { Certificate, Listener } from '../../../shared/net/index.js';
+import type { FreezeGate } from '../endpoints/gate.js';
+import { Demand } from './demand.js';
+import { Dispatcher, type DispatcherOptions } from './dispatcher.js';
+import { isSameInstallation } from './installation.js';
+import { LoadMeter } from './load-meter.js';
+import type { ServedDeployment, WorkerCalls, WorkerSettings } from './messages.js';
+import { NodeEndpoint } from './node-endpoint.js';
+import { serveWorkers, type NodeContext } from './node-services.js';
+import { HEARTBEAT_MS, Supervisor } from './supervisor.js';
+import { RECONNECT_CALL } from './worker-drives.js';
+import { WorkerLink } from './worker-link.js';
+import { WorkerReports } from './worker-reports.js';
+
+export interface RequestWorkersOptions extends DispatcherOptions {
+  readonly count: number;
+  /** Runs the workers only under load. */
+  readonly isOnDemand: boolean;
+  readonly settings: CommonSettings;
+  /** Holds S3 requests in all workers. */
+  readonly gate: FreezeGate;
+  readonly log: Log;
+  /** Receives the workers' trace events. */
+  readonly tracer: Tracer;
+}
+
+type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'node' | 'isClustered'>;
+
+/** The timeout for quick calls, so that a slow worker does not hold up the others. */
+const RESPONSE_TIMEOUT_MS = 1000;
+
+export class RequestWorkers implements Listener {
+  readonly scheme: 'http' | 'https';
+  port = 0;
+  readonly #dispatcher: Dispatcher;
+  readonly #supervisor: Supervisor<WorkerLink>;
+  readonly #reports = new WorkerReports();
+  readonly #demand = new Demand();
+  readonly #load = new LoadMeter();
+  readonly #heartbeat: PeriodicTask;
+  readonly #stopTracing: () => void;
+  #settings: CommonSettings;
+  #deployment: ServedDeployment | undefined;
+
+  private constructor(
+    private readonly endpoint: NodeEndpoint,
+    private readonly options: RequestWorkersOptions,
+  ) {
+    const { count, settings, gate, tracer, peers, log } = options;
+    this.#settings = settings;
+    this.scheme = settings.certificate === undefined ? 'http' : 'https';
+    const dispatcher = new Dispatcher(options);
+    this.#dispatcher = dispatcher;
+    this.#supervisor = new Supervisor({
+      count,
+      log,
+      isSameRelease: isSameInstallation,
+      fork: () => {
+        const link = new WorkerLink({ log, tracer });
+        void link.ended.then(() => this.#reports.ended(link));
+        return link;
+      },
+      prepare: (link, number) => this.#prepare(link, number),
+      onAvailable: (links) => dispatcher.use(links),
+      onRetiring: (link) => this.#reports.update(link, RESPONSE_TIMEOUT_MS),
+    });
+    this.#heartbeat = new PeriodicTask(
+      scheduleByTimers,
+      HEARTBEAT_MS,
+      () => Promise.resolve(this.#supervise()),
+      (error) => log.error('supervising the request workers failed', { reason: errorMessage(error) }),
+    );
+    endpoint.service.handle('node.expected', ({ payload }) => dispatcher.expectNode(String(payload)));
+    peers?.handle(RECONNECT_CALL, () => dispatcher.hasWorkers);
+    gate.onChange((isShut) => void this.#callAll('freeze', isShut));
+    this.#stopTracing = tracer.onWanted((kinds) => void this.#callAll('trace', kinds));
+  }
+
+  /** Listens. The main process serves until there are workers. Throws a UsageError if it cannot listen. */
+  static async start(options: RequestWorkersOptions): Promise<RequestWorkers> {
+    const workers = new RequestWorkers(await NodeEndpoint.open(options), options);
+    try {
+      workers.port = await workers.#dispatcher.listen();
+      // The first call records the release that is running.
+      isSameInstallation();
+    } catch (error) {
+      await workers.close(0);
+      throw error;
+    }
+    return workers;
+  }
+
+  /** Lets workers open the deployment. Unless they start on demand, resolves when they are serving. */
+  async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
+    serveWorkers(this.endpoint.service, node);
+    this.#deployment = deployment;
+    // Startup is not load.
+    this.#load.sample();
+    this.#heartbeat.start({ isDelayed: true });
+    if (!this.options.isOnDemand) await this.#supervisor.start();
+  }
+
+  setCertificate(certificate: Certificate): void {
+    this.#settings = { ...this.#settings, certificate };
+    this.#dispatcher.setCertificate(certificate);
+    void this.#callAll('setCertificate', certificate);
+  }
+
+  /** Resolves when all responsive workers know that a bucket changed. */
+  forgetBucket(bucket: string): Promise<void> {
+    return this.#callAll('forgetBucket', bucket);
+  }
+
+  /** Resolves when all responsive workers have reloaded these documents. */
+  learnIdentities(paths: readonly string[]): Promise<void> {
+    return this.#callAll('learnIdentities', paths);
+  }
+
+  /** True if every worker has reloaded the state of the pools. */
+  async refreshPools(): Promise<boolean> {
+    const confirmations = [...this.#supervisor.links.values()].map((link) =>
+      Promise.race([
+        link.call('refreshPools').then(
+          () => true,
+          () => false,
+        ),
+        pause(RESPONSE_TIMEOUT_MS, undefined),
+      ]),
+    );
+    return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
+  }
+
+  /** Resolves when all responsive workers have reloaded the stored settings. */
+  refreshSettings(): Promise<void> {
+    return this.#callAll('refreshSettings');
+  }
+
+  /** The drives that the workers' running uploads are written without; undefined if a worker did not respond. */
+  async skippedDrives(): Promise<string[] | undefined> {
+    const { serving } = this.#supervisor;
+    const lists: (readonly string[])[] = [];
+    const calls = serving.map(async (link) => lists.push(await link.call('skippedDrives')));
+    await withLimit(Promise.allSettled(calls), RESPONSE_TIMEOUT_MS);
+    return lists.length === serving.length ? lists.flat() : undefined;
+  }
+
+  /** Omits workers that start or exit during profiling. */
+  async cpuProfiles(durationMs: number): Promise<ProcessProfile[]> {
+    const profiles = [...this.#supervisor.links].map(async ([number, link]) => {
+      const profile = await link.call('cpuProfile', durationMs).catch(() => undefined);
+      return profile === undefined ? [] : [{ process: `worker-${number}`, profile }];
+    });
+    return (await Promise.all(profiles)).flat();
+  }
+
+  /** The traffic and resource usage of the workers, including ended ones. */
+  async reports(): Promise<WorkerReport[]> {
+    await Promise.all(
+      [...this.#supervisor.links.values()].map((link) => this.#reports.update(link, RESPONSE_TIMEOUT_MS)),
+    );
+    return this.#reports.all;
+  }
+
+  async close(limitMs: number): Promise<void> {
+    this.#stopTracing();
+    await Promise.all([this.#heartbeat.close(), this.#supervisor.close(limitMs), this.#dispatcher.close(limitMs)]);
+    await this.endpoint.close();
+  }
+
+  #supervise(): void {
+    const { isOnDemand, count, log } = this.options;
+    const supervisor = this.#supervisor;
+    supervisor.heartbeat();
+    if (!isOnDemand) return;
+    const isWanted = this.#demand.sample({
+      utilization: this.#load.sample(),
+      isDivisible: this.#dispatcher.sampleIsDivisible(),
+      workers: supervisor.utilizations,
+    });
+    if (isWanted === supervisor.isWanted) return;
+    log.info(isWanted ? `starting ${count} request workers under load` : 'retiring the idle request workers');
+    if (isWanted) void supervisor.start();
+    else supervisor.retire();
+  }
+
+  async #prepare(link: WorkerLink, number: number): Promise<void> {
+    const { count, gate, tracer, peers } = this.options;
+    const deployment = this.#deployment;
+    assert(deployment !== undefined, 'workers start when the drives are open');
+    const node = this.endpoint.address;
+    await Promise.all([
+      link.call('configure', { ...this.#settings, number, count, node, isClustered: peers !== undefined }),
+      link.call('freeze', !gate.isOpen),
+      link.call('trace', tracer.wanted),
+      link.call('serve', deployment),
+    ]);
+  }
+
+  async #callAll<Name extends keyof WorkerCalls>(name: Name, ...args: Parameters<WorkerCalls[Name]>): Promise<void> {
+    await Promise.allSettled(
+      [...this.#supervisor.links.values()].map((link) =>
+        Promise.race([link.call(name, ...args), pause(RESPONSE_TIMEOUT_MS, undefined)]),
+      ),
+    );
+  }
+}

@@ -1,0 +1,22 @@
+/** A request worker's part in bucket replication. Its node does the sending. */
+import type { Peer } from '../../../shared/net/index.js';
+import { TargetProxy, TargetClients, TRANSFER_WAIT_MS } from '../../replication/index.js';
+import type { RecordedChange } from '../../../engine/store/index.js';
+
+/** A change that does not reach the node is still marked on the drives, where the scanner finds it. */
+export function reportingTo(node: Peer): (change: RecordedChange) => Promise<void> {
+  return async (change) => {
+    const call = node.call('replication.recorded', change, { deadlineMs: TRANSFER_WAIT_MS }).catch(() => undefined);
+    if (change.targets.length > 0) await call;
+  };
+}
+
+type ProxyTools = Pick<ConstructorParameters<typeof TargetProxy>[0], 'kms' | 'clock'>;
+
+export function workerProxy(node: Peer, authorities: readonly string[], tools: ProxyTools): TargetProxy {
+  return new TargetProxy({
+    ...tools,
+    clients: new TargetClients(authorities),
+    onProxied: (...counted) => void node.call('replication.proxied', counted).catch(() => undefined),
+  });
+}

@@ -1,0 +1,162 @@
+/** Passes a request for an object that this server lacks to the bucket's targets, which may have it already. */
+import type { Clock } from '../../shared/base/index.js';
+import {
+  bucketIdentityHeaders,
+  bucketSiteState,
+  decidingRules,
+  siteArns,
+  type BucketSettings,
+  type ReplicationRule,
+} from '../../shared/bucket/index.js';
+import type { S3ClientResponse } from '../../shared/client/index.js';
+import type { Kms } from '../../engine/content/index.js';
+import type { TargetClients } from './target-clients.js';
+import { readTargets, type RemoteTarget } from './targets.js';
+
+/** For the headers of a response. */
+const RESPONSE_MS = 3000;
+/** A target that did not respond is not asked for this long, so that missing keys stay cheap in an outage. */
+const SKIP_MS = 5000;
+/** They show that the target has the object. */
+const CONDITION_STATUSES = [304, 412, 416];
+
+const usable = (response: S3ClientResponse | number | undefined): S3ClientResponse | number | undefined =>
+  typeof response === 'number' && !CONDITION_STATUSES.includes(response) ? undefined : response;
+
+const METHODS = { get: 'GET', head: 'HEAD', get_tagging: 'GET', put_tagging: 'PUT', delete_tagging: 'DELETE' } as const;
+
+export type ProxiedOperation = keyof typeof METHODS;
+
+export interface ProxiedRequest {
+  readonly operation: ProxiedOperation;
+  readonly bucket: string;
+  readonly key: string;
+  readonly query: Readonly<Record<string, string | undefined>>;
+  readonly headers: Readonly<Record<string, string | undefined>>;
+  readonly body?: Uint8Array | undefined;
+}
+
+export interface ProxyOptions {
+  readonly clients: TargetClients;
+  readonly kms: Kms | undefined;
+  readonly clock: Clock;
+  readonly onProxied: (bucket: string, operation: string, isFailed: boolean) => void;
+}
+
+/** A version on a target. Nothing is known of one that a site may have, but that it could not show. */
+export interface TargetCopy {
+  readonly versionId?: string | undefined;
+  readonly modifiedMs?: number;
+}
+
+export class TargetProxy {
+  readonly #skipUntilMs = new Map<string, number>();
+
+  constructor(private readonly options: ProxyOptions) {}
+
+  /** The response of the first target that has the object, or the status of a failed condition. Never rejects. */
+  async read(settings: BucketSettings, request: ProxiedRequest): Promise<S3ClientResponse | number | undefined> {
+    const targets = await this.#targetsFor(settings, request);
+    let response: S3ClientResponse | number | undefined;
+    for (const target of targets) response ??= usable(await this.#ask(settings, target, request));
+    if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, response === undefined);
+    return response;
+  }
+
+  /** Sends a change of tags to all targets. Returns the response of one that applied it. Never rejects. */
+  async change(settings: BucketSettings, request: ProxiedRequest): Promise<S3ClientResponse | undefined> {
+    const targets = await this.#targetsFor(settings, request);
+    const responses = await Promise.all(targets.map((target) => this.#ask(settings, target, request)));
+    const applied = responses.filter((response) => typeof response === 'object');
+    if (targets.length > 0) this.options.onProxied(request.bucket, request.operation, applied.length === 0);
+    return applied[0];
+  }
+
+  /** The version, or the key's current object, on each target to which its deletion would replicate. Never rejects. */
+  async copiesOf(
+    settings: BucketSettings,
+    { bucket, key, versionId }: Pick<ProxiedRequest, 'bucket' | 'key'> & Pick<TargetCopy, 'versionId'>,
+  ): Promise<TargetCopy[]> {
+    const request = { operation: 'head', bucket, key, query: { versionId }, headers: {} } as const;
+    const deletes = (rule: ReplicationRule): boolean => (versionId === undefined ? rule.deleteMarkers : rule.deletes);
+    const copyOn = async (target: RemoteTarget): Promise<TargetCopy[]> => {
+      const response = await this.#ask(settings, target, request);
+      if (response === 404) return [];
+      // 400: an SSE-C object. 405: a delete marker.
+      if (response === 400 || response === 405) return [{}];
+      if (typeof response !== 'object') return siteArns(settings).includes(target.arn) ? [{}] : [];
+      const { headers } = response;
+      const modifiedMs = Date.parse(headers['last-modified'] ?? '') || 0;
+      return [{ versionId: headers['x-amz-version-id']?.toString() ?? 'null', modifiedMs }];
+    };
+    return (await Promise.all((await this.#targetsFor(settings, request, deletes)).map(copyOn))).flat();
+  }
+
+  /** True only if every peer site has responded that it lacks the version. */
+  async isOnNoSite(settings: BucketSettings, bucket: string, key: string, versionId: string): Promise<boolean> {
+    const request = { operation: 'head', bucket, key, query: { versionId }, headers: {} } as const;
+    const arns = siteArns(settings);
+    const sites = await this.#targetsFor(settings, request, ({ arn }) => arns.includes(arn));
+    if (sites.length === 0 || sites.length < arns.length || bucketSiteState(bucket, settings).isPartlyLinked)
+      return false;
+    const responses = await Promise.all(sites.map((target) => this.#ask(settings, target, request)));
+    return responses.every((response) => response === 404);
+  }
+
+  async #targetsFor(
+    settings: BucketSettings,
+    { bucket, key }: ProxiedRequest,
+    accepts: (rule: ReplicationRule) => boolean = () => true,
+  ): Promise<RemoteTarget[]> {
+    const { kms } = this.options;
+    const rules = decidingRules(settings, key, undefined).filter(accepts);
+    if (rules.length === 0) return [];
+    return (await readTargets(bucket, settings, kms).catch(() => [])).filter(
+      ({ arn, disableProxy, plainS3 }) =>
+        rules.some((rule) => rule.arn === arn) && disableProxy !== true && plainS3 !== true,
+    );
+  }
+
+  /** The response, the status of a refusal, or undefined for a target that is offline. */
+  async #ask(
+    settings: BucketSettings,
+    target: RemoteTarget,
+    request: ProxiedRequest,
+  ): Promise<S3ClientResponse | number | undefined> {
+    const { operation, bucket, key, query, headers, body } = request;
+    const { clients, clock } = this.options;
+    if (clock.monotonicMs() < (this.#skipUntilMs.get(target.endpoint) ?? 0)) return undefined;
+    const { isS3Error, md5Header } = await import('../../shared/client/index.js');
+    const deadline = new AbortController();
+    const timer = setTimeout(() => deadline.abort(), RESPONSE_MS);
+    try {
+      const s3 = await clients.of(target);
+      return await s3[operation === 'get' ? 'stream' : 'request']({
+        method: METHODS[operation],
+        bucket: target.targetbucket,
+        key,
+        query,
+        headers: {
+          ...headers,
+          ...(body && md5Header(body)),
+          ...(siteArns(settings).includes(target.arn) && bucketIdentityHeaders(bucket, settings)),
+          'x-minio-source-proxy-request': 'true',
+        },
+        body,
+        attempts: 2,
+        signal: deadline.signal,
+      });
+    } catch (error) {
+      if (isS3Error(error) && error.status < 500) return error.status;
+      // The target may be unable to serve only this object.
+      const { checkVersioning } = await import('./target-checks.js');
+      await clients
+        .of(target)
+        .then((s3) => checkVersioning(s3, target, deadline.signal))
+        .catch(() => this.#skipUntilMs.set(target.endpoint, clock.monotonicMs() + SKIP_MS));
+      return undefined;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}

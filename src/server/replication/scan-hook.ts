@@ -1,0 +1,41 @@
+/** The scanner's part: it finds changes that no sender was notified of, and removes tombstones that no target waits for. */
+import { awaitsDeletion, replicationRules } from '../../shared/bucket/index.js';
+import { decodeVersion, isHidden, isPurged } from '../../shared/format/index.js';
+import type { ScanHook, Store } from '../../engine/store/index.js';
+import { pendingVersions, totalOf } from './pending.js';
+import type { Senders } from './senders.js';
+
+/** Younger changes are most likely being sent. */
+const AGE_MIN_MS = 60_000;
+
+export function replicationScanHook(store: Pick<Store, 'records' | 'bucketSettings'>, senders: Senders): ScanHook {
+  async function removeTombstone(bucket: string, key: string, versionId: string): Promise<void> {
+    const settings = await store.bucketSettings(bucket);
+    await store.records.update(bucket, key, versionId, (current) =>
+      current !== undefined && isPurged(current.metaSys) && !awaitsDeletion(settings, current) ? 'remove' : undefined,
+    );
+  }
+
+  return ({ bucket, settings, nowMs }) => {
+    if (settings.versioning === 'unversioned') return undefined;
+    const enabled = replicationRules(settings).filter(({ isEnabled }) => isEnabled);
+    const arns = [...new Set(enabled.map(({ arn }) => arn))];
+    return {
+      visit(listed) {
+        const { key } = listed;
+        const work: Promise<unknown>[] = listed.versions
+          .filter(
+            (entry) =>
+              !entry.header.isFreeVersion && isHidden(entry) && !awaitsDeletion(settings, decodeVersion(entry)),
+          )
+          .map(({ header }) => removeTombstone(bucket, key, header.versionId));
+        for (const arn of arns) {
+          const pending = totalOf(pendingVersions(settings, listed, arn));
+          if (nowMs - pending.sinceMs >= AGE_MIN_MS)
+            work.push(senders.deliver({ kind: 'found', bucket, key, arn, owed: pending }));
+        }
+        return work.length === 0 ? undefined : Promise.all(work).then(() => undefined);
+      },
+    };
+  };
+}

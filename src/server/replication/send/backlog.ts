@@ -1,0 +1,224 @@
+/**
+ * The keys that one target lacks, in memory and bounded. It only says where to look: the versions on the drives say
+ * what is to be sent. Keys beyond the bound are counted, and found again by listing the bucket.
+ */
+import { backoffMs } from '../../../shared/base/index.js';
+import type { Amount } from '../status.js';
+import type { KeyResult } from './key-sync.js';
+
+/** Keys that wait for their first attempt. */
+const WAITING_MAX = 10_000;
+/** A listing fills only this many entries, so that new changes do not wait behind all existing objects. */
+const LISTED_MAX = 2000;
+/** Keys that wait for a retry. */
+const FAILED_MAX = 1000;
+/** In one call. */
+const RECOUNTED_MAX = 200;
+const LARGE_BYTES = 32 * 1024 * 1024;
+/** Large objects never take all transfers. */
+const LARGE_ACTIVE_MAX = 8;
+const BACKOFF = { firstMs: 500, maxMs: 60_000 };
+
+export interface PendingWork extends Amount {
+  readonly sinceMs: number;
+}
+
+const NOTHING: PendingWork = { count: 0, bytes: 0, sinceMs: Infinity };
+
+/** A sum of pending work. */
+export class Tally implements PendingWork {
+  count = 0;
+  bytes = 0;
+  sinceMs = Infinity;
+
+  add({ count, bytes, sinceMs }: PendingWork): this {
+    this.count = Math.max(0, this.count + count);
+    this.bytes = Math.max(0, this.bytes + bytes);
+    this.sinceMs = Math.min(this.sinceMs, sinceMs);
+    return this;
+  }
+}
+
+export class Entry extends Tally {
+  failures = 0;
+  retryMs = 0;
+  /** The last attempt left work without failing: the key changed while it was sent. */
+  isRepeated = false;
+  /** An earlier attempt may have reached the target. */
+  mayBeSent = false;
+  /** Versions before this time are compared with the target, whatever their status says. */
+  resyncBeforeMs: number | undefined;
+  /** Called after the next attempt, or with undefined if there is none soon. */
+  waiters: ((result: KeyResult | undefined) => void)[] | undefined;
+
+  constructor(readonly key: string) {
+    super();
+  }
+
+  notify(result: KeyResult | undefined): void {
+    for (const waiter of this.waiters ?? []) waiter(result);
+    this.waiters = undefined;
+    this.resyncBeforeMs = undefined;
+  }
+}
+
+type Queue = Map<string, Entry>;
+
+export class Backlog {
+  /** Changes whose keys did not fit since the current listing began. */
+  dropped = new Tally();
+  /** True after such a change, which need not have added to the count. */
+  hasDropped = false;
+  /** What the current listing has counted but not yet queued. */
+  unlisted = new Tally();
+  /** Failed keys beyond the bound. */
+  parked = new Tally();
+  /** Clients wait for these. */
+  readonly #urgent: Queue = new Map();
+  readonly #small: Queue = new Map();
+  readonly #large: Queue = new Map();
+  readonly #failed: Queue = new Map();
+  /** A key is never sent twice at a time, which keeps its changes in order. It may also be waiting again. */
+  readonly #active: Queue = new Map();
+  /** Keys whose amounts were added up from several reports, which may overlap or leave something out. */
+  readonly #estimated = new Set<string>();
+  readonly #queues = [this.#urgent, this.#large, this.#small];
+
+  get activeCount(): number {
+    return this.#active.size;
+  }
+
+  get canQueueListed(): boolean {
+    return this.#waitingCount < LISTED_MAX;
+  }
+
+  get isHalfDrained(): boolean {
+    return this.#waitingCount < LISTED_MAX / 2;
+  }
+
+  get #waitingCount(): number {
+    return this.#urgent.size + this.#small.size + this.#large.size;
+  }
+
+  has(key: string): boolean {
+    return this.#active.has(key) || this.#failed.has(key) || this.#waiting(key) !== undefined;
+  }
+
+  /** Queues a change, or only counts it if the queue is full. */
+  add(key: string, pending: PendingWork): void {
+    if (this.#waitingCount < WAITING_MAX || this.has(key)) this.force(key, pending);
+    else {
+      this.dropped.add(pending);
+      this.hasDropped = true;
+    }
+  }
+
+  /** Queues a key that a listing found, unless it is known. Returns false if the queue is full. */
+  offer(key: string, pending: PendingWork): boolean {
+    if (this.has(key)) {
+      this.#estimated.add(key);
+      return true;
+    }
+    if (!this.canQueueListed) return false;
+    this.force(key, pending).mayBeSent = true;
+    return true;
+  }
+
+  /** Queues a key regardless of the bound, for a caller that waits for it. */
+  force(key: string, pending: PendingWork = NOTHING, isUrgent = false): Entry {
+    if (pending !== NOTHING && this.has(key)) this.#estimated.add(key);
+    const waiting = this.#waiting(key);
+    const entry = (waiting ?? this.#failed.get(key) ?? new Entry(key)).add(pending);
+    if (waiting !== undefined && !isUrgent) return entry;
+    for (const queue of [this.#failed, this.#small, this.#large]) queue.delete(key);
+    (isUrgent ? this.#urgent : this.#queueOf(entry)).set(key, entry);
+    return entry;
+  }
+
+  /** The next key to send, which is active from now on. */
+  take(): Entry | undefined {
+    for (const queue of this.#queues) {
+      if (queue.size === 0 || (queue === this.#large && this.#largeActive() >= LARGE_ACTIVE_MAX)) continue;
+      for (const entry of queue.values()) {
+        if (this.#active.has(entry.key)) continue;
+        queue.delete(entry.key);
+        this.#active.set(entry.key, entry);
+        return entry;
+      }
+    }
+    return undefined;
+  }
+
+  finish(entry: Entry, { remaining, failure }: KeyResult, nowMs: number): void {
+    this.#active.delete(entry.key);
+    const waiting = this.#waiting(entry.key);
+    if (waiting === undefined) this.#estimated.delete(entry.key);
+    if (remaining?.count === 0 && failure === undefined) return;
+    const pending = remaining ?? entry;
+    const next = waiting ?? new Entry(entry.key);
+    next.add(pending);
+    next.mayBeSent = true;
+    next.failures = entry.failures + (failure === undefined ? 0 : 1);
+    next.retryMs = nowMs + backoffMs(entry.failures + 1, BACKOFF);
+    if (waiting !== undefined) return;
+    next.isRepeated = failure === undefined;
+    if ((failure !== undefined || entry.isRepeated) && this.#failed.size < FAILED_MAX) this.#failed.set(next.key, next);
+    else if (failure?.isRejection === true) this.parked.add(pending);
+    else this.#queueOf(next).set(next.key, next);
+  }
+
+  /** Queues the failed keys whose retry is due by this time. */
+  release(untilMs: number): void {
+    for (const entry of this.#failed.values()) if (entry.retryMs <= untilMs) this.force(entry.key);
+  }
+
+  /** Queues the failed key that has waited longest, to find out early whether the cause is gone. */
+  releaseOne(): void {
+    const entry = [...this.#failed.values()].find(({ bytes }) => bytes < LARGE_BYTES);
+    if (entry !== undefined) this.force(entry.key);
+  }
+
+  /** Replaces the amounts of some estimated keys with what the drives say. */
+  async recount(read: (key: string) => Promise<PendingWork>): Promise<void> {
+    for (const key of [...this.#estimated].filter((one) => !this.#active.has(one)).slice(0, RECOUNTED_MAX)) {
+      this.#estimated.delete(key);
+      const { count, bytes, sinceMs } = await read(key);
+      const entry = this.#active.has(key) ? undefined : (this.#waiting(key) ?? this.#failed.get(key));
+      if (entry !== undefined) Object.assign(entry, { count, bytes, sinceMs });
+    }
+  }
+
+  /** Ends the wait of all callers: the target is offline. */
+  dismissWaiters(): void {
+    for (const queue of this.#queues) for (const entry of queue.values()) entry.notify(undefined);
+    for (const entry of this.#urgent.values()) this.#queueOf(entry).set(entry.key, entry);
+    this.#urgent.clear();
+  }
+
+  totals(): { readonly all: PendingWork; readonly failing: PendingWork } {
+    const failing = new Tally().add(this.parked);
+    const all = new Tally().add(this.parked).add(this.dropped).add(this.unlisted);
+    for (const queue of [...this.#queues, this.#failed, this.#active])
+      for (const entry of queue.values()) {
+        all.add(entry);
+        if (entry.failures > 0) failing.add(entry);
+      }
+    return { all, failing };
+  }
+
+  failedKeys(): { readonly key: string; readonly failures: number }[] {
+    return [...this.#failed.values()].map(({ key, failures }) => ({ key, failures }));
+  }
+
+  #waiting(key: string): Entry | undefined {
+    return this.#small.get(key) ?? this.#large.get(key) ?? this.#urgent.get(key);
+  }
+
+  #queueOf({ bytes }: Entry): Queue {
+    return bytes < LARGE_BYTES ? this.#small : this.#large;
+  }
+
+  #largeActive(): number {
+    return [...this.#active.values()].filter(({ bytes }) => bytes >= LARGE_BYTES).length;
+  }
+}

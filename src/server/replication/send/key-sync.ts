@@ -1,0 +1,357 @@
+/**
+ * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
+ * while anything is sent; a version that changed meanwhile stays pending.
+ */
+import {
+  errorMessage,
+  isRejectionStatus,
+  isStorageError,
+  StorageError,
+  type Clock,
+} from '../../../shared/base/index.js';
+import {
+  afterDeletion,
+  afterUpdate,
+  awaitsDeletion,
+  bucketIdentityHeaders,
+  changeTimeNs,
+  decidingRules,
+  isExistingFor,
+  isExpiryMarker,
+  isPendingFor,
+  isReplica,
+  purgeStatusOf,
+  remoteVersionOf,
+  REPLICATED_PROPERTIES,
+  replicationRules,
+  siteArns,
+  siteOfArn,
+  statusOf,
+  tagsOf,
+  withoutFormerTargets,
+  withPurgeStatus,
+  withRemoteVersion,
+  withStatus,
+  type BucketSettings,
+} from '../../../shared/bucket/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import type { Kms } from '../../../engine/content/index.js';
+import {
+  decodeVersion,
+  isPurged,
+  msToNs,
+  nsToMs,
+  type ObjectVersion,
+  type Version,
+  type XlVersionEntry,
+} from '../../../shared/format/index.js';
+import { exportVersion, type Store } from '../../../engine/store/index.js';
+import { pendingVersions, sizeOf, type PendingVersion } from '../pending.js';
+import type { Amount } from '../status.js';
+import { TransferRefusal, type Destination } from '../transfer/destination.js';
+import { openOutgoing, type OutgoingObject } from '../transfer/outgoing.js';
+import { syncPlainCopy } from './plain-sync.js';
+import type { TransferCounts } from './transfer-counts.js';
+import { syncReplica, type SyncOutcome } from './version-sync.js';
+
+/** A change that has waited this long may have been overtaken by one on the target. */
+const LATE_MS = 2000;
+
+export interface KeyFailure {
+  readonly message: string;
+  /** The target or this server refused this version; other versions and keys are not affected. */
+  readonly isRejection: boolean;
+  /** The target refused the credentials, or they lack a permission. */
+  readonly isDenied?: boolean;
+  /** Nothing was attempted. */
+  readonly isPostponed?: boolean;
+}
+
+export interface KeyResult {
+  readonly done: Amount;
+  /** Undefined where the key's versions could not be read. */
+  readonly remaining: (Amount & { readonly sinceMs: number }) | undefined;
+  readonly failure: KeyFailure | undefined;
+}
+
+export interface VersionOutcome {
+  readonly bucket: string;
+  readonly key: string;
+  readonly version: Version;
+  readonly etag: string | undefined;
+  readonly isFailed: boolean;
+}
+
+export interface KeySyncOptions {
+  readonly store: Pick<Store, 'records' | 'bucketSettings' | 'open'>;
+  readonly kms: Kms | undefined;
+  readonly clock: Clock;
+  readonly bucket: string;
+  readonly arn: string;
+  readonly destination: Destination;
+  /** Versions from before this time may have been sent by another process. */
+  readonly startedMs: number;
+  readonly counts: Pick<TransferCounts, 'uploaded' | 'replicated'>;
+  /** Called for each version that was sent, and for its first failure. Never rejects. */
+  readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
+  /** Called when another target needs a key again. */
+  readonly onPending: (arn: string, key: string) => void;
+  /** Throws while this site may hold versions that were deleted on the peer site with this deployment ID. */
+  readonly requireCurrent: (deploymentId: string) => Promise<void>;
+}
+
+export interface KeyRequest {
+  readonly key: string;
+  readonly mayBeSent: boolean;
+  readonly resyncBeforeMs: number | undefined;
+}
+
+export class KeySync {
+  readonly #done = { count: 0, bytes: 0 };
+  readonly #remaining = { count: 0, bytes: 0, sinceMs: Infinity };
+  #failure: KeyFailure | undefined;
+  /** For a plain target: the IDs of its copies, and whether one was added in this pass. */
+  readonly #claimed = new Set<string>();
+  #hasAppended = false;
+  /** The target lacked the previous version. */
+  #wasSent = false;
+
+  constructor(
+    private readonly options: KeySyncOptions,
+    private readonly request: KeyRequest,
+  ) {}
+
+  /** Never rejects. */
+  async run(): Promise<KeyResult> {
+    const { store, bucket } = this.options;
+    try {
+      const settings = await store.bucketSettings(bucket);
+      await this.#sendAll(settings, await store.records.ofKey(bucket, this.request.key));
+      return { done: this.#done, remaining: this.#remaining, failure: this.#failure };
+    } catch (error) {
+      return { done: this.#done, remaining: undefined, failure: failureOf(error) };
+    }
+  }
+
+  get #isPlain(): boolean {
+    return this.options.destination.protocol === 'plain';
+  }
+
+  async #sendAll(settings: BucketSettings, versions: readonly XlVersionEntry[]): Promise<void> {
+    const { arn, clock } = this.options;
+    const { key, resyncBeforeMs } = this.request;
+    const pending = new Map(
+      pendingVersions(settings, { key, versions }, arn).map((one) => [one.version.versionId, one]),
+    );
+    const needsAll = this.#isPlain || resyncBeforeMs !== undefined;
+    const all = needsAll
+      ? versions.map((entry) => decodeVersion(entry)).reverse()
+      : [...pending.values()].map((one) => one.version);
+    if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
+    const site = siteOfArn(settings, arn);
+    // After a restore from a backup, the backlog has versions that were sent and deleted long ago.
+    if (site !== undefined && all.some((version) => !this.#isFirstAttempt(version)))
+      await this.options.requireCurrent(site).catch((error: unknown) => {
+        this.#failure = { message: errorMessage(error), isRejection: false, isPostponed: true };
+      });
+    let isStopped = this.#failure !== undefined;
+    for (const version of all) {
+      // A site that holds the hidden version applies its own lifecycle rules to it.
+      const isLocal = site !== undefined && isExpiryMarker(version) && !this.#wasSent;
+      const isResynced =
+        !isLocal && nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);
+      const isExtra = isResynced || this.#isSuperseded(version);
+      const work = pending.get(version.versionId) ?? (isExtra ? { version, sinceMs: clock.now() } : undefined);
+      if (work === undefined) continue;
+      const failure: KeyFailure | undefined = isStopped ? undefined : await this.#sendOne(settings, work);
+      if (isStopped) this.#keep(work);
+      this.#failure ??= failure;
+      // A replica takes its place by its time, so later versions may pass a rejected one. A plain copy may not.
+      const holdsOrder = this.#isPlain && remoteVersionOf(version, arn) === undefined;
+      isStopped ||= failure !== undefined && (!failure.isRejection || holdsOrder);
+    }
+  }
+
+  #isFirstAttempt(version: Version): boolean {
+    const { arn, startedMs } = this.options;
+    return !this.request.mayBeSent && statusOf(version, arn) === 'PENDING' && nsToMs(version.modTimeNs) > startedMs;
+  }
+
+  #isSuperseded(version: Version): boolean {
+    return this.#hasAppended && !isPurged(version.metaSys) && remoteVersionOf(version, this.options.arn) !== undefined;
+  }
+
+  #keep({ version, sinceMs }: PendingVersion): void {
+    this.#remaining.count++;
+    this.#remaining.bytes += sizeOf(version);
+    this.#remaining.sinceMs = Math.min(this.#remaining.sinceMs, sinceMs);
+  }
+
+  async #sendOne(settings: BucketSettings, work: PendingVersion): Promise<KeyFailure | undefined> {
+    const { store, kms, bucket, arn, destination, onOutcome, clock, counts } = this.options;
+    const { key } = this.request;
+    const { version } = work;
+    let object: OutgoingObject | undefined;
+    let outcome: SyncOutcome;
+    const startedMs = clock.monotonicMs();
+    try {
+      if (version.kind === 'object' && !isPurged(version.metaSys))
+        object = await openOutgoing(exportVersion(store, bucket, { ...version, key, isLatest: false }), kms);
+      outcome = await this.#send(settings, version, object);
+      this.#wasSent = outcome.wasSent;
+      if (object !== undefined && outcome.wasSent) counts.uploaded(object.size, clock.monotonicMs() - startedMs);
+    } catch (error) {
+      // It was deleted or replaced while it was read, and that change has queued the key again.
+      if (isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker', 'precondition-failed'))
+        return undefined;
+      this.#keep(work);
+      const status = isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn);
+      if (status !== 'FAILED' && !destination.signal.aborted) {
+        await this.#record(version, (current) => this.#withStatus(current, 'FAILED'));
+        await onOutcome({ bucket, key, version, etag: object?.etag, isFailed: true });
+      }
+      return failureOf(error);
+    }
+    if (await this.#recordSuccess(settings, version, outcome)) {
+      this.#done.count++;
+      this.#done.bytes += sizeOf(version);
+      if (outcome.wasSent || isPendingFor(version, arn)) {
+        counts.replicated({ count: 1, bytes: sizeOf(version) });
+        await onOutcome({ bucket, key, version, etag: object?.etag, isFailed: false });
+      }
+    } else this.#keep(work);
+    return undefined;
+  }
+
+  async #send(settings: BucketSettings, version: Version, object: OutgoingObject | undefined): Promise<SyncOutcome> {
+    const { bucket, arn, destination, startedMs } = this.options;
+    const { key } = this.request;
+    const [rule] = decidingRules(settings, key, tagsOf(version), (one) => one.arn === arn);
+    const sites = siteArns(settings);
+    const isSite = sites.includes(arn);
+    const headers = isSite ? bucketIdentityHeaders(bucket, settings) : {};
+    const task = {
+      destination: { ...destination, headers, storageClass: rule?.storageClass || destination.storageClass },
+      isSite,
+      isDeletedElsewhere: isSite && sites.some((one) => one !== arn && purgeStatusOf(version, one) === 'COMPLETED'),
+      arn,
+      key,
+      version,
+      object,
+      confirm: () => this.#confirm(version),
+      isLate: (changedNs: bigint) =>
+        statusOf(version, arn) === 'FAILED' ||
+        nsToMs(changedNs) <= Math.max(startedMs, this.options.clock.now() - LATE_MS),
+      // The source of a one-way rule stays as it is.
+      adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) =>
+        isSite ? this.#adopt(settings, sent, metaUser) : undefined,
+      isFirstAttempt: this.#isFirstAttempt(version),
+    };
+    if (!this.#isPlain) return syncReplica(task);
+    const outcome = await syncPlainCopy(task, {
+      claimed: this.#claimed,
+      isSuperseded: this.#hasAppended,
+      mayDelete: rule?.deletes === true,
+    });
+    this.#hasAppended ||= outcome.wasSent;
+    this.#claimed.add(outcome.versionId ?? '');
+    return outcome;
+  }
+
+  /** Changes the version as a client would, so that the other sites get the change too. */
+  async #adopt(settings: BucketSettings, sent: ObjectVersion, metaUser: ObjectVersion['metaUser']): Promise<void> {
+    const { clock, onPending } = this.options;
+    const { key } = this.request;
+    await this.#record(sent, (before) =>
+      before.kind === 'object'
+        ? afterUpdate(settings, key, { before, after: { ...before, metaUser } }, msToNs(clock.now()))
+        : before,
+    );
+    for (const arn of new Set(replicationRules(settings).map((rule) => rule.arn)))
+      if (arn !== this.options.arn) onPending(arn, key);
+  }
+
+  async #confirm({ versionId, modTimeNs }: Version): Promise<Version> {
+    const versions = await this.options.store.records.ofKey(this.options.bucket, this.request.key);
+    const entry = versions.find(({ header }) => header.versionId === versionId && header.modTimeNs === modTimeNs);
+    if (entry === undefined) throw new StorageError('version-not-found', `The version ${versionId} was deleted`);
+    return decodeVersion(entry);
+  }
+
+  /** Returns false where the target still lacks something of the version. */
+  async #recordSuccess(settings: BucketSettings, sent: Version, outcome: SyncOutcome): Promise<boolean> {
+    const { store, bucket, arn, clock } = this.options;
+    const { key } = this.request;
+    const remoteId = this.#isPlain ? outcome.versionId : undefined;
+    const isRecorded = !isPendingFor(sent, arn) && statusOf(sent, arn) === 'COMPLETED';
+    if (isRecorded && !outcome.wasSent) return true;
+    let isComplete = true;
+    // Read again, because a rule may have been added during the transfer.
+    const arns = replicationRules(await store.bucketSettings(bucket)).map((rule) => rule.arn);
+    const repeated = outcome.mayHaveSpread === true ? siteArns(settings).filter((one) => one !== arn) : [];
+    await store.records.update(bucket, key, sent.versionId, (found) => {
+      if (found === undefined) {
+        // The target's own deletion may have overtaken this copy, which must not survive there alone.
+        const mayBeOvertaken = outcome.wasSent && !this.#isPlain && (isPendingFor(sent, arn) || isReplica(sent));
+        const tombstone = mayBeOvertaken ? afterDeletion(settings, key, sent, msToNs(clock.now())) : undefined;
+        isComplete = tombstone === undefined;
+        return tombstone;
+      }
+      const current = remoteId === undefined ? found : withRemoteVersion(found, arn, remoteId);
+      if (!isUnchanged(sent, current)) {
+        isComplete = false;
+        return current === found ? undefined : current;
+      }
+      let next = this.#withStatus(withoutFormerTargets(current, arns), 'COMPLETED');
+      for (const one of repeated) next = withPurgeStatus(next, one, 'PENDING', msToNs(clock.now()));
+      return isPurged(next.metaSys) && !awaitsDeletion(settings, next) ? 'remove' : next;
+    });
+    for (const one of repeated) this.options.onPending(one, key);
+    return isComplete;
+  }
+
+  /** Changes the record unless the version has changed since it was read. */
+  #record(sent: Version, change: (current: Version) => Version): Promise<void> {
+    const { store, bucket } = this.options;
+    return store.records.update(bucket, this.request.key, sent.versionId, (current) =>
+      current !== undefined && isUnchanged(sent, current) ? change(current) : undefined,
+    );
+  }
+
+  #withStatus(version: Version, status: 'COMPLETED' | 'FAILED'): Version {
+    const { arn, clock } = this.options;
+    const nowNs = msToNs(clock.now());
+    if (isPurged(version.metaSys)) return withPurgeStatus(version, arn, status, nowNs);
+    return withStatus(version, arn, status, isReplica(version) ? undefined : nowNs);
+  }
+}
+
+function isUnchanged(sent: Version, current: Version): boolean {
+  if (isPurged(sent.metaSys) || isPurged(current.metaSys)) return isPurged(sent.metaSys) && isPurged(current.metaSys);
+  return (
+    sent.modTimeNs === current.modTimeNs &&
+    REPLICATED_PROPERTIES.every((property) => changeTimeNs(sent, property) === changeTimeNs(current, property))
+  );
+}
+
+function failureOf(error: unknown): KeyFailure {
+  if (isS3Error(error)) {
+    const isRejection = isRejectionStatus(error.status, error.code);
+    const remedy = error.code === 'XMinioAdminBucketQuotaExceeded' ? '; raise the quota with "mts quota set"' : '';
+    return {
+      message: `${error.code}: ${error.message.slice(0, 300)}${remedy}`,
+      isRejection,
+      isDenied: error.status === 403,
+    };
+  }
+  const isUnreadable = isStorageError(
+    error,
+    'kms-key-missing',
+    'kms-key-unknown',
+    'content-corrupt',
+    'content-unknown',
+    'tier-data-lost',
+    'object-on-tier',
+  );
+  return { message: errorMessage(error), isRejection: error instanceof TransferRefusal || isUnreadable };
+}

@@ -1,0 +1,83 @@
+/** Makes one version match its state here on an S3 service that assigns its own version IDs. */
+import { isRejectionStatus } from '../../../shared/base/index.js';
+import { allRemoteVersions, remoteVersionOf } from '../../../shared/bucket/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import { isPurged, NULL_VERSION_ID } from '../../../shared/format/index.js';
+import type { Outcome } from '../transfer/destination.js';
+import { inspectVersion, listedVersions } from '../transfer/inspect.js';
+import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
+import { putProperties } from '../transfer/send-metadata.js';
+import { sendObject } from '../transfer/send-object.js';
+import { changedProperties, KEPT, type VersionTask } from './version-sync.js';
+
+export interface PlainContext {
+  /** The IDs of the target's copies of this key's versions. */
+  readonly claimed: ReadonlySet<string>;
+  /** An older version has just been sent, so this one is sent again to stay on top. */
+  readonly isSuperseded: boolean;
+  /** The rule replicates permanent deletions. */
+  readonly mayDelete: boolean;
+}
+
+const isFolder = ({ key, version }: VersionTask): boolean => key.endsWith('/') && version.versionId === NULL_VERSION_ID;
+
+export async function syncPlainCopy(
+  task: VersionTask,
+  { claimed, isSuperseded, mayDelete }: PlainContext,
+): Promise<Outcome> {
+  const { destination, key, version, object } = task;
+  const known = remoteVersionOf(version, task.arn);
+  if (isPurged(version.metaSys)) {
+    if (known !== undefined) await deleteVersion(destination, key, known);
+    if (isFolder(task)) await removeFolderCopies(task, claimed);
+    return KEPT;
+  }
+  const versionId = isSuperseded ? undefined : await existingCopy(task, known, claimed);
+  if (versionId !== undefined) {
+    if (object !== undefined) await putProperties(destination, object, versionId, changedProperties(version));
+    return { wasSent: false, versionId };
+  }
+  let outcome = KEPT;
+  if (object !== undefined) outcome = await sendObject(destination, object);
+  else if (version.kind === 'delete-marker') outcome = await sendDeleteMarker(destination, key, version);
+  // A locked copy cannot be removed, and stays as an extra version.
+  if (isSuperseded && known !== undefined) await deleteVersion(destination, key, known).catch(() => undefined);
+  if (!isFolder(task)) return outcome;
+  const copyId = outcome.versionId ?? NULL_VERSION_ID;
+  if (mayDelete) await removeFolderCopies(task, new Set([...claimed, copyId]));
+  return { ...outcome, versionId: copyId };
+}
+
+/** A folder object has no history here, but the target keeps a version for each write. */
+async function removeFolderCopies({ destination, key }: VersionTask, kept: ReadonlySet<string>): Promise<void> {
+  const outdated: string[] = [];
+  for await (const { versionId, sizeBytes, isDeleteMarker } of listedVersions(destination, key))
+    if (sizeBytes === 0 && !isDeleteMarker && !kept.has(versionId)) outdated.push(versionId);
+  for (const versionId of outdated)
+    await deleteVersion(destination, key, versionId).catch((error: unknown) => {
+      // A locked copy stays.
+      if (!isS3Error(error) || !isRejectionStatus(error.status, error.code)) throw error;
+    });
+}
+
+/** Finds the copy also if a removed rule has sent it, or if the response to an earlier attempt was lost. */
+async function existingCopy(
+  task: VersionTask,
+  known: string | undefined,
+  claimed: ReadonlySet<string>,
+): Promise<string | undefined> {
+  const { destination, key, version, object, isFirstAttempt } = task;
+  // Each write of a folder object has the same ETag, and on some services the same ID.
+  if (isFolder(task) && known === undefined) return undefined;
+  if (known !== undefined) return (await inspectVersion(destination, key, known)) === 'absent' ? undefined : known;
+  if (isFirstAttempt) return undefined;
+  const former = allRemoteVersions(version).filter((id) => id !== NULL_VERSION_ID);
+  let latest: string | undefined;
+  for await (const { versionId, isLatest, isDeleteMarker, etag, sizeBytes } of listedVersions(destination, key)) {
+    const fits = !claimed.has(versionId) && isDeleteMarker === (object === undefined);
+    if (fits && former.includes(versionId) && (object === undefined || sizeBytes === object.size)) return versionId;
+    if (fits && isLatest && (object === undefined || etag === object.etag)) latest = versionId;
+    if (isLatest && former.length === 0) break;
+  }
+  return latest;
+}

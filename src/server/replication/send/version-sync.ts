@@ -1,0 +1,139 @@
+/** Makes one version on a target match its state here, with the fewest requests that are safe. */
+import {
+  changeTimeNs,
+  isPendingFor,
+  REPLICATED_PROPERTIES,
+  sentTimeNs,
+  unsentChanges,
+  wasChanged,
+  type ReplicatedProperty,
+} from '../../../shared/bucket/index.js';
+import { isS3Error, knownTime, type ObjectHead } from '../../../shared/client/index.js';
+import { isPurged, nsToMs, NULL_VERSION_ID, type ObjectVersion, type Version } from '../../../shared/format/index.js';
+import type { Destination, Outcome } from '../transfer/destination.js';
+import { inspectVersion, isOnMts, type Found } from '../transfer/inspect.js';
+import { compareNullVersion, deleteNullVersion, replaceNullVersion } from '../transfer/null-version.js';
+import type { OutgoingObject } from '../transfer/outgoing.js';
+import { deleteVersion, sendDeleteMarker } from '../transfer/send-deletion.js';
+import { updateOnMinio, type MinioUpdate } from '../transfer/send-metadata-minio.js';
+import { copyOntoItself, differences, putProperties } from '../transfer/send-metadata.js';
+import { sendObject } from '../transfer/send-object.js';
+
+export interface VersionTask extends Pick<MinioUpdate, 'isSite' | 'isLate' | 'adopt'> {
+  readonly destination: Destination;
+  readonly arn: string;
+  readonly key: string;
+  readonly version: Version;
+  /** Undefined for a delete marker and a deleted version. */
+  readonly object: OutgoingObject | undefined;
+  /** No earlier attempt can have reached the target. */
+  readonly isFirstAttempt: boolean;
+  /**
+   * Throws version-not-found if the version is gone here. A target lacks a version also after deleting it, and by then it
+   * has replicated that deletion; so the version is looked up again before it is sent. Reading its data does the same.
+   */
+  readonly confirm: () => Promise<Version>;
+  /** Another site has received this deletion already, and this target may have sent it the version since. */
+  readonly isDeletedElsewhere: boolean;
+}
+
+export const KEPT: Outcome = { wasSent: false, versionId: undefined };
+
+export interface SyncOutcome extends Outcome {
+  /** The target held the deleted version, and does not pass its deletion on to other sites. */
+  readonly mayHaveSpread?: boolean;
+}
+
+export const changedProperties = (version: Version): ReplicatedProperty[] =>
+  REPLICATED_PROPERTIES.filter((property) => wasChanged(version, property));
+
+/** To MinIO or mts. */
+export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
+  const { destination, key, version, object, isFirstAttempt } = task;
+  const confirm = async (): Promise<void> => void (await task.confirm());
+  if (isPurged(version.metaSys)) return syncDeletion(task);
+  const isNull = version.versionId === NULL_VERSION_ID;
+  const timeMs = nsToMs(version.modTimeNs);
+  if (object === undefined) {
+    if (version.kind === 'object') return KEPT;
+    if (isNull && (await compareNullVersion(task, await inspectIfAllowed(task), timeMs)) === 'later') return KEPT;
+    return sendDeleteMarker(destination, key, version, confirm);
+  }
+  const hasChanges = changedProperties(version).length > 0;
+  const found = isFirstAttempt && !hasChanges && !isNull ? 'absent' : await inspectIfAllowed(task);
+  // The version was deleted there, and that deletion is on its way here.
+  if (found === 'marker' && !isNull) return KEPT;
+  const head = typeof found === 'object' ? found : undefined;
+  const isSealed = found === 'sealed' || found === 'sealed-on-mts';
+  const isThere = head === undefined ? isSealed && object.encryption === 'SSE-C' && !isNull : isSame(head, object);
+  // A null version can be written again with the same content within a second.
+  const mayDiffer = isNull && (!isThere || isPendingFor(version, task.arn) || key.endsWith('/'));
+  const order = mayDiffer ? await compareNullVersion(task, found, timeMs) : undefined;
+  if (order === 'later') {
+    if (head !== undefined && isTaggedAfterRewrite(object, head))
+      await putProperties(destination, object, version.versionId, ['tags'], head);
+    return KEPT;
+  }
+  if (!isThere || order === 'earlier') {
+    if (object.length === 0) await confirm();
+    if (isNull && head !== undefined) return replaceNullVersion(destination, object, head);
+    const outcome = await sendObject(destination, object);
+    if (outcome.wasSent) return outcome;
+  }
+  if (head === undefined ? hasChanges : differences(object.version, head).length > 0)
+    await syncProperties(task, object, found);
+  return KEPT;
+}
+
+async function syncProperties(task: VersionTask, object: OutgoingObject, before: Found): Promise<void> {
+  const { destination, version } = task;
+  const found = before === 'absent' ? await inspectIfAllowed(task) : before;
+  if (isOnMts(found)) return copyOntoItself(destination, object);
+  const reload = async (): Promise<ObjectVersion> => {
+    const current = await task.confirm();
+    return current.kind === 'object' ? current : object.version;
+  };
+  if (typeof found === 'object') return updateOnMinio({ ...task, object, reload }, found);
+  if (found === 'sealed') return putProperties(destination, object, version.versionId, unsentChanges(version));
+  // Credentials that may only write.
+  if (found === 'absent')
+    await (object.encryption === undefined
+      ? copyOntoItself(destination, object)
+      : putProperties(destination, object, version.versionId, unsentChanges(version)));
+}
+
+async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
+  const { destination, key, version, isDeletedElsewhere } = task;
+  const { versionId } = version;
+  const deletedNs = versionId === NULL_VERSION_ID ? sentTimeNs(version) : undefined;
+  const found = deletedNs !== undefined || isDeletedElsewhere ? await inspectIfAllowed(task) : 'absent';
+  if (deletedNs === undefined) await deleteVersion(destination, key, versionId);
+  else if (!(await deleteNullVersion(task, found, deletedNs))) return KEPT;
+  const wasThere = typeof found === 'object' || found === 'sealed';
+  return { ...KEPT, mayHaveSpread: isDeletedElsewhere && wasThere && !isOnMts(found) };
+}
+
+/** Credentials that may only write still work: the target refuses a version that it has. */
+async function inspectIfAllowed({ destination, key, version }: VersionTask): Promise<Found> {
+  try {
+    return await inspectVersion(destination, key, version.versionId);
+  } catch (error) {
+    if (isS3Error(error) && error.status === 403) return 'absent';
+    throw error;
+  }
+}
+
+const seconds = (ms: number): number => Math.floor(ms / 1000);
+
+/** MinIO may never send a folder object that it has written again, so the later tags of this one apply to its own. */
+function isTaggedAfterRewrite({ key, size, version }: OutgoingObject, head: ObjectHead): boolean {
+  const isSameFolder = key.endsWith('/') && size === 0 && head.sizeBytes === 0 && !isOnMts(head);
+  const isLater = seconds(nsToMs(changeTimeNs(version, 'tags'))) > seconds(knownTime(head).getTime());
+  return isSameFolder && isLater && unsentChanges(version).includes('tags');
+}
+
+function isSame(head: ObjectHead, { etag, size, version }: OutgoingObject): boolean {
+  const isSameTime = seconds(knownTime(head).getTime()) === seconds(nsToMs(version.modTimeNs));
+  // MinIO shows a random ETag for an encrypted folder object.
+  return (head.etag === etag || (size === 0 && !isOnMts(head))) && head.sizeBytes === size && isSameTime;
+}

@@ -1,0 +1,91 @@
+/** Remote targets: the servers and buckets that rules name by ARN, in the JSON of MinIO's admin API and drives. */
+import { StorageError } from '../../shared/base/index.js';
+import type { BucketSettings } from '../../shared/bucket/index.js';
+import { openBucketDocument, sealBucketDocument, type Kms } from '../../engine/content/index.js';
+
+export interface RemoteTarget {
+  readonly arn: string;
+  readonly sourcebucket: string;
+  /** `host` or `host:port`. */
+  readonly endpoint: string;
+  readonly secure: boolean;
+  readonly credentials: { readonly accessKey: string; readonly secretKey: string; readonly sessionToken?: string };
+  readonly targetbucket: string;
+  readonly type: string;
+  /** Path-style addressing: `on`, `off` or `auto`. */
+  readonly path?: string;
+  readonly api?: string;
+  readonly region?: string;
+  /** Bytes per second; absent or 0 for no limit. */
+  readonly bandwidthlimit?: number;
+  readonly replicationSync?: boolean;
+  readonly storageclass?: string;
+  /** Nanoseconds. */
+  readonly healthCheckDuration?: number;
+  readonly disableProxy?: boolean;
+  readonly resetBeforeDate?: string;
+  readonly resetID?: string;
+  /** Of the peer, in site replication. */
+  readonly deploymentID?: string;
+  /** Not MinIO's. The target is an S3 service without MinIO's extensions: it assigns its own version IDs and times. */
+  readonly plainS3?: boolean;
+}
+
+const FILE = 'bucket-targets.json';
+
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+const opened = new WeakMap<Uint8Array, readonly RemoteTarget[]>();
+
+/** With their secrets. Members that are not known here are kept. Throws what `openBucketDocument` throws. */
+export async function readTargets(
+  bucket: string,
+  { documents }: Pick<BucketSettings, 'documents'>,
+  kms: Kms | undefined,
+): Promise<readonly RemoteTarget[]> {
+  const bytes = documents.get('BucketTargetsConfigJSON');
+  if (bytes === undefined) return [];
+  let targets = opened.get(bytes);
+  if (targets !== undefined) return targets;
+  const metadata = documents.get('BucketTargetsConfigMetaJSON') ?? new Uint8Array();
+  targets = decodeTargets(bucket, await openBucketDocument({ bytes, metadata }, { bucket, file: FILE }, kms));
+  opened.set(bytes, targets);
+  return targets;
+}
+
+function decodeTargets(bucket: string, json: Uint8Array): readonly RemoteTarget[] {
+  try {
+    const document = JSON.parse(Buffer.from(json).toString()) as Record<string, RemoteTarget[] | null> | null;
+    return (document?.['targets'] ?? document?.['Targets'] ?? []).map((target) => ({
+      ...target,
+      credentials: { ...target.credentials },
+    }));
+  } catch {
+    // The parser's message would quote the document, which has secrets.
+    throw new StorageError('content-corrupt', `The remote targets of the bucket ${bucket} cannot be read`, { bucket });
+  }
+}
+
+/** The documents that store these targets. */
+export async function targetDocuments(
+  bucket: string,
+  targets: readonly RemoteTarget[],
+  kms: Kms | undefined,
+): Promise<BucketSettings['documents']> {
+  const { bytes, metadata } =
+    targets.length === 0
+      ? { bytes: new Uint8Array(), metadata: new Uint8Array() }
+      : await sealBucketDocument(Buffer.from(JSON.stringify({ targets })), { bucket, file: FILE }, kms);
+  return new Map([
+    ['BucketTargetsConfigJSON', bytes],
+    ['BucketTargetsConfigMetaJSON', metadata],
+  ]);
+}
+
+export function targetUrl({ secure, endpoint }: Pick<RemoteTarget, 'secure' | 'endpoint'>): string {
+  return `${secure ? 'https' : 'http'}://${endpoint}`;
+}
+
+/** For messages. */
+export function targetName(target: Pick<RemoteTarget, 'secure' | 'endpoint' | 'targetbucket'>): string {
+  return `${targetUrl(target)}/${target.targetbucket}`;
+}

@@ -1,0 +1,64 @@
+/** Where a version goes, and the requests that all parts of a transfer share. */
+import { readText, type S3, type S3Request } from '../../../shared/client/index.js';
+import type { IncomingHttpHeaders } from 'node:http';
+
+export interface Destination {
+  readonly s3: S3;
+  readonly bucket: string;
+  /** The default is the version's own key. */
+  readonly key?: string | undefined;
+  /**
+   * `replica`: MinIO's replication; the version keeps its ID, time and ETag, and is marked as a replica.
+   * `copy`: the same without the mark. `plain`: ordinary S3 requests; the server assigns ID and time.
+   */
+  readonly protocol: 'replica' | 'copy' | 'plain';
+  /** With `copy`: the server assigns the version ID. */
+  readonly assignsVersionId?: boolean | undefined;
+  /** With `plain`: the server supports additional checksums. */
+  readonly acceptsChecksums?: boolean | undefined;
+  /** The default is the version's own. */
+  readonly storageClass?: string | undefined;
+  /** Sent with every write, except with `plain`. */
+  readonly headers?: Headers | undefined;
+  readonly signal: AbortSignal;
+  /** Called before each piece of a body is sent; the piece waits for the result. */
+  readonly onBytes?: ((count: number) => Promise<void> | undefined) | undefined;
+  /** Retries a PUT as the client does by default, even if that can create a second version. */
+  readonly isRetried?: boolean | undefined;
+  /** Sends small objects in pieces too, for an even rate. */
+  readonly isThrottled?: boolean | undefined;
+}
+
+export interface Outcome {
+  /** False where the destination had the version already. */
+  readonly wasSent: boolean;
+  /** On the destination; undefined where it names none. */
+  readonly versionId: string | undefined;
+}
+
+export type Headers = Record<string, string | undefined>;
+
+/** The headers that every write of a protocol has. */
+export function protocolHeaders({ protocol, headers }: Destination): Headers {
+  if (protocol === 'plain') return {};
+  const status = protocol === 'replica' ? 'REPLICA' : undefined;
+  return { ...headers, 'x-minio-source-replication-request': 'true', 'x-amz-replication-status': status };
+}
+
+/** Sends a request and reads its response. By default it is repeated once, because a kept connection may have closed. */
+export async function exchange(
+  { s3, bucket, key, signal }: Destination,
+  ownKey: string,
+  request: Omit<S3Request, 'bucket' | 'key' | 'signal'>,
+): Promise<IncomingHttpHeaders> {
+  const { headers, body } = await s3.request({ attempts: 2, ...request, bucket, key: key ?? ownKey, signal });
+  // A copy can fail after its status line was sent.
+  const failure = /<Error>.*?<Code>(\w+)</s.exec(await readText(body));
+  if (failure !== null) throw new Error(`the request failed with ${failure[1]}`);
+  return headers;
+}
+
+/** The version cannot be sent as it is; repeating the attempt does not help. */
+export class TransferRefusal extends Error {
+  override readonly name = 'TransferRefusal';
+}

@@ -1,0 +1,73 @@
+/** What a destination has under a version ID. */
+import { randomUUID } from 'node:crypto';
+import { isS3Error, type Marker, type ObjectHead, type VersionEntry } from '../../../shared/client/index.js';
+import type { Destination } from './destination.js';
+
+/**
+ * `marker`: a delete marker, or a version whose deletion there awaits replication. `sealed`: an SSE-C object, which
+ * shows nothing without its key; `sealed-on-mts` where the destination runs mts.
+ */
+export type Found = ObjectHead | 'absent' | 'marker' | 'sealed' | 'sealed-on-mts';
+
+/** Most keys have few versions, and other keys with the same prefix follow them. */
+const FIRST_PAGE_KEYS = 10;
+
+/** @param server the `Server` header of a response */
+const namesMts = (server: unknown): boolean => typeof server === 'string' && server.startsWith('mts');
+
+export const isOnMts = (found: Found): boolean =>
+  typeof found === 'object' ? namesMts(found.headers['server']) : found === 'sealed-on-mts';
+
+/** Throws S3Error, ConnectionError. */
+export async function inspectVersion(destination: Destination, key: string, versionId: string): Promise<Found> {
+  const { found, error } = await head(destination, key, versionId);
+  if (error === undefined || destination.protocol === 'plain') return found;
+  // A proxy or an expired token causes the same statuses, but also for a version that does not exist.
+  if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
+  // 400 is also the response to a request that was signed before the client knew the region.
+  return found === 'marker' ? found : (await head(destination, key, versionId)).found;
+}
+
+/** True if the version is a delete marker, or a deleted version, on a destination that does not run mts. */
+export async function isMarkerOnMinio(destination: Destination, key: string, versionId: string): Promise<boolean> {
+  const { found, error } = await head(destination, key, versionId);
+  return found === 'marker' && isS3Error(error) && !namesMts(error.fields.Server);
+}
+
+/** The versions of one key; none if the credentials may not list them. Throws S3Error, ConnectionError. */
+export async function* listedVersions(
+  { s3, bucket, signal }: Destination,
+  key: string,
+): AsyncGenerator<VersionEntry, void> {
+  let marker: Marker | undefined;
+  do {
+    const range = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS } : { marker };
+    const page = await s3.listVersions(bucket, { prefix: key, ...range, signal }).catch((error: unknown) => {
+      if (isS3Error(error, 'AccessDenied')) return undefined;
+      throw error;
+    });
+    yield* page?.entries.filter((entry) => entry.key === key) ?? [];
+    marker = page?.entries.every((entry) => entry.key === key) === true ? page.next : undefined;
+  } while (marker !== undefined);
+}
+
+/** With the error whose status suggests that the version exists. */
+async function head(
+  destination: Destination,
+  ownKey: string,
+  versionId: string,
+): Promise<{ found: Found; error?: Error }> {
+  const { s3, bucket, key = ownKey, protocol, signal } = destination;
+  // Without the first, a destination that replicates back would answer with this server's own copy.
+  const headers = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
+  try {
+    return { found: await s3.head(bucket, key, { versionId, signal, headers: protocol === 'plain' ? {} : headers }) };
+  } catch (error) {
+    if (!isS3Error(error)) throw error;
+    if (error.status === 404) return { found: 'absent' };
+    if (error.status === 405) return { found: 'marker', error };
+    if (error.status === 400 && protocol !== 'plain')
+      return { found: namesMts(error.fields.Server) ? 'sealed-on-mts' : 'sealed', error };
+    throw error;
+  }
+}

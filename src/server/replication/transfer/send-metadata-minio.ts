@@ -1,0 +1,182 @@
+/**
+ * Changes tags, retention and legal hold of a replica on MinIO. For a copy onto itself MinIO clears all three, and
+ * restores only what the request dates later than its own record. So ordinary S3 requests set each property by itself.
+ */
+import { pause } from '../../../shared/base/index.js';
+import {
+  REPLICATED_PROPERTIES,
+  changeTimeNs,
+  isReplica,
+  lockOf,
+  tagsOf,
+  unsentChanges,
+  wasChanged,
+  weakensLock,
+  withLock,
+  type ReplicatedProperty,
+} from '../../../shared/bucket/index.js';
+import { isS3Error, type ObjectHead } from '../../../shared/client/index.js';
+import { msToNs, type ObjectVersion } from '../../../shared/format/index.js';
+import type { Destination } from './destination.js';
+import { inspectVersion } from './inspect.js';
+import type { OutgoingObject } from './outgoing.js';
+import { copyOntoItself, differences, putProperties } from './send-metadata.js';
+
+/** MinIO notices within 5 seconds that a target is back, and then sends a version as soon as it is read. */
+const CONFLICT_WAIT_MS = 15_000;
+const CONFLICT_POLL_MS = 500;
+
+export interface MinioUpdate {
+  readonly destination: Destination;
+  readonly object: OutgoingObject;
+  /** The target is a peer site, whose own changes replicate to this server. */
+  readonly isSite: boolean;
+  /** The version as it is here now. */
+  readonly reload: () => Promise<ObjectVersion>;
+  /** Whether a change here has waited long enough for a client to make a later one there. */
+  readonly isLate: (changedNs: bigint) => boolean;
+  /** Takes over the metadata that has prevailed there. */
+  readonly adopt: (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => Promise<void>;
+}
+
+/** Throws if the replica lacks a change afterwards. */
+export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Promise<void> {
+  const { destination, object, reload } = update;
+  const { key } = object;
+  const inspect = async (): Promise<ObjectHead | undefined> => {
+    const now = await inspectVersion(destination, key, object.version.versionId);
+    return typeof now === 'object' ? now : undefined;
+  };
+  let [head, version]: [ObjectHead | undefined, ObjectVersion] = [found, object.version];
+  // MinIO does not show when it changed a property. It sends that time with its own change, and the later one wins here.
+  const waitMs = isReplica(version) ? CONFLICT_WAIT_MS : 0;
+  for (let waitedMs = 0; head && hasUnsent(head) && waitedMs < waitMs; waitedMs += CONFLICT_POLL_MS) {
+    if (outdated(update, version, head).length === 0) return;
+    await pause(CONFLICT_POLL_MS, destination.signal);
+    destination.signal.throwIfAborted();
+    head = await inspect();
+    version = await reload();
+  }
+  if (head === undefined) return;
+  const before = head;
+  const changed = outdated(update, version, head);
+  if (changed.length === 0) return;
+  const contested = changed.filter((property) => isContested(update, version, before, property));
+  if (hasUnsent(head) && changed.some((one) => !contested.includes(one) && weakens(version, before, one)))
+    throw new Error('the target has a change of this version that it has not sent yet; its lock stays until then');
+  if (contested.length > 0) return settleByTime(update, { version, head, changed, contested }, inspect);
+  try {
+    await putProperties(destination, { key, version }, version.versionId, changed, head);
+  } catch (error) {
+    // The policy that MinIO documents for replication does not allow PutObjectTagging.
+    if (!isS3Error(error, 'AccessDenied') || object.encryption !== undefined) throw error;
+    await copyOntoItself(
+      destination,
+      { ...object, version: merged(version, head, changed) },
+      changeTimes(version, head, []),
+    );
+  }
+  const after = await inspect();
+  const lost = after === undefined ? [] : differences(version, after).filter((property) => changed.includes(property));
+  if (lost.length > 0) throw new Error(`the target accepted a change of ${lost.join(' and ')}, but did not apply it`);
+}
+
+/** MinIO does not retry the change of a replica. A legal hold that was set here is applied whatever is later. */
+function isContested(
+  { object, isLate, isSite }: MinioUpdate,
+  version: ObjectVersion,
+  head: ObjectHead,
+  property: ReplicatedProperty,
+): boolean {
+  const isComparable =
+    property === 'tags' ? tagsOf(version) !== '' : property === 'legalHold' && weakens(version, head, property);
+  const mayBeEarlier = unsentChanges(version).includes(property) ? isLate(changeTimeNs(version, property)) : isSite;
+  return isComparable && mayBeEarlier && object.encryption === undefined;
+}
+
+interface Conflict {
+  readonly version: ObjectVersion;
+  readonly head: ObjectHead;
+  readonly changed: readonly ReplicatedProperty[];
+  readonly contested: readonly ReplicatedProperty[];
+}
+
+/** Only a copy onto itself makes MinIO compare the times. A property that it clears was changed there later. */
+async function settleByTime(
+  { destination, object, adopt }: MinioUpdate,
+  { version, head, changed, contested }: Conflict,
+  inspect: () => Promise<ObjectHead | undefined>,
+): Promise<void> {
+  await copyOntoItself(
+    destination,
+    { ...object, version: merged(version, head, changed) },
+    changeTimes(version, head, contested),
+  );
+  const after = await inspect();
+  if (after === undefined) return;
+  const isApplied = (property: ReplicatedProperty): boolean =>
+    property === 'tags' ? !differences(version, after).includes('tags') : lockOn(after).legalHold === 'OFF';
+  const later = contested.filter((property) => !isApplied(property));
+  const wanted = merged(
+    version,
+    head,
+    changed.filter((property) => !later.includes(property)),
+  );
+  await putProperties(
+    destination,
+    { key: object.key, version: wanted },
+    version.versionId,
+    differences(wanted, after),
+    after,
+  );
+  const kept = REPLICATED_PROPERTIES.filter((property) => !later.includes(property));
+  if (later.length > 0) await adopt(version, merged(version, head, kept).metaUser);
+}
+
+const hasUnsent = ({ headers }: ObjectHead): boolean =>
+  /^(PENDING|FAILED)$/.test(String(headers['x-amz-replication-status']));
+
+/** What the replica must take over: the changes that were made here, and whatever protects it more. */
+function outdated({ isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
+  const unsent = unsentChanges(version);
+  const hasEnded = (lockOf(version.metaUser).retention?.untilMs ?? Infinity) <= Date.now();
+  return differences(version, head).filter((property) => {
+    if (property === 'retention' && hasEnded) return false;
+    if (unsent.includes(property)) return true;
+    // A resync, which has no unsent changes, also repairs tags. A site's are later than those that never changed here.
+    if (property === 'tags') return unsent.length === 0 && (!isSite || wasChanged(version, property));
+    return !weakens(version, head, property);
+  });
+}
+
+const lockOn = ({ headers }: ObjectHead): ReturnType<typeof lockOf> =>
+  lockOf(new Map(Object.entries(headers).map(([name, value]) => [name, String(value)])));
+
+function weakens(version: ObjectVersion, head: ObjectHead, property: ReplicatedProperty): boolean {
+  return property !== 'tags' && weakensLock(lockOn(head), lockOf(version.metaUser), property);
+}
+
+/** The replica as it must be: its own state with the changed properties of the version. */
+function merged(version: ObjectVersion, head: ObjectHead, changed: readonly ReplicatedProperty[]): ObjectVersion {
+  const [own, remote] = [lockOf(version.metaUser), lockOn(head)];
+  const metaUser = withLock(new Map([...version.metaUser].filter(([name]) => !/^x-amz-tagging$/i.test(name))), {
+    retention: (changed.includes('retention') ? own : remote).retention,
+    legalHold: (changed.includes('legalHold') ? own : remote).legalHold,
+  });
+  const tags = changed.includes('tags') ? tagsOf(version) : String(head.headers['x-amz-tagging'] ?? '');
+  return { ...version, metaUser: tags === '' ? metaUser : metaUser.set('X-Amz-Tagging', tags) };
+}
+
+/** By the target's clock: the true times of the contested properties, and for the others one later than all it has. */
+function changeTimes(
+  version: ObjectVersion,
+  { headers }: ObjectHead,
+  contested: readonly ReplicatedProperty[],
+): (property: ReplicatedProperty) => bigint {
+  const nowMs = Date.now();
+  const targetMs = Date.parse(headers.date ?? '') || nowMs;
+  // The header has whole seconds.
+  const aheadMs = targetMs > nowMs ? targetMs + 1000 - nowMs : 0;
+  return (property) =>
+    (contested.includes(property) ? changeTimeNs(version, property) : msToNs(nowMs)) + msToNs(aheadMs);
+}

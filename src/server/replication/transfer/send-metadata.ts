@@ -1,0 +1,93 @@
+/** Sends later changes of tags, retention and legal hold to a version that the destination has. */
+import {
+  legalHoldDocument,
+  lockOf,
+  REPLICATED_PROPERTIES,
+  retentionDocument,
+  retentionTime,
+  taggingDocument,
+  tagsOf,
+  wasChanged,
+  type ReplicatedProperty,
+} from '../../../shared/bucket/index.js';
+import { encodeStrict, md5Header, type ObjectHead } from '../../../shared/client/index.js';
+import { nsToRfc3339, type ObjectVersion } from '../../../shared/format/index.js';
+import { exchange, protocolHeaders, type Destination, type Headers } from './destination.js';
+import { descriptiveHeaders, lockHeaders, originHeaders, TIME_HEADERS, timeHeaders } from './headers.js';
+import { inspectVersion } from './inspect.js';
+import type { OutgoingObject } from './outgoing.js';
+
+/** The properties in which the destination's copy differs. */
+export function differences(version: ObjectVersion, { headers }: ObjectHead): ReplicatedProperty[] {
+  const text = (name: string): string => headers[name]?.toString() ?? '';
+  const sorted = (tags: string): string => JSON.stringify([...new URLSearchParams(tags)].sort());
+  const seconds = (ms: number | undefined): number => Math.floor((ms ?? 0) / 1000);
+  const { retention, legalHold = 'OFF' } = lockOf(version.metaUser);
+  const differs: Record<ReplicatedProperty, boolean> = {
+    // Old releases and restricted credentials give only the number of tags.
+    tags:
+      sorted(text('x-amz-tagging')) !== sorted(tagsOf(version)) ||
+      (tagsOf(version) === '' && Number(text('x-amz-tagging-count')) > 0),
+    retention:
+      text('x-amz-object-lock-mode') !== (retention?.mode ?? '') ||
+      seconds(retentionTime(text('x-amz-object-lock-retain-until-date'))) !== seconds(retention?.untilMs),
+    legalHold: (text('x-amz-object-lock-legal-hold') || 'OFF') !== legalHold,
+  };
+  return (Object.keys(differs) as ReplicatedProperty[]).filter((property) => differs[property]);
+}
+
+/** Updates a replica in place; for each property the later change wins there. @param timeOf replaces their times */
+export async function copyOntoItself(
+  destination: Destination,
+  object: OutgoingObject,
+  timeOf?: (property: ReplicatedProperty) => bigint,
+): Promise<void> {
+  const { version } = object;
+  const { versionId } = version;
+  const { bucket, key = object.key } = destination;
+  const headers: Headers = {
+    ...descriptiveHeaders(version),
+    // Empty values remove a retention.
+    ...(wasChanged(version, 'retention') && {
+      'x-amz-object-lock-mode': '',
+      'x-amz-object-lock-retain-until-date': '',
+    }),
+    ...lockHeaders(version, destination),
+    ...timeHeaders(version),
+    ...protocolHeaders(destination),
+    ...originHeaders(destination, object),
+    'x-amz-copy-source': `${bucket}/${encodeStrict(key, true)}?versionId=${versionId}`,
+    'x-amz-tagging': tagsOf(version),
+    'x-amz-tagging-directive': 'REPLACE',
+  };
+  if (timeOf !== undefined)
+    for (const one of REPLICATED_PROPERTIES) headers[TIME_HEADERS[one]] = nsToRfc3339(timeOf(one));
+  await exchange(destination, object.key, { method: 'PUT', query: { versionId }, headers });
+}
+
+/** Sets properties of the destination's copy with ordinary S3 requests. */
+export async function putProperties(
+  destination: Destination,
+  { key, version }: Pick<OutgoingObject, 'key' | 'version'>,
+  versionId: string,
+  changed: readonly ReplicatedProperty[],
+  head?: ObjectHead,
+): Promise<void> {
+  const put = async (resource: string, document: string, more?: Headers): Promise<void> => {
+    const body = Buffer.from(document);
+    const origin = { ...protocolHeaders(destination), 'x-amz-replication-status': undefined };
+    const request = { query: { [resource]: '', versionId }, body, headers: { ...origin, ...more, ...md5Header(body) } };
+    await exchange(destination, key, { method: 'PUT', ...request });
+  };
+  const { retention, legalHold = 'OFF' } = lockOf(version.metaUser);
+  if (changed.includes('tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
+  if (changed.includes('legalHold')) await put('legal-hold', legalHoldDocument(legalHold));
+  if (!changed.includes('retention') || (retention !== undefined && retention.untilMs <= Date.now())) return;
+  // Only a client that bypassed governance can have shortened it here.
+  const found = head ?? (await inspectVersion(destination, key, versionId));
+  const until = typeof found === 'object' ? found.headers['x-amz-object-lock-retain-until-date'] : undefined;
+  const untilMs = retentionTime(until?.toString() ?? '') ?? 0;
+  const isShortened = retention === undefined || retention.untilMs < untilMs;
+  const document = retention === undefined ? '<Retention></Retention>' : retentionDocument(retention);
+  await put('retention', document, isShortened ? { 'x-amz-bypass-governance-retention': 'true' } : {});
+}

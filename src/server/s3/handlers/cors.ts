@@ -1,0 +1,14 @@
+/** The CORS configuration of a bucket; response/cors.ts applies it. */
+import { isStorageError } from '../../../shared/base/index.js';
+import { corsDocument, parseCors } from '../../../shared/bucket/index.js';
+import { S3Error } from '../errors.js';
+import { storeDocument } from './bucket-document.js';
+
+export const applyBucketCors = storeDocument('CorsConfigXML', (sent) => {
+  try {
+    return corsDocument(parseCors(sent));
+  } catch (error) {
+    // AWS uses a different error code for contradictory CORS rules.
+    throw isStorageError(error, 'document-contradictory') ? new S3Error('InvalidRequest', error.message) : error;
+  }
+});

@@ -1,0 +1,43 @@
+/** A deletion of what this server lacks, but a replication target may hold: it is recorded for the targets all the same. */
+import { isCatchingUp, keptMarkerMetadata, keyVersioning } from '../../../shared/bucket/index.js';
+import { msToNs } from '../../../shared/format/index.js';
+import type { DeleteOptions, DeleteResult } from '../../../engine/store/index.js';
+import { S3Error } from '../errors.js';
+import type { S3Context } from '../handler.js';
+import { unarrivedCopies } from './unarrived.js';
+
+/** Lifecycle rules leave the marker this long, so that the version that it hides can arrive first. */
+const MARKER_KEPT_MS = 7 * 24 * 3_600_000;
+
+/** As `store.delete`. @throws S3Error ServiceUnavailable where only the missing version could permit its deletion */
+export async function deleteEverywhere(
+  context: S3Context,
+  bucket: string,
+  key: string,
+  options: DeleteOptions,
+): Promise<DeleteResult> {
+  const { store, clock } = context;
+  const { versionId } = options;
+  let isAbsent = false;
+  const result = await store.delete(bucket, key, { ...options, onAbsent: () => (isAbsent = true) });
+  if (!isAbsent) return result;
+  const settings = await store.bucketSettings(bucket);
+  const unarrived = await unarrivedCopies(context, { bucket, key, versionId });
+  const isIncomplete = isCatchingUp(settings);
+  if (unarrived.length === 0 && !isIncomplete) return result;
+  if (options.precondition !== undefined || (versionId !== undefined && settings.objectLockEnabled))
+    throw new S3Error(
+      'ServiceUnavailable',
+      `${bucket}/${key} may not have been replicated to this site yet, so its lock, tags and ETag cannot be checked. ` +
+        'Try again later, or delete it on the site that has it.',
+    );
+  if (versionId !== undefined || keyVersioning(settings, key) !== 'enabled')
+    return store.delete(bucket, key, { ...options, replicatesIfAbsent: true });
+  const nowMs = clock.now();
+  // The clock of the other site may be ahead, and its times are rounded down to seconds.
+  const aheadMs = unarrived.map(({ modifiedMs = 0 }) => (modifiedMs > nowMs ? modifiedMs + 1000 : 0));
+  const modTimeNs = aheadMs.some(Boolean) ? msToNs(Math.max(...aheadMs)) : clock.nextModTimeNs();
+  // While the bucket catches up, lifecycle rules remove nothing anyway.
+  const metaSys = isIncomplete ? new Map() : keptMarkerMetadata(msToNs(nowMs + MARKER_KEPT_MS));
+  return store.delete(bucket, key, { marker: { modTimeNs, metaSys } });
+}

@@ -1,0 +1,223 @@
+/** DeleteObject and DeleteObjects. */
+import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
+import { isStorageError, KEY_BYTES_MAX, LIST_KEYS_MAX, mapParallel, shortened } from '../../../shared/base/index.js';
+import { removalEvent } from '../../../shared/bucket/index.js';
+import type { DeleteResult, VersionInfo } from '../../../engine/store/index.js';
+import {
+  child,
+  childText,
+  element,
+  malformed,
+  parseRoot,
+  checkChildren,
+  wrap,
+  xmlDocument,
+  type XmlElement,
+  type XmlChildren,
+} from '../../../shared/encoding/index.js';
+import { refuseVersionDeletion } from '../access/permission.js';
+import { presentedVersion } from '../response/presented.js';
+import { S3Error, toS3Error } from '../errors.js';
+import type { Deletion, Handler, S3Context, S3Request } from '../handler.js';
+import { claimedMd5, type BodyClaims } from '../parameters/checksums.js';
+import { checkDelete, isConditional, stripEtag, type DeleteConditions } from '../parameters/conditions.js';
+import type { DeleteObjectsParameters, DeleteParameters } from '../parameters/delete.js';
+import { requireSigned } from '../parameters/origin.js';
+import { checkKey, trimKey } from '../parameters/values.js';
+import type { RequestBody } from '../request/body.js';
+import { DOCUMENT_BYTES_MAX, verifyDocument } from '../request/document-body.js';
+import { ownTurn } from '../request/large-documents.js';
+import { deleteEverywhere } from './delete-absent.js';
+import { forceDelete } from './force-delete.js';
+import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
+
+/** 1,000 keys of 1,024 bytes, escaped, with ids and elements around them. */
+const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
+/** Valid ones have 36 characters. An invalid one is repeated in the response. */
+const VERSION_ID_LENGTH_MAX = 256;
+/** Concurrent deletions per request. */
+const CONCURRENT_DELETES = 64;
+
+interface Target {
+  readonly key: string;
+  readonly versionId: string | undefined;
+  readonly conditions: DeleteConditions;
+}
+
+export const deleteObject: Handler<DeleteParameters> = async (context, request, parameters) => {
+  const { versionId, conditions, origin, bypass } = parameters;
+  const { bucket, key } = request;
+  await context.store.bucketSettings(bucket);
+  if (origin !== undefined) requireSigned(origin);
+  if (parameters.force) return forceDelete(context, request);
+  if (origin?.isMarker === true) return receiveMarker(context, request, origin);
+  if (origin?.isReplica === true && versionId !== undefined)
+    return receiveVersionDeletion(context, request, origin, versionId);
+  if (versionId !== undefined) await refuseVersionDeletion(request.permission, bucket, key, versionId);
+  const deleted = await deleteOne(context, request, { key, versionId, conditions }, bypass);
+  const shownVersion = versionId ?? (deleted.isDeleteMarker ? deleted.versionId : undefined);
+  return {
+    status: 204,
+    headers: {
+      ...(deleted.isDeleteMarker && { 'x-amz-delete-marker': 'true' }),
+      ...(shownVersion !== undefined && { 'x-amz-version-id': shownVersion }),
+    },
+  };
+};
+
+export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, request, { claims, bypass }) => {
+  const { bucket, body } = request;
+  const bytes = await body.readAll(DELETE_DOCUMENT_BYTES_MAX);
+  verifyIntegrity(body, claims, bytes);
+  const { targets, isQuiet } = parseDelete(bytes);
+  await context.store.bucketSettings(bucket);
+  const results = await mapParallel(targets, CONCURRENT_DELETES, async (target) => {
+    const result = await resultOf(context, request, target, bypass);
+    // A refusal needs no I/O, so nothing else would let other requests run.
+    if (result.errorCode !== undefined) await setImmediate();
+    return result;
+  });
+  // Escaping the keys of a large request costs as much as parsing them.
+  if (bytes.length > DOCUMENT_BYTES_MAX) await ownTurn();
+  return {
+    status: 200,
+    headers: { 'Content-Type': 'application/xml' },
+    body: Buffer.from(xmlDocument('DeleteResult', results.map((result) => entryOf(result, isQuiet)).join(''))),
+    deletions: results,
+  };
+};
+
+interface Result extends Deletion {
+  /** The error's message. */
+  readonly message?: string;
+  /** The version ID of a delete marker that was created. */
+  readonly markerId?: string | undefined;
+}
+
+async function resultOf(context: S3Context, request: S3Request, target: Target, bypass: boolean): Promise<Result> {
+  const { bucket, permission } = request;
+  const { key, versionId } = target;
+  try {
+    // Before policies are matched against it.
+    if (key.length > KEY_BYTES_MAX) checkKey(key);
+    await permission.require('DeleteObject', bucket, key, { versionId });
+    if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId);
+    const result = await deleteOne(context, request, target, bypass);
+    // Clients read DeleteMarker as meaning that one was created.
+    const markerId = result.isDeleteMarker && versionId === undefined ? result.versionId : undefined;
+    return { key, versionId, status: 204, errorCode: undefined, markerId };
+  } catch (error) {
+    const { code, message, status, reason } = toS3Error(error);
+    // Clients find their entries by key, so only one that is far too long is not repeated in full.
+    return {
+      key: key.length > 2 * KEY_BYTES_MAX ? shortened(key) : key,
+      versionId,
+      status,
+      errorCode: code,
+      message,
+      reason,
+    };
+  }
+}
+
+function entryOf({ key, versionId, errorCode, message, markerId }: Result, isQuiet: boolean): string {
+  const names = element('Key', key) + element('VersionId', versionId);
+  if (errorCode !== undefined) return wrap('Error', names + element('Code', errorCode) + element('Message', message));
+  const marker =
+    markerId === undefined ? '' : element('DeleteMarker', true) + element('DeleteMarkerVersionId', markerId);
+  return isQuiet ? '' : wrap('Deleted', names + marker);
+}
+
+/** Deleting a nonexistent object succeeds. */
+async function deleteOne(
+  context: S3Context,
+  request: S3Request,
+  target: Target,
+  bypass: boolean,
+): Promise<DeleteResult> {
+  const { bucket, permission } = request;
+  const { key, versionId, conditions } = target;
+  checkKey(key);
+  const mayBypass = bypass && (await permission.may('BypassGovernanceRetention', bucket, key, { versionId }));
+  const precondition = async (current: VersionInfo | undefined): Promise<void> => {
+    checkDelete(conditions, current && (await presentedVersion(context, bucket, current)));
+  };
+  try {
+    const deleted = await deleteEverywhere(context, bucket, key, {
+      mayBypass,
+      ...(versionId !== undefined && { versionId }),
+      ...(isConditional(conditions) && { precondition }),
+    });
+    await request.publish(removalEvent(deleted, versionId), { key, versionId: deleted.versionId });
+    return deleted;
+  } catch (error) {
+    if (!isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) throw error;
+    await request.publish('s3:ObjectRemoved:NoOP', { key, versionId });
+    return { isDeleteMarker: false, ...(versionId !== undefined && { versionId }) };
+  }
+}
+
+function verifyIntegrity(body: RequestBody, claims: BodyClaims, bytes: Buffer): void {
+  const md5 = claimedMd5(claims);
+  const hasChecksum = verifyDocument(body, claims, bytes);
+  if (md5 === undefined && !hasChecksum) throw new S3Error('MissingContentMD5');
+  if (md5 !== undefined && createHash('md5').update(bytes).digest('base64') !== md5) throw new S3Error('BadDigest');
+}
+
+const OBJECT_ELEMENTS: XmlChildren = {
+  Key: 'text',
+  VersionId: 'text',
+  ETag: 'text',
+  LastModifiedTime: 'text',
+  Size: 'integer',
+  // Programs that marshal MinIO's own request type send these, and MinIO ignores them.
+  VersionPurgeStatus: 'text',
+  VersionPurgeStatuses: 'text',
+};
+const DELETE_ELEMENTS: XmlChildren = { Quiet: 'boolean', 'Object*': OBJECT_ELEMENTS };
+const CHECKED_NAME = new RegExp(
+  `^(?:Quiet|Objects?|${Object.keys(OBJECT_ELEMENTS).join('|')})$|^vers|sion.?id$|^v.{4,8}id$|version`,
+  'i',
+);
+
+/**
+ * Unknown elements are ignored, as on MinIO, unless they are known ones that are misspelt or misplaced. Without its
+ * VersionId or its condition, an entry would delete the current version.
+ */
+function withoutUnrelated(parent: XmlElement): XmlElement {
+  const children = parent.children
+    .filter(({ name }) => CHECKED_NAME.test(name))
+    .map((entry) => (entry.name === 'Object' ? withoutUnrelated(entry) : entry));
+  return { ...parent, children };
+}
+
+function parseDelete(bytes: Buffer): { targets: Target[]; isQuiet: boolean } {
+  const root = withoutUnrelated(parseRoot(bytes, 'Delete'));
+  checkChildren(root, DELETE_ELEMENTS, root.name);
+  const entries = root.children.filter((entry) => entry.name === 'Object');
+  if (entries.length === 0 || entries.length > LIST_KEYS_MAX)
+    throw malformed(`The request must specify 1 to ${LIST_KEYS_MAX} objects.`);
+  return { targets: entries.map(parseTarget), isQuiet: /^(true|1)$/i.test(childText(root, 'Quiet')?.trim() ?? '') };
+}
+
+function parseTarget(entry: XmlElement): Target {
+  const key = childText(entry, 'Key');
+  if (key === undefined || key === '') throw malformed('An object is missing its Key.');
+  const versionId = childText(entry, 'VersionId') || undefined;
+  if (versionId !== undefined && versionId.length > VERSION_ID_LENGTH_MAX)
+    throw malformed(`A VersionId is longer than ${VERSION_ID_LENGTH_MAX} characters.`);
+  const modified = childText(entry, 'LastModifiedTime');
+  const size = childText(entry, 'Size');
+  const etag = child(entry, 'ETag')?.text;
+  const modTimeMs = modified === undefined ? undefined : Date.parse(modified);
+  return {
+    key: trimKey(key),
+    versionId,
+    conditions: {
+      etag: etag === undefined ? undefined : stripEtag(etag),
+      modTimeMs,
+      size: size === undefined ? undefined : Number(size),
+    },
+  };
+}

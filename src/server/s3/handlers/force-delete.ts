@@ -1,0 +1,59 @@
+/**
+ * MinIO's force delete: removes an object and everything under its key, with all versions, and creates no delete
+ * markers.
+ */
+import { forEachParallel, isStorageError, LIST_KEYS_MAX } from '../../../shared/base/index.js';
+import { isCatchingUp } from '../../../shared/bucket/index.js';
+import type { VersionInfo } from '../../../engine/store/index.js';
+import { refuseVersionDeletion } from '../access/permission.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request, S3Response } from '../handler.js';
+import { checkKey } from '../parameters/values.js';
+
+/** Concurrent deletions per request. */
+const CONCURRENT_DELETES = 64;
+
+export async function forceDelete(context: S3Context, request: S3Request): Promise<S3Response> {
+  const { bucket, key } = request;
+  checkKey(key);
+  const settings = await context.store.bucketSettings(bucket);
+  if (isCatchingUp(settings))
+    throw new S3Error(
+      'InvalidBucketState',
+      `The bucket ${bucket} has not received all objects from the other sites yet. Force the deletion on a site that has them.`,
+    );
+  if (settings.objectLockEnabled)
+    throw new S3Error('InvalidArgument', 'Force deletion is not allowed in a bucket with object lock enabled.');
+  await removeListed(context, request, key, (found) => found === key);
+  await removeListed(context, request, key.endsWith('/') ? key : `${key}/`, () => true);
+  return { status: 204 };
+}
+
+/** Deletes matching versions until the first page of the listing has none. */
+async function removeListed(
+  { store }: S3Context,
+  request: S3Request,
+  prefix: string,
+  isMeant: (key: string) => boolean,
+): Promise<void> {
+  const { bucket, signal, permission } = request;
+  for (;;) {
+    signal.throwIfAborted();
+    const page = { prefix, delimiter: '', after: '', limit: LIST_KEYS_MAX };
+    const left = (await store.listVersions(bucket, page)).versions.filter(({ key }) => isMeant(key));
+    if (left.length === 0) return;
+    await forEachParallel(left.reverse(), CONCURRENT_DELETES, removeVersion);
+  }
+
+  async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {
+    // A policy may protect some of the keys under the prefix.
+    await permission.require('DeleteObject', bucket, key, { versionId });
+    await refuseVersionDeletion(permission, bucket, key, versionId);
+    try {
+      await store.delete(bucket, key, { versionId });
+      await request.publish('s3:ObjectRemoved:Delete', { key, versionId });
+    } catch (error) {
+      if (!isStorageError(error, 'object-not-found', 'version-not-found')) throw error;
+    }
+  }
+}

@@ -1,0 +1,103 @@
+/** PutBucketPolicy, GetBucketPolicy, GetBucketPolicyStatus: the permissions of anonymous users and services. */
+import { errorMessage, isStorageError } from '../../../shared/base/index.js';
+import { publicAccessBlock, type BucketSettings } from '../../../shared/bucket/index.js';
+import {
+  checkPrincipals,
+  decideForBucket,
+  isPublic,
+  joinedPolicy,
+  parseBucketDenials,
+  parseBucketPolicy,
+  policyParts,
+  requireVersion,
+  validatePolicy,
+} from '../../iam/index.js';
+import { element, xmlDocument } from '../../../shared/encoding/index.js';
+import { S3Error } from '../errors.js';
+import { xmlResponse, type Handler } from '../handler.js';
+import type { ApplyDocument } from './bucket-document.js';
+
+/** Amazon's limit. */
+const POLICY_BYTES_MAX = 20 * 1024;
+
+export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImport }, bucket, read) => {
+  const settings = await store.bucketSettings(bucket);
+  const bytes = await read();
+  const document = validatePolicy(bytes, bucket);
+  // The stored form, with its lists for single values, can be longer than what was sent.
+  if (Math.min(compactLength(bytes), Buffer.byteLength(JSON.stringify(document))) > POLICY_BYTES_MAX)
+    throw new S3Error(
+      'PolicyTooLarge',
+      `The policy exceeds the limit of ${POLICY_BYTES_MAX} bytes without white space.`,
+    );
+  requireVersion(document);
+  const { ofUsers, ofServices } = policyParts(document);
+  // A peer site already holds the policy.
+  if (isImport !== true) checkPrincipals(parseBucketDenials(document));
+  if (
+    ofUsers !== undefined &&
+    isPublic(parseBucketPolicy(ofUsers, bucket)) &&
+    publicAccessBlock(settings).has('BlockPublicPolicy')
+  )
+    throw new S3Error(
+      'AccessDenied',
+      "The bucket's public access block (BlockPublicPolicy) does not allow a public policy.",
+    );
+  await store.updateBucket(
+    bucket,
+    new Map([
+      ['PolicyConfigJSON', stored(ofUsers)],
+      ['ServicePolicyJSON', stored(ofServices)],
+    ]),
+  );
+  onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers, 'bucket');
+};
+
+const compactLength = (json: Uint8Array): number =>
+  Buffer.byteLength(
+    Buffer.from(json)
+      .toString()
+      .replace(/("(?:[^"\\]|\\.)*")|\s+/g, '$1'),
+  );
+
+const stored = (document: unknown): Buffer => Buffer.from(document === undefined ? '' : JSON.stringify(document));
+
+export const getBucketPolicy: Handler = async ({ store }, { bucket }) => {
+  const body = wholePolicy(await store.bucketSettings(bucket));
+  if (body === undefined) throw new S3Error('NoSuchBucketPolicy');
+  return { status: 200, headers: { 'Content-Type': 'application/json' }, body };
+};
+
+/** The statements for users and services, joined into one document as they were sent. */
+export function wholePolicy({ documents }: Pick<BucketSettings, 'documents'>): Uint8Array | string | undefined {
+  const ofUsers = documents.get('PolicyConfigJSON');
+  const ofServices = documents.get('ServicePolicyJSON');
+  return ofUsers === undefined || ofServices === undefined
+    ? (ofUsers ?? ofServices)
+    : JSON.stringify(joinedPolicy(parsed(ofUsers), parsed(ofServices)));
+}
+
+function parsed(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(Buffer.from(bytes).toString('utf8'));
+  } catch (error) {
+    throw new S3Error('MalformedPolicy', `The stored policy is not valid JSON: ${errorMessage(error)}`);
+  }
+}
+
+/** A bucket is public if anonymous users may both list and write. */
+export const getBucketPolicyStatus: Handler = async (context, { bucket }) => {
+  const document = (await context.store.bucketSettings(bucket)).documents.get('PolicyConfigJSON');
+  const may = (action: string): boolean => {
+    if (document === undefined) return false;
+    try {
+      const policy = parseBucketPolicy(parsed(document), bucket);
+      return decideForBucket(policy, '', { action, bucket, key: '', conditionValues: () => undefined }) === 'allowed';
+    } catch (error) {
+      if (error instanceof S3Error || isStorageError(error, 'policy-invalid')) return false;
+      throw error;
+    }
+  };
+  const isOpen = may('s3:ListBucket') && may('s3:PutObject');
+  return xmlResponse(xmlDocument('PolicyStatus', element('IsPublic', isOpen ? 'TRUE' : 'FALSE')));
+};

@@ -1,0 +1,100 @@
+/** DeleteObject from another server: creates a delete marker with its id and time, or deletes a version or a marker. */
+import { markedAsReplica } from '../../../shared/bucket/index.js';
+import { msToNs, NULL_VERSION_ID } from '../../../shared/format/index.js';
+import type { VersionInfo } from '../../../engine/store/index.js';
+import { refuseVersionDeletion } from '../access/permission.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request, S3Response } from '../handler.js';
+import { originOf, requireSameBucket, type OriginClaim } from '../parameters/origin.js';
+import { checkKey } from '../parameters/values.js';
+import { isSuperseded, replicaMayBypass, versionExists } from './replica.js';
+
+/** Aborts the write of a delete marker, under the object's lock, if the marker exists. */
+class MarkerExists extends Error {
+  constructor(readonly modTimeNs: bigint) {
+    super('The delete marker exists');
+  }
+}
+
+/** Aborts a deletion, under the object's lock, if the null version was written after it. */
+class Superseded extends Error {}
+
+/**
+ * MinIO sends the same request for the creation of a marker and for its removal. For a marker that exists, the marker's
+ * own time means a repeated creation, and any other time a removal.
+ */
+export async function receiveMarker(context: S3Context, request: S3Request, claim: OriginClaim): Promise<S3Response> {
+  const { bucket, key } = request;
+  checkKey(key);
+  const settings = await context.store.bucketSettings(bucket);
+  const origin = originOf(claim, settings, key);
+  if (origin?.versionId === undefined || settings.versioning === 'unversioned')
+    throw new S3Error('InvalidArgument', 'A replicated delete marker needs its version id and a versioned bucket.');
+  const { versionId, modTimeNs } = origin;
+  const precondition = async (existing: VersionInfo | undefined): Promise<void> => {
+    if (existing === undefined) return;
+    if (!claim.isReplication) throw versionExists();
+    if (existing.kind === 'delete-marker') throw new MarkerExists(existing.modTimeNs);
+    if (versionId !== NULL_VERSION_ID)
+      throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
+    if (await isSuperseded(context, bucket, origin, existing)) throw new Superseded();
+    await refuseVersionDeletion(request.permission, bucket, key, versionId);
+  };
+  const metaSys = claim.isReplica ? markedAsReplica(new Map(), msToNs(context.clock.now())) : new Map();
+  try {
+    await context.store.delete(bucket, key, {
+      marker: { ...origin, metaSys },
+      precondition,
+      isLocal: claim.isReplica,
+      replacesExpiryMarker: claim.isFromSite,
+    });
+    // MinIO sends a marker several times, and a late copy can arrive after the marker was deleted on all sites.
+    const mayBeStale = claim.isFromSite && claim.source === undefined && versionId !== NULL_VERSION_ID;
+    if (mayBeStale && (await context.proxy?.isOnNoSite(settings, bucket, key, versionId)) === true)
+      await context.store.delete(bucket, key, { versionId, isLocal: true });
+    if (!claim.isReplication) await request.publish('s3:ObjectRemoved:DeleteMarkerCreated', { key, versionId });
+  } catch (error) {
+    if (error instanceof Superseded) return { status: 204 };
+    if (!(error instanceof MarkerExists)) throw error;
+    if (modTimeNs !== undefined && modTimeNs !== error.modTimeNs) await removeMarker(context, request, versionId);
+  }
+  return { status: 204, headers: { 'x-amz-delete-marker': 'true', 'x-amz-version-id': versionId } };
+}
+
+async function removeMarker({ store }: S3Context, request: S3Request, versionId: string): Promise<void> {
+  const { bucket, key, permission } = request;
+  await refuseVersionDeletion(permission, bucket, key, versionId);
+  const precondition = (current: VersionInfo | undefined): void => {
+    if (current?.kind === 'object')
+      throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
+  };
+  await store.delete(bucket, key, { versionId, precondition, isLocal: true, isReplicated: true });
+}
+
+/** Also succeeds if the version is already gone. Compliance retention and legal holds still protect it. */
+export async function receiveVersionDeletion(
+  context: S3Context,
+  request: S3Request,
+  claim: OriginClaim,
+  versionId: string,
+): Promise<S3Response> {
+  const { bucket, key, permission } = request;
+  checkKey(key);
+  await refuseVersionDeletion(permission, bucket, key, versionId);
+  const mayBypass = await replicaMayBypass(request, claim);
+  requireSameBucket(claim.source, await context.store.bucketSettings(bucket));
+  const precondition = async (current: VersionInfo | undefined): Promise<void> => {
+    if (current !== undefined && (await isSuperseded(context, bucket, claim, current))) throw new Superseded();
+  };
+  const options = { versionId, mayBypass, isLocal: true, isReplicated: true };
+  const deleted = await context.store
+    .delete(bucket, key, versionId === NULL_VERSION_ID ? { ...options, precondition } : options)
+    .catch((error: unknown) => {
+      if (!(error instanceof Superseded)) throw error;
+      return { isDeleteMarker: false };
+    });
+  return {
+    status: 204,
+    headers: { ...(deleted.isDeleteMarker && { 'x-amz-delete-marker': 'true' }), 'x-amz-version-id': versionId },
+  };
+}

@@ -1,0 +1,163 @@
+/** What PutObject and multipart uploads do differently for a version that comes from another server. */
+import { isStorageError } from '../../../shared/base/index.js';
+import {
+  isReplica,
+  markedAsReplica,
+  replicationRules,
+  siteArns,
+  withChangeTime,
+  withReplicaStatus,
+  type ReplicatedProperty,
+} from '../../../shared/bucket/index.js';
+import { encryptionKind, NewContent, type Encryption } from '../../../engine/content/index.js';
+import { msToNs } from '../../../shared/format/index.js';
+import type { ObjectInfo, Origin, UploadInfo } from '../../../engine/store/index.js';
+import { OWNER } from '../access/permission.js';
+import { presented } from '../response/presented.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request } from '../handler.js';
+import type { RequestedEncryption } from '../parameters/encryption.js';
+import { etagOf } from '../parameters/metadata.js';
+import { requireSigned, type OriginClaim } from '../parameters/origin.js';
+
+interface Metadata {
+  readonly metaUser: ReadonlyMap<string, string>;
+  readonly metaSys: ReadonlyMap<string, Uint8Array>;
+}
+
+/** The metadata of a new version, with the replication state if it is a replica. */
+export function withReplicaState({ clock }: S3Context, claim: OriginClaim | undefined, metadata: Metadata): Metadata {
+  if (claim?.isReplica !== true) return metadata;
+  let metaSys = markedAsReplica(metadata.metaSys, msToNs(clock.now()));
+  for (const [property, ns] of Object.entries(claim.changeTimesNs))
+    metaSys = withChangeTime(metaSys, property as ReplicatedProperty, ns);
+  return { metaUser: withReplicaStatus(metadata.metaUser), metaSys };
+}
+
+/** A quota limits clients. It does not refuse a version that a peer site holds, or that the root user copies from one. */
+export async function ignoresQuota(
+  { store }: S3Context,
+  { bucket, permission }: Pick<S3Request, 'bucket' | 'permission'>,
+  claim: OriginClaim | undefined,
+): Promise<boolean> {
+  if (claim?.isReplication !== true) return false;
+  return claim.isFromSite || (permission === OWNER && siteArns(await store.bucketSettings(bucket)).length > 0);
+}
+
+/** The content of an SSE-C replica, which arrives encrypted; undefined for any other write. @throws S3Error InvalidRequest */
+export function sealedContent(
+  claim: OriginClaim | undefined,
+  asked: RequestedEncryption | undefined,
+): NewContent | undefined {
+  if (claim?.sealed === undefined) return undefined;
+  if (!claim.isReplica || asked !== undefined)
+    throw new S3Error(
+      'InvalidRequest',
+      'A sealed key is accepted only with a replica that requests no other encryption.',
+    );
+  return NewContent.ofCiphertext(claim.sealed);
+}
+
+/**
+ * An imported version never overwrites one with its ID. A replication source, which treats PreconditionFailed as
+ * success, gets that error only if the identical version exists, or a later null version that replicates back to the
+ * source; anything else under the ID is replaced.
+ *
+ * @throws S3Error PreconditionFailed
+ */
+export async function refuseExisting(
+  context: S3Context,
+  { bucket, key }: Pick<S3Request, 'bucket' | 'key'>,
+  claim: OriginClaim | undefined,
+  origin: Origin | undefined,
+): Promise<void> {
+  if (claim === undefined || origin?.versionId === undefined) return;
+  try {
+    const existing = await context.store.stat(bucket, key, { versionId: origin.versionId });
+    if (claim.isReplication && !(await isSuperseded(context, bucket, origin, existing))) {
+      // The request that begins a multipart upload has no time. Only the null version's id is ever reused.
+      const isSameTime =
+        claim.modTimeNs === undefined ? origin.versionId !== 'null' : claim.modTimeNs === existing.modTimeNs;
+      if (!isSameTime || claim.etag === undefined || !(await hasEtag(context, bucket, existing, claim.etag))) return;
+    }
+  } catch (error) {
+    if (isStorageError(error, 'object-not-found', 'version-not-found')) return;
+    if (!isStorageError(error, 'delete-marker')) throw error;
+    // A version that was deleted here must not come back before that deletion has reached the source.
+    const isPurged = error.replication?.ofDeletion !== undefined;
+    // A deletion also covers the null version of its own time, which is how a third site dates it.
+    const deletion = { modTimeNs: (error.modTimeNs ?? 0n) + (isPurged ? 1n : 0n), metaSys: new Map() };
+    const isDeleted = origin.versionId === 'null' ? await isSuperseded(context, bucket, origin, deletion) : isPurged;
+    if (claim.isReplication && !isDeleted) return;
+  }
+  throw versionExists();
+}
+
+/** True if a null version, or its deletion, is later here than the one that another server sends. */
+export async function isSuperseded(
+  { store }: S3Context,
+  bucket: string,
+  { versionId, modTimeNs }: Pick<OriginClaim | Origin, 'versionId' | 'modTimeNs'>,
+  existing: Pick<ObjectInfo, 'modTimeNs' | 'metaSys'>,
+): Promise<boolean> {
+  if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
+  const settings = await store.bucketSettings(bucket);
+  // Among sites, a replica can be a third site's later version.
+  return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
+}
+
+type Precondition = (current: ObjectInfo | undefined) => void | Promise<void>;
+
+/**
+ * Adds a check under the key's lock. Two sites can send one version at the same time, and the copy that commits last
+ * must not replace the other, whose tags may be later.
+ */
+export function withRefusal(precondition: Precondition | undefined, refuse: () => Promise<void>): Precondition {
+  return async (current) => {
+    await refuse();
+    await precondition?.(current);
+  };
+}
+
+/** The time of a multipart replica arrives only with its completion. @throws S3Error PreconditionFailed */
+export async function refuseExistingUpload(
+  context: S3Context,
+  request: Pick<S3Request, 'bucket' | 'key'>,
+  claim: OriginClaim | undefined,
+  upload: UploadInfo | undefined,
+): Promise<void> {
+  if (claim?.modTimeNs === undefined || upload?.versionId === undefined) return;
+  await refuseExisting(context, request, claim, { versionId: upload.versionId, modTimeNs: claim.modTimeNs });
+}
+
+export function versionExists(): S3Error {
+  return new S3Error('PreconditionFailed', 'A version with this id already exists.');
+}
+
+/** The ETag that a new object keeps. For an empty SSE-S3 object MinIO sends the sealed one, which only it can open. */
+export function keptEtag(claim: OriginClaim | undefined, encryption: Encryption | undefined): string | undefined {
+  const isSealed =
+    encryption?.kind === 'SSE-S3' && claim?.sealed === undefined && /^[0-9a-f]{96}$/.test(claim?.etag ?? '');
+  return isSealed ? undefined : claim?.etag;
+}
+
+/** A source sends the ETag that clients see, or for SSE-C the stored one. */
+export async function hasEtag(context: S3Context, bucket: string, info: ObjectInfo, etag: string): Promise<boolean> {
+  const compared = encryptionKind(info.metaSys) === 'SSE-C' ? info : await presented(context, bucket, info);
+  return etagOf(compared) === etag;
+}
+
+/** Only a replication source may add parts to the upload of a replica, or complete it. @throws S3Error AccessDenied */
+export async function authorizeUpload(
+  { permission }: S3Request,
+  upload: UploadInfo,
+  claim: OriginClaim | undefined,
+): Promise<void> {
+  if (claim !== undefined) requireSigned(claim);
+  if (isReplica(upload)) await permission.require('ReplicateObject');
+}
+
+/** A source that could bypass governance already did; only an explicit Deny keeps it from doing the same here. */
+export async function replicaMayBypass({ permission, bucket, key }: S3Request, claim: OriginClaim): Promise<boolean> {
+  return claim.isReplica && (await permission.evaluate('BypassGovernanceRetention', bucket, key)).decision !== 'denied';
+}

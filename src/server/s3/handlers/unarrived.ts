@@ -1,0 +1,94 @@
+/** Requests that depend on an object which another site holds, and which has not arrived here yet. */
+import { isStorageError, pause } from '../../../shared/base/index.js';
+import { isCatchingUp } from '../../../shared/bucket/index.js';
+import { nsToMs } from '../../../shared/format/index.js';
+import type { TargetCopy } from '../../replication/index.js';
+import { S3Error } from '../errors.js';
+import type { S3Context, S3Request } from '../handler.js';
+import { failed, type WriteConditions } from '../parameters/conditions.js';
+
+const POLL_MS = 200;
+const POLLS_MAX = 25;
+
+interface Subject {
+  readonly bucket: string;
+  readonly key: string;
+  /** Undefined for the current version. */
+  readonly versionId?: string | undefined;
+}
+
+/** The copies on replication targets of which this server has neither the version nor its deletion. */
+export async function unarrivedCopies(context: S3Context, subject: Subject): Promise<TargetCopy[]> {
+  const settings = await context.store.bucketSettings(subject.bucket);
+  return stillMissing(context, subject, (await context.proxy?.copiesOf(settings, subject)) ?? []);
+}
+
+/** Waits for the source of a copy. @throws S3Error ServiceUnavailable */
+export async function awaitCopySource(context: S3Context, source: Subject, signal: AbortSignal): Promise<void> {
+  await awaitArrival(context, source, await decidingCopies(context, source), signal);
+}
+
+/** Waits for the object that a conditional write refers to. @throws S3Error PreconditionFailed, ServiceUnavailable */
+export async function awaitConditionSubject(
+  context: S3Context,
+  { bucket, key, signal }: Pick<S3Request, 'bucket' | 'key' | 'signal'>,
+  conditions: WriteConditions | undefined,
+): Promise<void> {
+  if (conditions === undefined) return;
+  const copies = await decidingCopies(context, { bucket, key });
+  if (conditions.ifNoneMatch === '*' && copies.some(({ versionId }) => versionId !== undefined))
+    throw failed('If-None-Match');
+  await awaitArrival(context, { bucket, key }, copies, signal);
+}
+
+/** While a bucket catches up: the missing copies that would be the subject if they were here. */
+async function decidingCopies(context: S3Context, subject: Subject): Promise<TargetCopy[]> {
+  if (!isCatchingUp(await context.store.bucketSettings(subject.bucket))) return [];
+  const ownMs = await localTimeMs(context, subject);
+  if (ownMs !== undefined && subject.versionId !== undefined) return [];
+  const copies = await unarrivedCopies(context, subject);
+  return copies.filter(({ modifiedMs = 0 }) => ownMs === undefined || modifiedMs > ownMs);
+}
+
+/** The request that found a version on MinIO has also made MinIO send it. */
+async function awaitArrival(
+  context: S3Context,
+  subject: Subject,
+  copies: readonly TargetCopy[],
+  signal: AbortSignal,
+): Promise<void> {
+  for (let polls = 0, missing = copies; missing.length > 0; polls++) {
+    if (polls === POLLS_MAX || missing.some(({ versionId }) => versionId === undefined))
+      throw new S3Error(
+        'ServiceUnavailable',
+        `${subject.bucket}/${subject.key} may not have been replicated to this site yet. Try again later, or send ` +
+          'the request to the site that has it.',
+      );
+    await pause(POLL_MS, signal);
+    missing = await stillMissing(context, subject, missing);
+  }
+}
+
+async function stillMissing(
+  context: S3Context,
+  subject: Subject,
+  copies: readonly TargetCopy[],
+): Promise<TargetCopy[]> {
+  const missing: TargetCopy[] = [];
+  for (const copy of copies) {
+    const { versionId } = copy;
+    if (versionId === undefined || (await localTimeMs(context, { ...subject, versionId })) === undefined)
+      missing.push(copy);
+  }
+  return missing;
+}
+
+/** Of a version, a delete marker or a recorded deletion; undefined if there is none. */
+async function localTimeMs({ store }: S3Context, { bucket, key, versionId }: Subject): Promise<number | undefined> {
+  try {
+    return nsToMs((await store.stat(bucket, key, versionId === undefined ? {} : { versionId })).modTimeNs);
+  } catch (error) {
+    if (!isStorageError(error, 'object-not-found', 'version-not-found', 'delete-marker')) throw error;
+    return error.code === 'delete-marker' ? nsToMs(error.modTimeNs ?? 0n) : undefined;
+  }
+}

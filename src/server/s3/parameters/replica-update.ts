@@ -1,0 +1,49 @@
+/** The CopyObject request with which a replication source changes the metadata of a version in place. */
+import type { ReplicaUpdate } from '../../../shared/bucket/index.js';
+import { S3Error } from '../errors.js';
+import { header, type RawRequest } from '../request/request.js';
+import { copySourceOf } from './copy-source.js';
+import { replaces } from './copy.js';
+import { namesRetention } from './lock.js';
+import { requestMetadata, TAGGING_KEY } from './metadata.js';
+import { originClaim, type OriginClaim } from './origin.js';
+import { trimKey, versionParameter } from './values.js';
+
+export interface ReplicaUpdateParameters {
+  readonly versionId: string;
+  readonly origin: OriginClaim;
+  readonly update: ReplicaUpdate;
+}
+
+/** @throws S3Error InvalidRequest for any other copy, and those of the metadata */
+export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParameters {
+  const { bucket, key, query } = request.target;
+  const origin = originClaim(request);
+  const source = copySourceOf(request);
+  const versionId = versionParameter(query) ?? 'null';
+  const isInPlace =
+    source?.bucket === bucket && source.key === trimKey(key) && (source.versionId ?? 'null') === versionId;
+  if (origin === undefined || !isInPlace)
+    throw new S3Error(
+      'InvalidRequest',
+      'A replication request can copy a version only onto itself: x-amz-copy-source must name the same key and version id.',
+    );
+  const { metaUser, lock } = requestMetadata(request);
+  const replacesTags = replaces('x-amz-tagging-directive', header(request, 'x-amz-tagging-directive'));
+  const tags = replacesTags ? (metaUser.get(TAGGING_KEY) ?? '') : undefined;
+  metaUser.delete(TAGGING_KEY);
+  // The storage class describes the shards on these drives, which stay as they are.
+  metaUser.delete('x-amz-storage-class');
+  if (header(request, 'content-type') === undefined) metaUser.delete('content-type');
+  const { retention, legalHold } = lock ?? {};
+  return {
+    versionId,
+    origin,
+    update: {
+      metaUser,
+      tags,
+      lock: { ...(namesRetention(request) && { retention }), ...(legalHold !== undefined && { legalHold }) },
+      changeTimesNs: origin.changeTimesNs,
+    },
+  };
+}

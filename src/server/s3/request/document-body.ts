@@ -1,0 +1,35 @@
+/** Bodies that are documents: read whole, compared with the checksum that came with them. */
+import { createHash } from 'node:crypto';
+import { fromDeclaration } from '../../../shared/encoding/index.js';
+import { S3Error } from '../errors.js';
+import {
+  claimedMd5,
+  computeChecksum,
+  expectedChecksum,
+  VERIFIABLE,
+  verifyChecksum,
+  type BodyClaims,
+} from '../parameters/checksums.js';
+import type { RequestBody } from './body.js';
+
+/** Holds 1,000 lifecycle rules with the longest IDs and prefixes. */
+export const DOCUMENT_BYTES_MAX = 2 * 1024 * 1024;
+
+/** The request's document, verified. @throws S3Error MissingRequestBodyError, BadDigest and those of the body */
+export async function readDocument(body: RequestBody, claims: BodyClaims): Promise<Buffer> {
+  const bytes = await body.readAll(DOCUMENT_BYTES_MAX);
+  if (bytes.length === 0) throw new S3Error('MissingRequestBodyError');
+  const md5 = claimedMd5(claims);
+  if (md5 !== undefined && createHash('md5').update(bytes).digest('base64') !== md5) throw new S3Error('BadDigest');
+  verifyDocument(body, claims, bytes);
+  // A document that is stored as sent must be well-formed for its other readers.
+  return fromDeclaration(bytes);
+}
+
+/** Compares the x-amz-checksum- header or trailer, if any. @returns whether there was one. @throws S3Error BadDigest */
+export function verifyDocument(body: RequestBody, claims: BodyClaims, bytes: Buffer): boolean {
+  const expected = expectedChecksum(claims, body);
+  if (!expected) return false;
+  verifyChecksum(expected, body, new Map([[VERIFIABLE[expected.name].digest, computeChecksum(expected.name, bytes)]]));
+  return true;
+}

@@ -1,0 +1,63 @@
+/** Request line and headers -> a named operation. Pure: nothing is looked up, nothing is read. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { shortened } from '../../shared/base/index.js';
+import { S3Error } from './errors.js';
+import { operations, SUBRESOURCES, type Level, type OperationName } from './operations.js';
+import type { RequestTarget } from './request/query.js';
+
+type Candidates = readonly (typeof operations)[number][];
+const byLevelAndMethod = new Map<string, Candidates>();
+for (const row of operations) {
+  const name = `${row.level} ${row.method}`;
+  byLevelAndMethod.set(name, [...(byLevelAndMethod.get(name) ?? []), row]);
+}
+
+/** @throws S3Error MethodNotAllowed, NotImplemented */
+export function route(method: string, target: RequestTarget, headers: IncomingHttpHeaders): OperationName {
+  const level: Level = target.bucket === '' ? 'service' : target.key === '' ? 'bucket' : 'object';
+  const candidates = byLevelAndMethod.get(`${level} ${method}`) ?? [];
+  const { query } = target;
+  for (const row of candidates) {
+    if (row.header !== undefined && headers[row.header] === undefined) continue;
+    if (row.query?.some((name) => !query.has(name))) continue;
+    if (row.equals && query.get(row.equals[0]) !== row.equals[1]) continue;
+    if (row.query === undefined) refuseOtherSubresource(level, target);
+    if (method !== 'GET' && method !== 'HEAD') refuseUnrecognizedWrite(row, target);
+    return row.operation;
+  }
+  if (candidates.length > 0 || method === 'POST') {
+    // Known to S3, not to this server.
+    throw new S3Error('NotImplemented');
+  }
+  throw new S3Error('MethodNotAllowed');
+}
+
+function refuseOtherSubresource(level: Level, target: RequestTarget): void {
+  for (const [name] of target.query.pairs) if (SUBRESOURCES[level].has(name)) throw notImplemented(name);
+}
+
+/** Parameters that select what a write applies to, whatever their value. Ignoring one would change something else. */
+const SELECTOR = /^(?:annotationName|attributes|encryption|partNumber|uploadId|uploads|versionId)$/i;
+/** A sub-resource is a word without a value. Cache busters have a value, or are numbers or hexadecimal IDs. */
+const WORD = /^(?![\da-f-]*\d[\da-f-]*$)[a-z][\w-]{2,}$/i;
+/** Words that clients send without a value, and that name no sub-resource. */
+const OPTIONAL =
+  /^(?:x-.*|response-.*|content-.*|cache-.*|no-?cache|cachebust(?:er)?|expires|arn|older-than|reset-id)$/i;
+const OPERATION_NAMES: ReadonlySet<string> = new Set(operations.map(({ operation }) => operation));
+
+/** Amazon adds operations as new sub-resources of existing paths. They must not run as PutObject or DeleteObject. */
+function refuseUnrecognizedWrite(row: Candidates[number], target: RequestTarget): void {
+  const isDefault = row.query === undefined;
+  for (const [name, value] of target.query.pairs) {
+    if (name === 'versionId' || row.query?.includes(name) === true) continue;
+    if (isDefault && SELECTOR.test(name)) throw notImplemented(name);
+    if (value === '' && WORD.test(name) && !OPTIONAL.test(name)) throw notImplemented(name);
+    // The AWS SDKs name the operation in this parameter.
+    if (isDefault && name === 'x-id' && /^[A-Z][a-z]+[A-Z]/.test(value) && !OPERATION_NAMES.has(value))
+      throw new S3Error('NotImplemented', `The operation ${shortened(value)} is not implemented.`);
+  }
+}
+
+function notImplemented(name: string): S3Error {
+  return new S3Error('NotImplemented', `The sub-resource '${shortened(name)}' is not implemented for this request.`);
+}

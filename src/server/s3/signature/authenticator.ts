@@ -1,0 +1,83 @@
+/** The signature check for the other APIs: the requester, the target and the body. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Clock } from '../../../shared/base/index.js';
+import type { Authority, Requester, AccessResult } from '../../iam/index.js';
+import { AuthorizationContext } from '../access/context.js';
+import type { RequestDetails } from '../access/request-keys.js';
+import { S3Error } from '../errors.js';
+import { authenticate, hasQuerySignature, sessionToken } from './auth.js';
+import { payloadKind, RequestBody } from '../request/body.js';
+import { refuseRepeatedHeaders } from '../request/headers.js';
+import { parseTarget, type RequestTarget } from '../request/query.js';
+import { SigningKeys } from './sigv4/signing-key.js';
+import { identityLookup, withSignerLookup } from './signer.js';
+
+/** An action outside S3. S3 actions are decided by `Access`, with their bucket's policy. */
+export type ServerAction = `${'admin' | 'kms'}:${string}`;
+
+export interface SignedRequest {
+  readonly who: Requester;
+  /** The secret key that signed the request; admin clients encrypt bodies with it. */
+  readonly secretKey: string;
+  readonly target: RequestTarget;
+  readonly body: RequestBody;
+  /** Brings `who` and the decisions up to date. Throws the authority's errors if the credentials were revoked. */
+  refresh(): void;
+  /** The result of the requester's policies on an action, for one bucket or KMS key or none. */
+  evaluate(
+    action: ServerAction,
+    wanted?: { readonly bucket?: string; readonly details?: RequestDetails | undefined },
+  ): AccessResult;
+  /** Whether the requester may perform an action on the access keys of their own user. */
+  mayManageOwnKeys(action: ServerAction): boolean;
+}
+
+/**
+ * Returns a function that authenticates one request. It accepts any region that was signed, including the empty one of
+ * MinIO's admin clients, but no presigned URL: applications presign paths that their users choose. It throws S3Errors and
+ * the authority's errors.
+ */
+export function createAuthenticator(
+  authority: Authority,
+  clock: Clock,
+): (message: IncomingMessage, response: ServerResponse) => Promise<SignedRequest> {
+  const keys = new SigningKeys();
+  const check = (message: IncomingMessage, response: ServerResponse): SignedRequest => {
+    const target = parseTarget(message.url ?? '/');
+    const raw = { message, method: message.method ?? '', target };
+    refuseRepeatedHeaders(raw);
+    if (hasQuerySignature(raw))
+      throw new S3Error('AccessDenied', 'This API accepts no presigned URL; sign with the Authorization header.');
+    const lookup = identityLookup(authority);
+    const verified = authenticate(raw, { nowMs: clock.now(), region: '', keys, lookup });
+    const { accessKey, secretKey } = verified.identity;
+    const token = sessionToken(raw);
+    let who = authority.requester(accessKey, token);
+    let context = new AuthorizationContext(raw, who, clock);
+    return {
+      get who() {
+        return who;
+      },
+      refresh() {
+        who = authority.confirm(who, secretKey, token);
+        context = new AuthorizationContext(raw, who, clock);
+      },
+      secretKey,
+      target,
+      body: new RequestBody(message, response, payloadKind(verified)),
+      evaluate: (action, { bucket = '', details } = {}) =>
+        context.evaluate(
+          action,
+          (conditionValues) => authority.evaluate(who, { action, bucket, key: '', conditionValues }),
+          details,
+        ),
+      mayManageOwnKeys: (action) =>
+        context.evaluate(action, (conditionValues) => ({
+          decision: authority.mayManageOwnKeys(who, { action, bucket: '', key: '', conditionValues })
+            ? 'allowed'
+            : 'denied',
+        })).decision === 'allowed',
+    };
+  };
+  return (message, response) => withSignerLookup(authority, () => check(message, response));
+}

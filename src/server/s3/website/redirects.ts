@@ -1,0 +1,31 @@
+/** The redirects of a website. Text from the request is always encoded, so it cannot change the host of a location. */
+import type { RoutingRule } from '../../../shared/bucket/index.js';
+import { clientOf } from '../../../shared/net/index.js';
+import type { S3Response } from '../handler.js';
+import { trimKey } from '../parameters/values.js';
+import { decodeHeaderText } from '../request/headers.js';
+import { encodePath } from '../request/query.js';
+import type { RawRequest } from '../request/request.js';
+
+/** Keeps `?`, `#` and escapes, which sites use in replacements such as `#!/`. */
+const asUrl = (text: string): string => encodeURI(text).replace(/%25([\da-f]{2})/gi, '%$1');
+
+const queryOf = ({ target }: RawRequest): string => target.rawQuery && `?${asUrl(decodeHeaderText(target.rawQuery))}`;
+
+export const redirectTo = (location: string, status = 301): S3Response => ({ status, headers: { Location: location } });
+
+/** From `/docs` to `/docs/`, so that relative links in the index document work. */
+export const folderRedirect = (request: RawRequest): S3Response =>
+  redirectTo(`/${encodePath(trimKey(request.target.key))}/${queryOf(request)}`, 302);
+
+export function ruleRedirect(request: RawRequest, { keyPrefix = '', redirect }: RoutingRule): S3Response {
+  const { message, target } = request;
+  const { protocol = clientOf(message).scheme, hostName = message.headers.host ?? '' } = redirect;
+  const key = trimKey(target.key);
+  let path = encodePath(key);
+  if (redirect.replaceKeyWith !== undefined) path = asUrl(redirect.replaceKeyWith);
+  else if (redirect.replaceKeyPrefixWith !== undefined)
+    path = asUrl(redirect.replaceKeyPrefixWith) + encodePath(key.slice(keyPrefix.length));
+  const query = path.includes('?') ? '' : queryOf(request);
+  return redirectTo(`${protocol}://${hostName.replace(/\/$/, '')}/${trimKey(path)}${query}`, redirect.status);
+}

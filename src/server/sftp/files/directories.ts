@@ -1,0 +1,186 @@
+/** Buckets and prefixes as directories. An empty directory is an empty object whose key ends in a slash, as in MinIO. */
+import type { IncomingHttpHeaders } from 'node:http';
+import { childrenOf, textOf, type XmlElement } from '../../../shared/client/index.js';
+import { decodeComponent } from '../../s3/index.js';
+import { hasS3Code, hasStatus, SftpError, unlessStatus } from '../status.js';
+import { prefixOf, requireFileName, type Path } from './path.js';
+import type { S3Calls } from './s3-calls.js';
+
+export interface Attributes {
+  readonly isDirectory: boolean;
+  readonly size: number;
+  readonly modifiedMs: number;
+}
+
+export interface Entry extends Attributes {
+  readonly name: string;
+}
+
+interface Page {
+  /** Names are relative to the prefix, and those of directories end in a slash. */
+  readonly entries: Entry[];
+  /** Empty on the last page. */
+  readonly token: string;
+}
+
+const DIRECTORY: Attributes = { isDirectory: true, size: 0, modifiedMs: 0 };
+/** With the longest names, a response still fits in the 34,000 bytes that every client accepts. */
+const ENTRIES_PER_RESPONSE = 50;
+
+export const fileAttributes = (headers: IncomingHttpHeaders): Attributes => ({
+  isDirectory: false,
+  size: Number(headers['content-length']),
+  modifiedMs: Date.parse(headers['last-modified'] ?? ''),
+});
+
+export async function listPage(
+  s3: S3Calls,
+  bucket: string,
+  prefix: string,
+  { limit = 0, token = '', isRecursive = false } = {},
+): Promise<Page> {
+  const root = await s3.list(bucket, {
+    'list-type': '2',
+    'encoding-type': 'url',
+    prefix,
+    ...(!isRecursive && { delimiter: '/' }),
+    ...(limit > 0 && { 'max-keys': String(limit) }),
+    ...(token !== '' && { 'continuation-token': token }),
+  });
+  const nameIn = (entry: XmlElement, field: string): string =>
+    decodeComponent(textOf(entry, field), true).slice(prefix.length);
+  const files = childrenOf(root, 'Contents').map((entry) => ({
+    name: nameIn(entry, 'Key'),
+    isDirectory: false,
+    size: Number(textOf(entry, 'Size')),
+    modifiedMs: Date.parse(textOf(entry, 'LastModified')),
+  }));
+  const directories = childrenOf(root, 'CommonPrefixes').map((entry) => ({
+    ...DIRECTORY,
+    name: nameIn(entry, 'Prefix'),
+  }));
+  return { entries: [...files, ...directories], token: textOf(root, 'NextContinuationToken') };
+}
+
+/** Whether any key starts with the path and a slash. Undefined if the user may not list it. */
+async function hasObjects(s3: S3Calls, path: Path): Promise<boolean | undefined> {
+  const page = await unlessStatus(listPage(s3, path.bucket, prefixOf(path), { limit: 1 }), 'denied');
+  return page && page.entries.length > 0;
+}
+
+/** A directory that the user's policy names exists for that user, even if it is empty or cannot be listed. */
+const isInPolicy = (s3: S3Calls, { text, key }: Path): boolean =>
+  s3.grantedPaths().some((pattern) => `/${pattern}`.startsWith(`${text}/`) || (key === '' && pattern === '*'));
+
+/** Leads a user to a home directory through those that they may not list. It reads nothing but their own policies. */
+function directoriesInPolicy(s3: S3Calls, path: Path): Entry[] {
+  const prefix = path.bucket && `${path.bucket}/${prefixOf(path)}`;
+  const below = s3.grantedPaths().filter((pattern) => pattern.startsWith(prefix));
+  const names = below.flatMap((pattern) => /^(?!\.\.?\/)[^*?/]+\//.exec(pattern.slice(prefix.length))?.[0] ?? []);
+  return [...new Set(names)].map((name) => ({ ...DIRECTORY, name }));
+}
+
+export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
+  if (path.bucket === '') return DIRECTORY;
+  try {
+    const headers = await s3.call('HEAD', path);
+    return path.key === '' ? DIRECTORY : fileAttributes(headers);
+  } catch (error) {
+    // HEAD refuses an SSE-C object without its key.
+    const isUnreadable = hasStatus(error, 'denied') || hasS3Code(error, 'InvalidRequest');
+    if (!isUnreadable && !hasS3Code(error, 'NoSuchKey')) throw error;
+    const siblings =
+      isUnreadable && path.key !== ''
+        ? await unlessStatus(listPage(s3, path.bucket, path.key, { limit: 1 }), 'denied')
+        : undefined;
+    const file = siblings?.entries.find(({ name }) => name === '');
+    if (file !== undefined) return file;
+    // As with MinIO, `put FILE BUCKET/NEW/` needs no mkdir.
+    if (path.hasTrailingSlash || isInPolicy(s3, path) || (await hasObjects(s3, path))) return DIRECTORY;
+    throw siblings === undefined ? error : noSuchFile(path);
+  }
+}
+
+const noSuchFile = ({ text }: Path): SftpError => new SftpError('missing', `${text} does not exist.`);
+const isADirectory = ({ text }: Path): SftpError => new SftpError('failure', `${text} is a directory.`);
+
+/** S3 allows an object and a prefix with one name. That counts as a file, which can be replaced. */
+export async function refuseDirectory(s3: S3Calls, path: Path): Promise<void> {
+  if ((await hasObjects(s3, path)) && (await stat(s3, path)).isDirectory) throw isADirectory(path);
+}
+
+export async function refuseFile(s3: S3Calls, path: Path): Promise<void> {
+  if ((await unlessStatus(stat(s3, path), 'missing', 'denied'))?.isDirectory === false)
+    throw new SftpError('failure', `${path.text} is a file, not a directory.`);
+}
+
+/** As with MinIO, it succeeds for a prefix that exists. */
+export async function makeDirectory(s3: S3Calls, path: Path): Promise<void> {
+  if (path.bucket === '') throw new SftpError('failure', 'The root directory already exists.');
+  if (path.key !== '') await refuseFile(s3, path);
+  await s3.call('PUT', { bucket: path.bucket, key: prefixOf(path) });
+}
+
+/** It deletes only the marker. A prefix without one vanishes with its last file, so a missing one counts as removed. */
+export async function removeDirectory(s3: S3Calls, path: Path): Promise<void> {
+  const { bucket, text } = path;
+  if (bucket === '') throw new SftpError('failure', 'The root directory cannot be removed.');
+  if (path.key !== '') {
+    const { entries } = await listPage(s3, bucket, prefixOf(path), { limit: 2 });
+    if (entries.some(({ name }) => name !== '')) throw new SftpError('failure', `The directory ${text} is not empty.`);
+    if (entries.length === 0) return refuseFile(s3, path);
+  }
+  await s3.call('DELETE', { bucket, key: prefixOf(path) });
+}
+
+export async function removeFile(s3: S3Calls, path: Path): Promise<void> {
+  requireFileName(path);
+  if ((await unlessStatus(stat(s3, path), 'denied'))?.isDirectory === true) throw isADirectory(path);
+  await s3.call('DELETE', path);
+}
+
+/** An open directory, which holds one page of its listing. */
+export class Listing {
+  readonly attributes: Attributes = DIRECTORY;
+
+  private constructor(
+    private readonly s3: S3Calls,
+    private readonly path: Path,
+    private page: Page,
+  ) {}
+
+  static async open(s3: S3Calls, path: Path): Promise<Listing> {
+    const listed = path.bucket === '' ? listBuckets(s3) : listPage(s3, path.bucket, prefixOf(path));
+    const page = await listed.catch((error: unknown) => {
+      const entries = hasStatus(error, 'denied') ? directoriesInPolicy(s3, path) : [];
+      if (entries.length === 0) throw error;
+      return { entries, token: '' };
+    });
+    if (path.key !== '' && page.entries.length === 0 && page.token === '' && !isInPolicy(s3, path))
+      throw noSuchFile(path);
+    return new Listing(s3, path, page);
+  }
+
+  /** Empty at the end. */
+  async next(): Promise<readonly Entry[]> {
+    for (;;) {
+      const { entries, token } = this.page;
+      const batch = entries
+        .splice(0, ENTRIES_PER_RESPONSE)
+        .map((entry) => ({ ...entry, name: entry.name.replace(/\/$/, '') }))
+        .filter(({ name }) => name !== '');
+      if (batch.length > 0 || token === '') return batch;
+      this.page = await listPage(this.s3, this.path.bucket, prefixOf(this.path), { token });
+    }
+  }
+}
+
+async function listBuckets(s3: S3Calls): Promise<Page> {
+  const [buckets] = childrenOf(await s3.list(''), 'Buckets');
+  const entries = childrenOf(buckets, 'Bucket').map((bucket) => ({
+    ...DIRECTORY,
+    name: textOf(bucket, 'Name'),
+    modifiedMs: Date.parse(textOf(bucket, 'CreationDate')),
+  }));
+  return { entries, token: '' };
+}

@@ -1,0 +1,53 @@
+/** One PutObject whose size is not known in advance. The object appears only if the body is ended. */
+import type { ClientRequest } from 'node:http';
+import { contentTypeOf } from '../../../shared/base/index.js';
+import { responseTo, type ObjectName, type S3Calls } from './s3-calls.js';
+
+export class StreamedPut {
+  readonly #outcome: Promise<unknown>;
+  #hasEnded = false;
+  #wake: (() => void) | undefined;
+
+  private constructor(private readonly request: ClientRequest) {
+    this.#outcome = responseTo(request).then((response) => response.resume());
+    this.#outcome.catch(() => {
+      this.abort();
+      this.#wake?.();
+    });
+  }
+
+  /** Resolves when the S3 API has authorized the upload and waits for its body. */
+  static async start(s3: S3Calls, name: ObjectName, mustBeNew: boolean): Promise<StreamedPut> {
+    const request = s3.start('PUT', name, {
+      expect: '100-continue',
+      'transfer-encoding': 'chunked',
+      'content-type': contentTypeOf(name.key),
+      ...(mustBeNew && { 'if-none-match': '*' }),
+    });
+    const put = new StreamedPut(request);
+    await put.#until((done) => request.once('continue', done));
+    return put;
+  }
+
+  /** Resolves when the buffer can be used again. */
+  write(data: Buffer): Promise<void> {
+    return this.#until((done) => this.request.write(data, done));
+  }
+
+  /** Resolves when the object is durable. */
+  async end(): Promise<void> {
+    if (!this.request.destroyed) this.request.end();
+    await this.#outcome;
+    this.#hasEnded = true;
+  }
+
+  /** Does nothing after `end`. */
+  abort(): void {
+    if (!this.#hasEnded) this.request.destroy();
+  }
+
+  async #until(begin: (done: () => void) => void): Promise<void> {
+    if (!this.request.destroyed) await new Promise<void>((resolve) => begin((this.#wake = () => resolve())));
+    if (this.request.destroyed) await this.#outcome;
+  }
+}

@@ -1,0 +1,240 @@
+/** One SFTP session. Requests run one at a time, in their order, so a client that sends faster is held back by SSH. */
+import { setImmediate } from 'node:timers/promises';
+import { escapeControls, isStorageError, shortened, type Log } from '../../../shared/base/index.js';
+import type { Locker } from '../../../engine/cluster/index.js';
+import { Listing, makeDirectory, removeDirectory, removeFile, stat, type Attributes } from '../files/directories.js';
+import { Download } from '../files/download.js';
+import { parsePath, type Path } from '../files/path.js';
+import { rename } from '../files/rename.js';
+import type { S3Calls } from '../files/s3-calls.js';
+import { Upload } from '../files/upload.js';
+import { LIMITS, type NodeUsage } from '../limits.js';
+import type { PacketChannel } from '../ssh/packet-channel.js';
+import { SftpError, unlessStatus } from '../status.js';
+import { WireReader } from '../data-types.js';
+import {
+  attributesReply,
+  dataReply,
+  encodeReply,
+  entriesReply,
+  EXTENSION,
+  handleReply,
+  LIMITS_REPLY,
+  OK,
+  pathReply,
+  PROTOCOL_VERSION,
+  readNewSize,
+  readWriteMode,
+  REQUEST,
+  statusReply,
+  VERSION_REPLY,
+  type Reply,
+} from './packets.js';
+
+interface SessionTools {
+  readonly s3: S3Calls;
+  readonly locker: Locker;
+  readonly usage: NodeUsage;
+  readonly log: Log;
+  readonly isRevoked: () => boolean;
+}
+
+type Handle = Download | Upload | Listing;
+
+/** Some requests need no I/O, so nothing else would let other clients run. */
+const REQUESTS_PER_TURN = 32;
+
+export class SftpSession {
+  readonly #handles = new Map<string, Handle>();
+  #lastHandle = 0;
+  #isWorking = false;
+  #isStopping = false;
+
+  constructor(
+    private readonly channel: PacketChannel,
+    private readonly tools: SessionTools,
+  ) {}
+
+  get isIdle(): boolean {
+    return !this.#isWorking && this.#handles.size === 0;
+  }
+
+  /** Refuses new handles. If `isLate`, it also ends work that outlasts a connection, such as a long rename. */
+  stop(isLate: boolean): void {
+    this.#isStopping = true;
+    if (isLate) this.tools.s3.abort();
+  }
+
+  /** Serves requests until the channel ends. Uploads that are still open then are discarded. */
+  async run(): Promise<void> {
+    const { channel } = this;
+    let failure: string | undefined;
+    try {
+      for (let count = 1; ; count++) {
+        const packet = await channel.receive();
+        if (packet === undefined || this.tools.isRevoked()) break;
+        this.#isWorking = true;
+        await channel.send(await this.#respond(new WireReader(packet)));
+        this.#isWorking = false;
+        if (count % REQUESTS_PER_TURN === 0) await setImmediate();
+      }
+    } catch (error) {
+      failure = (error as Error).message;
+    }
+    for (const name of this.#handles.keys()) this.#release(name);
+    channel.close(failure);
+  }
+
+  async #respond(request: WireReader): Promise<Buffer[]> {
+    const [type, id] = [request.uint8(), request.uint32()];
+    if (type === REQUEST.init) return encodeReply(PROTOCOL_VERSION, VERSION_REPLY);
+    try {
+      return encodeReply(id, (await this.#execute(type, request)) ?? OK);
+    } catch (error) {
+      // OpenSSH shows only "Failure".
+      if (error instanceof SftpError && error.status === 'failure')
+        this.tools.log.warn('an SFTP request was refused', { reason: escapeControls(error.message) });
+      if (error instanceof SftpError) return encodeReply(id, statusReply(error));
+      this.tools.log.error('an SFTP request failed', { type, cause: error });
+      const message = isStorageError(error) ? error.message : "Internal error; see the server's log.";
+      return encodeReply(id, statusReply({ status: 'failure', message }));
+    }
+  }
+
+  async #execute(type: number, request: WireReader): Promise<Reply | void> {
+    const { s3, usage } = this.tools;
+    const path = (): Path => parsePath(request.text());
+    switch (type) {
+      case REQUEST.open: {
+        const [file, mode] = [path(), readWriteMode(request)];
+        return this.#open(() => (mode === undefined ? Download.open(s3, file) : Upload.open(s3, file, mode, usage)));
+      }
+      case REQUEST.opendir:
+        return this.#open(() => Listing.open(s3, path()));
+      case REQUEST.close:
+        return this.#close(request.text());
+      case REQUEST.read: {
+        const file = this.#handle(request.text());
+        if (!(file instanceof Download))
+          throw new SftpError('unsupported', 'Only a file that was opened read-only can be read.');
+        return dataReply(await file.read(request.uint64(), Math.min(request.uint32(), LIMITS.dataBytes)));
+      }
+      case REQUEST.write: {
+        const file = this.#handle(request.text());
+        if (!(file instanceof Upload)) throw new SftpError('failure', 'The file is not open for writing.');
+        return file.write(request.uint64(), request.bytes());
+      }
+      case REQUEST.readdir: {
+        const directory = this.#handle(request.text());
+        if (!(directory instanceof Listing)) throw new SftpError('failure', 'The handle is not a directory.');
+        return entriesReply(await directory.next(), s3.nowMs);
+      }
+      case REQUEST.stat:
+      case REQUEST.lstat:
+        return attributesReply(await this.#stat(path()));
+      case REQUEST.fstat:
+        return attributesReply(this.#handle(request.text()).attributes);
+      case REQUEST.setstat:
+        return this.#setAttributes(path(), readNewSize(request));
+      case REQUEST.fsetstat:
+        return resize(this.#handle(request.text()), readNewSize(request));
+      case REQUEST.realpath:
+        return pathReply(path().text);
+      case REQUEST.mkdir:
+        return makeDirectory(s3, path());
+      case REQUEST.rmdir:
+        return removeDirectory(s3, path());
+      case REQUEST.remove:
+        return removeFile(s3, this.#closedPath(request));
+      case REQUEST.rename:
+        return this.#rename(request, false);
+      case REQUEST.readlink:
+      case REQUEST.symlink:
+        throw new SftpError('unsupported', 'Links are not supported.');
+      case REQUEST.extended:
+        return this.#extension(request.text(), request);
+      default:
+        throw new SftpError('unsupported', `The request type ${type} is not supported.`);
+    }
+  }
+
+  async #extension(name: string, request: WireReader): Promise<Reply | void> {
+    if (name === EXTENSION.limits) return LIMITS_REPLY;
+    if (name === EXTENSION.rename) return this.#rename(request, true);
+    throw new SftpError('unsupported', `The extension ${shortened(name)} is not supported.`);
+  }
+
+  #rename(request: WireReader, replaces: boolean): Promise<void> {
+    return rename(this.tools, this.#closedPath(request), this.#closedPath(request), replaces);
+  }
+
+  /** An upload cannot follow a rename or a removal, and would bring the name back. */
+  #closedPath(request: WireReader): Path {
+    const path = parsePath(request.text());
+    if (this.#uploadOf(path)) throw new SftpError('failure', `${path.text} is open for writing; close it first.`);
+    return path;
+  }
+
+  async #open(open: () => Promise<Handle>): Promise<Reply> {
+    const { usage } = this.tools;
+    if (this.#isStopping) throw new SftpError('failure', 'The server is stopping; connect again.');
+    if (this.#handles.size >= LIMITS.handlesPerSession || usage.handles >= LIMITS.handlesPerNode)
+      throw new SftpError(
+        'failure',
+        `Too many open files: the limit is ${LIMITS.handlesPerSession} per session and ${LIMITS.handlesPerNode} per node.`,
+      );
+    const name = String(++this.#lastHandle);
+    usage.handles++;
+    try {
+      this.#handles.set(name, await open());
+    } catch (error) {
+      usage.handles--;
+      throw error;
+    }
+    return handleReply(name);
+  }
+
+  async #close(name: string): Promise<void> {
+    const handle = this.#handle(name);
+    try {
+      if (handle instanceof Upload) await handle.commit();
+    } finally {
+      this.#release(name);
+    }
+  }
+
+  #release(name: string): void {
+    const handle = this.#handle(name);
+    if (!(handle instanceof Listing)) handle.release();
+    this.#handles.delete(name);
+    this.tools.usage.handles--;
+  }
+
+  #handle(name: string): Handle {
+    const handle = this.#handles.get(name);
+    if (handle === undefined) throw new SftpError('failure', 'The handle is not open.');
+    return handle;
+  }
+
+  /** Clients inspect and change a file by its name while they upload it. */
+  #uploadOf({ text }: Path): Handle | undefined {
+    return [...this.#handles.values()].find((handle) => handle instanceof Upload && handle.path.text === text);
+  }
+
+  async #stat(path: Path): Promise<Attributes> {
+    return this.#uploadOf(path)?.attributes ?? stat(this.tools.s3, path);
+  }
+
+  async #setAttributes(path: Path, size: number | undefined): Promise<void> {
+    // Clients set the time after each upload, also for users who may only write.
+    if (size === undefined) await unlessStatus(this.#stat(path), 'denied');
+    else resize(this.#uploadOf(path) ?? { attributes: await this.#stat(path) }, size);
+  }
+}
+
+function resize(file: Pick<Handle, 'attributes'>, size: number | undefined): void {
+  if (size === undefined) return;
+  if (file instanceof Upload) file.setSize(size);
+  else if (size !== file.attributes.size)
+    throw new SftpError('unsupported', 'The size of an existing file cannot be changed; upload the whole file.');
+}

@@ -1,0 +1,77 @@
+/** SSH public keys and signatures (RFC 4253, 5656, 8332 and 8709). ssh2 leaves their verification to its caller. */
+import { createPublicKey, verify, type JsonWebKey, type KeyObject } from 'node:crypto';
+import { WireReader } from '../data-types.js';
+
+/** With the type of key that makes the signature, and its hash. */
+export const SIGNATURE_ALGORITHMS: ReadonlyMap<string, { readonly type: string; readonly hash: string | null }> =
+  new Map([
+    ['ssh-ed25519', { type: 'ssh-ed25519', hash: null }],
+    ['ecdsa-sha2-nistp256', { type: 'ecdsa-sha2-nistp256', hash: 'sha256' }],
+    ['ecdsa-sha2-nistp384', { type: 'ecdsa-sha2-nistp384', hash: 'sha384' }],
+    ['ecdsa-sha2-nistp521', { type: 'ecdsa-sha2-nistp521', hash: 'sha512' }],
+    ['rsa-sha2-256', { type: 'ssh-rsa', hash: 'sha256' }],
+    ['rsa-sha2-512', { type: 'ssh-rsa', hash: 'sha512' }],
+    ['ssh-rsa', { type: 'ssh-rsa', hash: 'sha1' }],
+  ]);
+
+export interface PublicKey {
+  readonly type: string;
+  readonly key: KeyObject;
+}
+
+export interface Signature {
+  readonly algorithm: string;
+  readonly bytes: Buffer;
+  /** Of ECDSA's two numbers. */
+  readonly dsaEncoding: 'der' | 'ieee-p1363';
+}
+
+const curveBits = (name: string): number => Number(/^ecdsa-sha2-nistp(256|384|521)$/.exec(name)?.[1] ?? 0);
+
+/** Reads the fields that follow the type. Throws if they are invalid or the type is not supported. */
+export function readKey(reader: WireReader, type = reader.text()): PublicKey {
+  return { type, key: createPublicKey({ format: 'jwk', key: readJwk(reader, type) }) };
+}
+
+function readJwk(reader: WireReader, type: string): JsonWebKey {
+  const field = (): string => reader.bytes().toString('base64url');
+  if (type === 'ssh-ed25519') return { kty: 'OKP', crv: 'Ed25519', x: field() };
+  if (type === 'ssh-rsa') return { kty: 'RSA', e: field(), n: field() };
+  const bits = curveBits(type);
+  if (bits === 0 || reader.text() !== `nistp${bits}`) throw new Error('the key type is not supported');
+  const point = reader.bytes().subarray(1);
+  const half = point.length >> 1;
+  return { kty: 'EC', crv: `P-${bits}`, x: point.toString('base64url', 0, half), y: point.toString('base64url', half) };
+}
+
+/** KeyObject.equals leaves an OpenSSL error behind for keys of different types, which fails a later operation. */
+export const isSameKey = (one: KeyObject, other: KeyObject): boolean =>
+  one.export({ format: 'der', type: 'spki' }).equals(other.export({ format: 'der', type: 'spki' }));
+
+/** `TYPE BASE64 [COMMENT]`. Undefined for any other line, such as one with options, which would not be enforced. */
+export function parseKeyLine(line: string): KeyObject | undefined {
+  const [name, encoded = ''] = line.trim().split(/\s+/);
+  try {
+    const { type, key } = readKey(new WireReader(Buffer.from(encoded, 'base64')));
+    return type === name ? key : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export function parseSignature(encoded: Buffer): Signature {
+  const reader = new WireReader(encoded);
+  const [algorithm, bytes] = [reader.text(), reader.bytes()];
+  const width = Math.ceil(curveBits(algorithm) / 8);
+  const numbers = new WireReader(bytes);
+  const padded = (): Buffer => Buffer.concat([Buffer.alloc(width), numbers.bytes()]).subarray(-width);
+  return { algorithm, bytes: width === 0 ? bytes : Buffer.concat([padded(), padded()]), dsaEncoding: 'ieee-p1363' };
+}
+
+export function isSignedBy({ type, key }: PublicKey, data: Buffer, signature: Signature): boolean {
+  const algorithm = SIGNATURE_ALGORITHMS.get(signature.algorithm);
+  return (
+    algorithm?.type === type &&
+    verify(algorithm.hash, data, { key, dsaEncoding: signature.dsaEncoding }, signature.bytes)
+  );
+}

@@ -1,0 +1,39 @@
+/** The only code that depends on the internals of ssh2. The tests with real clients cover it. */
+import type { Connection, PublicKeyAuthContext, ServerChannel } from 'ssh2';
+import { assert } from '../../../shared/base/index.js';
+
+interface Protocol {
+  readonly _handlers: { SERVICE_REQUEST: (protocol: Protocol, service: string) => void };
+  /** Set during a key exchange. */
+  readonly _kexinit: unknown;
+  serviceAccept(service: string): void;
+}
+
+const protocolOf = (ssh: Connection): Protocol => (ssh as unknown as { _protocol: Protocol })._protocol;
+
+/** Paramiko requests the authentication service again for each attempt, and ssh2 would disconnect. */
+export function allowRepeatedServiceRequests(ssh: Connection): void {
+  const { _handlers: handlers } = protocolOf(ssh);
+  const strict = handlers.SERVICE_REQUEST;
+  ssh.once('authentication', () => {
+    handlers.SERVICE_REQUEST = (protocol, service) =>
+      service === 'ssh-userauth' ? protocol.serviceAccept(service) : strict(protocol, service);
+  });
+}
+
+/** Meanwhile, ssh2 queues outgoing packets without a limit. */
+export function isExchangingKeys(ssh: Connection): boolean {
+  const protocol = protocolOf(ssh);
+  assert('_kexinit' in protocol, 'ssh2 records a key exchange in _kexinit');
+  return protocol._kexinit !== undefined;
+}
+
+/** Returns the algorithm that the client named. For RSA, ssh2 replaces it, but its reply must repeat it (RFC 4252, 7). */
+export function restoreKeyAlgorithm({ key, hashAlgo }: PublicKeyAuthContext): string {
+  if (hashAlgo !== undefined) key.algo = hashAlgo.replace('sha', 'rsa-sha2-');
+  return key.algo;
+}
+
+/** ssh2 splits data by the client's packet size in one loop, which never ends for a size of 0. */
+export const hasUsablePacketSize = ({ outgoing }: ServerChannel): boolean =>
+  (outgoing as { packetSize: number }).packetSize >= 1024;

@@ -1,0 +1,187 @@
+/**
+ * Finds out when a bucket has received the versions that a peer held when the two were linked. It lists the peer's
+ * bucket, and continues at the first key that was missing. It waits only for versions that the peer will send.
+ */
+import { errorMessage, isStorageError, mapInOrder } from '../../../shared/base/index.js';
+import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../../shared/bucket/index.js';
+import type { Marker, VersionEntry } from '../../../shared/client/index.js';
+import { isHidden, nsToMs, NULL_VERSION_ID, type XlVersionEntry } from '../../../shared/format/index.js';
+import type { SiteContext } from '../context.js';
+import type { Peer } from '../peer.js';
+import { SKEW_MS, type Site, type SiteState } from '../state.js';
+import { removalCommand } from '../waits.js';
+import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
+import { firstPending } from './pending-versions.js';
+
+/** So that a large bucket does not delay the others. */
+const PAGES_PER_ROUND = 20;
+/** The first page is short, because it usually begins with the version that is still missing. */
+const FIRST_PAGE_KEYS = 50;
+const CONCURRENT_READS = 16;
+/** A listing makes MinIO send the listed versions. It first gets this long to send the bucket's settings and its users. */
+const JOIN_MS = 15_000;
+
+/** MinIO's resync skips a null version of which the target has an earlier write. */
+const REWRITTEN = ', which was written again';
+
+interface Progress {
+  /** All versions up to this key have arrived. */
+  afterKey: string;
+  /** Later versions are ordinary replication lag. */
+  readonly untilMs: number;
+}
+
+export class CatchUp {
+  /** By deployment ID, bucket name, origin and epoch. */
+  readonly #progress = new Map<string, Progress>();
+  /** The buckets for which a failure was logged. */
+  readonly #reported = new Set<string>();
+
+  constructor(private readonly context: SiteContext) {}
+
+  /** Checks one bucket, or all. True if some bucket is still incomplete. */
+  async check(state: SiteState, only?: string): Promise<boolean> {
+    const { store, clients, clock, signal, log, problems } = this.context;
+    const { peers, updatedMs, self } = state;
+    const names = only === undefined ? (await store.listBuckets()).map(({ name }) => name) : [only];
+    if (only === undefined) {
+      const existing = new Set(names);
+      for (const id of problems.catchUps.keys())
+        if (!existing.has(id.slice(id.indexOf('/') + 1))) problems.catchUps.delete(id);
+    }
+    const incomplete = await Promise.all(
+      peers.map(async (site) => {
+        let peer: Peer | string | undefined;
+        let isIncomplete = false;
+        for (const name of names) {
+          try {
+            const settings = await findBucket(store, name);
+            if (settings === undefined || !bucketSiteState(name, settings).awaited.includes(site.deploymentID)) {
+              problems.catchUps.delete(`${site.deploymentID}/${name}`);
+              continue;
+            }
+            peer ??= await clients.connect(site).catch(errorMessage);
+            if (typeof peer === 'string') {
+              this.#note(
+                site,
+                name,
+                `the site is offline (${peer}), and must return or be removed`,
+                removalCommand(state, site),
+              );
+              isIncomplete = true;
+              continue;
+            }
+            const linkedMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
+            const isJoining = !peer.isMts && settings.createdMs < updatedMs && clock.now() - linkedMs < JOIN_MS;
+            const reason =
+              isJoining || !peer.isSettled
+                ? 'its existing versions have not been compared yet'
+                : await this.#advance(state, peer, name, settings);
+            const fromMinio = reason?.endsWith(REWRITTEN)
+              ? 'replicate verify --repair'
+              : 'admin replicate resync start';
+            const command =
+              peer.epoch === undefined
+                ? `mts ${fromMinio} ${site.name} ${self.name}`
+                : `mts replicate status ${site.name}/${name}`;
+            this.#note(site, name, reason, peer.isSettled ? command : `mts admin replicate status ${site.name}`);
+            isIncomplete ||= reason !== undefined;
+          } catch (error) {
+            signal.throwIfAborted();
+            isIncomplete = true;
+            if (isStorageError(error, 'bucket-not-found')) continue;
+            this.#note(
+              site,
+              name,
+              `the bucket cannot be listed there (${errorMessage(error)})`,
+              `mts doctor ${site.name}`,
+            );
+            if (this.#reported.has(name)) continue;
+            this.#reported.add(name);
+            log.warn(`listing the bucket ${name} on site ${site.name} failed; retrying`, {
+              reason: errorMessage(error),
+            });
+          }
+        }
+        return isIncomplete;
+      }),
+    );
+    if (incomplete.includes(true)) return true;
+    if (only === undefined) for (const memory of [this.#progress, this.#reported, problems.catchUps]) memory.clear();
+    return false;
+  }
+
+  #note({ deploymentID }: Site, bucket: string, reason: string | undefined, command: string): void {
+    const { problems, clock } = this.context;
+    const id = `${deploymentID}/${bucket}`;
+    if (reason === undefined) problems.catchUps.delete(id);
+    else if (problems.catchUps.get(id)?.reason !== reason)
+      problems.catchUps.set(id, { sinceMs: clock.monotonicMs(), reason, command });
+  }
+
+  /** What is still awaited from this peer; undefined once nothing is. */
+  async #advance(state: SiteState, peer: Peer, bucket: string, settings: BucketSettings): Promise<string | undefined> {
+    const { deploymentID } = peer.site;
+    const own = bucketSiteState(bucket, settings);
+    const id = `${deploymentID}/${bucket}/${own.originMs}/${(await this.context.epochs.of(peer.site)).number}`;
+    const progress = this.#progress.get(id) ?? { afterKey: '', untilMs: this.context.clock.now() + SKEW_MS };
+    this.#progress.set(id, progress);
+    const remote = await bucketOn(peer, bucket);
+    const hasBucket = isLive(remote) && !replaces(own, remoteIdentity(remote));
+    const reason = hasBucket ? await this.#firstAwaited(state, peer, { bucket, settings }, progress) : undefined;
+    if (reason !== undefined) return reason;
+    await changeSiteState(this.context, bucket, ({ awaited, originMs }) =>
+      originMs === own.originMs ? { awaited: awaited.filter((one) => one !== deploymentID) } : {},
+    );
+    this.#progress.delete(id);
+    return undefined;
+  }
+
+  async #firstAwaited(
+    state: SiteState,
+    peer: Peer,
+    { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+    progress: Progress,
+  ): Promise<string | undefined> {
+    const { signal } = this.context;
+    // A delete marker that is missing hides nothing that a deletion here could miss.
+    const isAwaited = ({ key, isDeleteMarker, modifiedAt }: VersionEntry): boolean =>
+      !isDeleteMarker && modifiedAt.getTime() <= progress.untilMs && !hasExcludedPrefix(settings, key);
+    const startAfter = progress.afterKey;
+    let marker: Marker | undefined;
+    let lastKey = startAfter;
+    for (let pages = 0; pages < PAGES_PER_ROUND || progress.afterKey === startAfter; pages++) {
+      const from = marker === undefined ? { maxKeys: FIRST_PAGE_KEYS, ...(startAfter && { startAfter }) } : { marker };
+      const { entries, next } = await peer.client.s3.listVersions(bucket, { ...from, signal });
+      const missing: VersionEntry[] = [];
+      const lookups = mapInOrder(entries.filter(isAwaited), CONCURRENT_READS, async (one) =>
+        (await this.#has(bucket, one)) ? [] : [one],
+      );
+      for await (const some of lookups) missing.push(...some);
+      const pending = await firstPending(state, peer, bucket, missing);
+      for (const one of entries) {
+        if (one.key !== lastKey) [progress.afterKey, lastKey] = [lastKey, one.key];
+        if (one !== pending) continue;
+        const isRewritten = (await this.#own(bucket, one)) !== undefined;
+        return `waiting for ${JSON.stringify(one.key)} (version ${one.versionId})${isRewritten ? REWRITTEN : ''}`;
+      }
+      if (next === undefined) return undefined;
+      marker = next;
+    }
+    return `compared up to ${JSON.stringify(progress.afterKey)}`;
+  }
+
+  async #own(bucket: string, { key, versionId }: VersionEntry): Promise<XlVersionEntry | undefined> {
+    return (await this.context.store.records.ofKey(bucket, key)).find(({ header }) => header.versionId === versionId);
+  }
+
+  /** Also true for a version that was deleted or replaced here. */
+  async #has(bucket: string, listed: VersionEntry): Promise<boolean> {
+    const { key, versionId, modifiedAt } = listed;
+    const own = await this.#own(bucket, listed);
+    if (own === undefined) return false;
+    // A folder object has no data to wait for, and no repair sends one that differs only in its time.
+    if (key.endsWith('/') && listed.sizeBytes === 0) return true;
+    return versionId !== NULL_VERSION_ID || isHidden(own) || nsToMs(own.header.modTimeNs) >= modifiedAt.getTime();
+  }
+}

@@ -1,0 +1,37 @@
+/** Which of the buckets that have had a name a site holds, and whether its copy is complete. */
+import { orUndefined } from '../../../shared/base/index.js';
+import { bucketSiteState, siteStateDocuments } from '../../../shared/bucket/index.js';
+import type { BucketIdentity, BucketSettings, BucketSiteState } from '../../../shared/bucket/index.js';
+import type { ObjectStore } from '../../../engine/store/index.js';
+import type { SiteContext } from '../context.js';
+import type { BucketInfo } from '../messages.js';
+import type { Peer } from '../peer.js';
+import { timeMs } from '../state.js';
+
+export async function findBucket(store: ObjectStore, bucket: string): Promise<BucketSettings | undefined> {
+  return orUndefined(store.bucketSettings(bucket), 'bucket-not-found');
+}
+
+export async function bucketOn({ client, site }: Peer, name: string): Promise<BucketInfo | undefined> {
+  return (await client.info(site, { entity: 'bucket', entityvalue: name, showDeleted: 'true' })).Buckets.get(name);
+}
+
+export const isLive = (info: BucketInfo | undefined): info is BucketInfo =>
+  info !== undefined && timeMs(info.bucketTimestamp) > timeMs(info.bucketDeletedTimestamp);
+
+/** MinIO and earlier releases of mts show only a creation time. */
+export const remoteIdentity = ({ mts, bucketTimestamp }: BucketInfo): BucketIdentity =>
+  mts ?? { originMs: timeMs(bucketTimestamp), replacedMs: 0 };
+
+export function changeSiteState(
+  { store, outbox }: Pick<SiteContext, 'store' | 'outbox'>,
+  bucket: string,
+  change: (state: BucketSiteState) => Partial<BucketSiteState>,
+): Promise<void> {
+  return outbox.exclusively(`state/${bucket}`, async () => {
+    const before = bucketSiteState(bucket, await store.bucketSettings(bucket));
+    const after = { ...before, ...change(before) };
+    if (after.awaited.length === 0) after.restoredMs = undefined;
+    if (JSON.stringify(after) !== JSON.stringify(before)) await store.updateBucket(bucket, siteStateDocuments(after));
+  });
+}

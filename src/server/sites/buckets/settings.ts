@@ -1,0 +1,186 @@
+/** The bucket settings that sites share, and their names in the peer protocol. */
+import {
+  bucketLifecycle,
+  bucketQuota,
+  corsDocument,
+  encryptionDocument,
+  NEW_VERSIONING_DOCUMENTS,
+  OBJECT_LOCK_DOCUMENT,
+  objectLockDocument,
+  parseCors,
+  parseEncryption,
+  parseLifecycle,
+  parseObjectLock,
+  parsePublicAccessBlock,
+  parseTagging,
+  parseVersioning,
+  publicAccessBlockDocument,
+  quotaBytes,
+  storedLifecycle,
+  taggingDocument,
+  versioningDocument,
+  type BucketSettings,
+  type LifecycleRule,
+} from '../../../shared/bucket/index.js';
+import { canonicalJson } from '../canonical.js';
+import { SiteError } from '../errors.js';
+import { replicatesExpiry, wireTime, type SiteState } from '../state.js';
+
+const row = <const Row extends { readonly type: string; readonly canonical: (bytes: Uint8Array) => string }>(
+  fields: Row,
+): Row & { readonly isMtsOnly?: true; readonly isMinioView?: true } => fields;
+
+/**
+ * In the order in which they are sent. `member` is the name in a change; `listed` and `time` are those in `metainfo`.
+ * `canonical` gives equal texts for equal settings, and the empty text for one that has no effect.
+ */
+export const SETTINGS = [
+  row({
+    type: 'version-config',
+    document: 'VersioningConfigXML',
+    member: 'versioningConfig',
+    listed: 'versioningConfig',
+    time: 'versioningTimestamp',
+    canonical: (bytes) => versioningDocument(parseVersioning(bytes, 'stored')),
+  }),
+  row({
+    type: 'object-lock-config',
+    document: 'ObjectLockConfigXML',
+    member: 'objectLockConfig',
+    listed: 'objectLockConfig',
+    time: 'olockTimestamp',
+    canonical: (bytes) => objectLockDocument(parseObjectLock(bytes, 'stored')),
+  }),
+  row({
+    type: 'public-access-block',
+    document: 'PublicAccessBlockXML',
+    member: 'publicAccessBlock',
+    listed: 'publicAccessBlock',
+    time: 'publicAccessBlockTimestamp',
+    canonical: (bytes) => publicAccessBlockDocument(parsePublicAccessBlock(bytes)),
+    isMtsOnly: true,
+  }),
+  row({
+    type: 'policy-config',
+    document: 'PolicyConfigJSON',
+    member: 'policy',
+    listed: 'policy',
+    time: 'policyTimestamp',
+    canonical: (bytes) => canonicalJson(jsonOf(bytes)),
+  }),
+  row({
+    type: 'tags',
+    document: 'TaggingConfigXML',
+    member: 'tags',
+    listed: 'tags',
+    time: 'tagTimestamp',
+    canonical: (bytes) => taggingDocument(parseTagging(bytes, 'bucket')),
+  }),
+  row({
+    type: 'sse-config',
+    document: 'EncryptionConfigXML',
+    member: 'sseConfig',
+    listed: 'sseConfig',
+    time: 'sseTimestamp',
+    canonical: (bytes) => encryptionDocument(parseEncryption(bytes, 'stored')),
+  }),
+  row({
+    type: 'quota-config',
+    document: 'QuotaConfigJSON',
+    member: 'quota',
+    listed: 'quotaConfig',
+    time: 'quotaTimestamp',
+    canonical: (bytes) => (quotaBytes(bytes) === 0 ? '' : String(quotaBytes(bytes))),
+  }),
+  row({
+    type: 'lc-config',
+    document: 'LifecycleConfigXML',
+    member: 'expLCConfig',
+    listed: 'expLCConfig',
+    time: 'expLCTimestamp',
+    canonical: (bytes) => canonicalRules(bytes, false),
+  }),
+  row({
+    type: 'cors-config',
+    document: 'CorsConfigXML',
+    member: 'cors',
+    listed: 'corsConfig',
+    time: 'corsTimestamp',
+    canonical: (bytes) => corsDocument(parseCors(bytes)),
+    isMtsOnly: true,
+  }),
+] as const;
+export type Setting = (typeof SETTINGS)[number];
+export type SettingType = Setting['type'];
+
+/** On the wire, a bucket policy has the same type as an IAM policy. */
+export const wireType = ({ type }: Setting): string => (type === 'policy-config' ? 'policy' : type);
+
+export const sharedSettings = (state: SiteState, isMts: boolean): readonly Setting[] =>
+  SETTINGS.filter(
+    ({ type, isMtsOnly }) => (isMts || isMtsOnly !== true) && (type !== 'lc-config' || replicatesExpiry(state)),
+  ).map((setting) =>
+    isMts || setting.type !== 'lc-config'
+      ? setting
+      : { ...setting, isMinioView: true, canonical: (bytes: Uint8Array) => canonicalRules(bytes, true) },
+  );
+
+function canonicalRules(bytes: Uint8Array, isMinioView: boolean): string {
+  const rules = expiryRules(parseLifecycle(bytes, 'stored').rules, isMinioView).sort((a, b) => (a.id < b.id ? -1 : 1));
+  return rules.length === 0 ? '' : storedLifecycle({ rules: rules.map((rule) => ({ ...rule, isOldForm: false })) });
+}
+
+const jsonOf = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString());
+
+/**
+ * The parts of lifecycle rules that sites share. Transitions name tiers, which each site has for itself.
+ * @param isMinioView MinIO neither shows nor keeps a peer's actions for delete markers and incomplete uploads
+ */
+export function expiryRules(rules: readonly LifecycleRule[], isMinioView = false): LifecycleRule[] {
+  const isShared = ({ expiration, noncurrent, deleteMarkerDays }: LifecycleRule): boolean =>
+    (noncurrent ?? (isMinioView ? (expiration?.days ?? expiration?.dateMs) : (expiration ?? deleteMarkerDays))) !==
+    undefined;
+  const omitted = isMinioView && { deleteMarkerDays: undefined, abortUploadDays: undefined };
+  return rules.filter(isShared).map((rule) => ({ ...rule, transitions: [], noncurrentTransitions: [], ...omitted }));
+}
+
+/** The document as other sites get it; undefined where it is not set. */
+export function sharedDocument(
+  { type, document, isMinioView }: Setting,
+  settings: BucketSettings,
+): Uint8Array | undefined {
+  const stored = settings.documents.get(document);
+  const updatedMs = settings.updatedMs.get(document) ?? 0;
+  if (type === 'lc-config' && (stored !== undefined || updatedMs > settings.createdMs)) {
+    const rules = expiryRules(bucketLifecycle(settings)?.rules ?? [], isMinioView);
+    return Buffer.from(storedLifecycle({ rules, expiryUpdatedAt: wireTime(updatedMs) }));
+  }
+  if (type === 'quota-config' && stored !== undefined) return Buffer.from(JSON.stringify(bucketQuota(stored)));
+  if (stored !== undefined || !settings.objectLockEnabled) return stored;
+  // Buckets of early 2020 have a flag instead of these documents.
+  if (type === 'object-lock-config') return Buffer.from(OBJECT_LOCK_DOCUMENT);
+  return type === 'version-config' ? Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled) : undefined;
+}
+
+/** The members `policy` and `quota` hold JSON as it is; all others hold base64. */
+const isJson = (member: string): boolean => member === 'policy' || member === 'quota';
+
+export function encodeMember(member: string, bytes: Uint8Array | undefined): unknown {
+  return bytes && (isJson(member) ? jsonOf(bytes) : Buffer.from(bytes).toString('base64'));
+}
+
+export function decodeMember(member: string, value: unknown): Uint8Array | undefined {
+  if (value === undefined || value === null || value === '') return undefined;
+  if (isJson(member)) return Buffer.from(JSON.stringify(value));
+  if (typeof value === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(value)) return Buffer.from(value, 'base64');
+  throw new SiteError(`Invalid site replication message: ${member}: expected base64`);
+}
+
+/** A document that cannot be parsed equals only its own bytes. */
+export function canonicalSetting(setting: Setting, bytes: Uint8Array | undefined): string {
+  try {
+    return bytes === undefined ? '' : setting.canonical(bytes);
+  } catch {
+    return Buffer.from(bytes ?? []).toString('base64');
+  }
+}

@@ -1,0 +1,44 @@
+/** What the parts of site replication share in a node's main process. */
+import type { Clock, Log } from '../../shared/base/index.js';
+import type { Kms } from '../../engine/content/index.js';
+import type { Changes, IamDocuments, Sources, SourceSettings } from '../iam/index.js';
+import type { Replication } from '../replication/index.js';
+import type { Store } from '../../engine/store/index.js';
+import type { DeletionLog } from './deletion-log.js';
+import type { Epochs } from './epochs.js';
+import type { KnownIdentities } from './identities/known.js';
+import type { Outbox } from './outbox.js';
+import type { PeerClients } from './peer.js';
+import type { Problems } from './problems.js';
+import type { SiteRecorder } from './recorder.js';
+import type { SiteDocuments } from './state.js';
+
+export interface SiteOptions {
+  readonly deploymentId: string;
+  readonly region: () => string;
+  readonly recorder: SiteRecorder;
+  readonly documents: SiteDocuments;
+  /** Changes through `store`, `changes` and `identityDocuments` are not recorded for the peers. */
+  readonly store: Store;
+  readonly changes: Changes;
+  readonly identityDocuments: Pick<IamDocuments, 'read'>;
+  readonly replication: Replication;
+  readonly sources: () => Sources;
+  readonly sourceSettings: () => SourceSettings;
+  readonly kms: Kms | undefined;
+  /** CA certificates in PEM, trusted in addition to the usual ones. */
+  readonly authorities: readonly string[];
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface SiteContext extends SiteOptions {
+  readonly outbox: Outbox;
+  readonly clients: PeerClients;
+  readonly known: KnownIdentities;
+  readonly epochs: Epochs;
+  readonly deletions: DeletionLog;
+  readonly problems: Problems;
+  /** Aborts when the server closes. */
+  readonly signal: AbortSignal;
+}

@@ -1,0 +1,102 @@
+/**
+ * The versions that clients have permanently deleted, for a site that is restored or joins again. A version is deleted
+ * there only with this evidence, never because this site lacks it. A crash loses the entries of the last second.
+ */
+import { randomUUID } from 'node:crypto';
+import { errorMessage, pause, type Clock, type Log } from '../../shared/base/index.js';
+import { storedDocument } from '../../shared/encoding/index.js';
+import { DELETIONS_KEPT_MS, OWN_PREFIX, type SiteDocuments } from './state.js';
+
+const PREFIX = `${OWN_PREFIX}deleted/`;
+const SEGMENT_ENTRIES_MAX = 500;
+const SEGMENT_MS = 3_600_000;
+const WRITE_GAP_MS = 1000;
+/** While the drives refuse writes. */
+const UNSAVED_MAX = 100_000;
+
+export interface DeletedVersion {
+  readonly bucket: string;
+  readonly key: string;
+  readonly versionId: string;
+  readonly modifiedMs: number;
+}
+
+const stored = storedDocument<DeletedVersion[]>({
+  name: 'log of deleted versions',
+  version: 1,
+  schema: (v) =>
+    v.array(v.openFields({ bucket: v.string(), key: v.string(), versionId: v.string(), modifiedMs: v.number() })),
+});
+
+interface DeletionLogOptions {
+  readonly documents: SiteDocuments;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export class DeletionLog {
+  readonly #unsaved: DeletedVersion[] = [];
+  /** Each node appends to a segment of its own. */
+  #segment = { path: '', startedMs: -Infinity };
+  #writing: Promise<void> = Promise.resolve();
+  #isScheduled = false;
+
+  constructor(private readonly options: DeletionLogOptions) {}
+
+  note(version: DeletedVersion): void {
+    if (this.#unsaved.length < UNSAVED_MAX) this.#unsaved.push(version);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    void pause(WRITE_GAP_MS, undefined).then(() => {
+      this.#isScheduled = false;
+      return this.flush();
+    });
+  }
+
+  /** Never rejects. */
+  flush(): Promise<void> {
+    return (this.#writing = this.#writing
+      .then(() => this.#write())
+      .catch((error: unknown) =>
+        this.options.log.warn('saving the log of deleted versions failed', { reason: errorMessage(error) }),
+      ));
+  }
+
+  /** The segments whose paths follow `after`, oldest first. */
+  async *segments(after: string): AsyncGenerator<{ path: string; versions: readonly DeletedVersion[] }, void> {
+    await this.flush();
+    for await (const { path } of this.options.documents.list(PREFIX))
+      if (path > after) yield { path, versions: await this.#read(path) };
+  }
+
+  async prune(keptMs = DELETIONS_KEPT_MS): Promise<void> {
+    const { documents, clock } = this.options;
+    await this.flush();
+    for await (const { path, changedMs } of documents.list(PREFIX))
+      if (clock.now() - changedMs > keptMs) await documents.remove(path);
+  }
+
+  clear(): Promise<void> {
+    return this.prune(-Infinity);
+  }
+
+  async #read(path: string): Promise<DeletedVersion[]> {
+    const bytes = await this.options.documents.read(path);
+    return bytes === undefined ? [] : stored.decode(bytes, path);
+  }
+
+  async #write(): Promise<void> {
+    const { documents, clock } = this.options;
+    for (let left = this.#unsaved.length; left > 0;) {
+      const nowMs = clock.now();
+      if (nowMs - this.#segment.startedMs > SEGMENT_MS)
+        this.#segment = { path: `${PREFIX}${nowMs}-${randomUUID()}`, startedMs: nowMs };
+      // Read each time, because another node may have cleared the log.
+      const saved = await this.#read(this.#segment.path);
+      const added = this.#unsaved.slice(0, SEGMENT_ENTRIES_MAX - saved.length);
+      await documents.writePlain(this.#segment.path, stored.encode([...saved, ...added]));
+      left -= this.#unsaved.splice(0, added.length).length;
+      if (saved.length + added.length >= SEGMENT_ENTRIES_MAX) this.#segment.startedMs = -Infinity;
+    }
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * The epoch of this site's relation with each peer. What was delivered in an earlier epoch does not count. One begins
+ * with each join, and when a peer has lost a checkpoint that it once confirmed: its drives were restored from a backup.
+ */
+import { storedDocument } from '../../shared/encoding/index.js';
+import type { Outbox } from './outbox.js';
+import { OWN_PREFIX, type Site, type SiteDocuments } from './state.js';
+
+export interface Epoch {
+  /** 0 for a site that was never a peer, or that joined under an earlier release. */
+  readonly number: number;
+  /** The last checkpoint that this site has stored for the peer. */
+  readonly held: number;
+  /** The last checkpoint that the peer has stored for this site. */
+  readonly confirmed: number;
+  /** What the peer has yet to get, in this order. */
+  readonly steps: readonly ExchangeStep[];
+  /** Where the first step continues. */
+  readonly cursor: string;
+}
+
+export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
+export type ExchangeStep = (typeof EXCHANGE_STEPS)[number];
+
+const NO_EPOCH: Epoch = { number: 0, held: 0, confirmed: 0, steps: [], cursor: '' };
+
+const stored = storedDocument<Epoch>({
+  name: 'epoch of a peer site',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      number: v.number(),
+      held: v.number(),
+      confirmed: v.number(),
+      steps: v.array(v.oneOf(EXCHANGE_STEPS)),
+      cursor: v.string(),
+    }),
+});
+
+type PeerId = Pick<Site, 'deploymentID'>;
+
+const pathOf = ({ deploymentID }: PeerId): string => `${OWN_PREFIX}epochs/${deploymentID}.json`;
+
+/** True while a site may hold what its peer has deleted. @param ofPeer the peer's epoch for that site */
+export function isBehind(held: number, ofPeer: Pick<Epoch, 'confirmed' | 'steps'>): boolean {
+  return held < ofPeer.confirmed || ofPeer.steps.some((step) => step !== 'versions');
+}
+
+export class Epochs {
+  constructor(
+    private readonly documents: SiteDocuments,
+    private readonly outbox: Outbox,
+  ) {}
+
+  async of(peer: PeerId): Promise<Epoch> {
+    const bytes = await this.documents.read(pathOf(peer));
+    return bytes === undefined ? NO_EPOCH : stored.decode(bytes, pathOf(peer));
+  }
+
+  update(peer: PeerId, change: (epoch: Epoch) => Partial<Epoch>): Promise<Epoch> {
+    return this.outbox.exclusively(`epoch/${peer.deploymentID}`, async () => {
+      const before = await this.of(peer);
+      const after = { ...before, ...change(before) };
+      await this.documents.writePlain(pathOf(peer), stored.encode(after));
+      return after;
+    });
+  }
+
+  /** The unfinished steps of the previous epoch start again. */
+  begin(peer: PeerId, steps: readonly ExchangeStep[], more: Partial<Epoch> = {}): Promise<Epoch> {
+    return this.update(peer, (before) => ({
+      number: before.number + 1,
+      steps: EXCHANGE_STEPS.filter((step) => steps.includes(step) || before.steps.includes(step)),
+      cursor: '',
+      ...more,
+    }));
+  }
+}

@@ -1,0 +1,168 @@
+/** Detects restored sites, and runs the exchange of state with which each epoch begins. */
+import { errorMessage, getOrInsert, orUndefined } from '../../shared/base/index.js';
+import { changeSiteState } from './buckets/identity.js';
+import type { SiteContext } from './context.js';
+import { EXCHANGE_STEPS, type Epoch } from './epochs.js';
+import { STEPS } from './exchange-steps.js';
+import { adoptSites, eachBucket } from './membership.js';
+import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
+import type { Peer } from './peer.js';
+import type { Site, SiteState } from './state.js';
+
+const LOCK_WAIT_MS = 200;
+const CURSOR_GAP_MS = 2000;
+/** A long step is interrupted this often, for a checkpoint. */
+const ROUND_MS = 30_000;
+
+export class Exchange {
+  /** All three by deployment ID. */
+  readonly #running = new Map<string, Promise<void>>();
+  readonly #current = new Map<string, Promise<void>>();
+  readonly #upToDate = new Set<string>();
+  /** The peers that have got a checkpoint from this process. */
+  readonly #greeted = new Set<string>();
+  #membershipMs: number | undefined;
+
+  /** @param onProgress called when a step has ended */
+  constructor(
+    private readonly context: SiteContext,
+    private readonly onProgress: () => void,
+  ) {}
+
+  /** The next round sets a checkpoint on every peer. */
+  touch(): void {
+    this.#upToDate.clear();
+  }
+
+  /** The same after a change of the membership. */
+  reset(): void {
+    this.touch();
+    this.#current.clear();
+  }
+
+  /** Starts a round for each peer that needs one and has none running. */
+  run(state: SiteState | undefined): void {
+    // Another node may have changed the membership.
+    if (state?.updatedMs !== this.#membershipMs) this.reset();
+    this.#membershipMs = state?.updatedMs;
+    for (const site of state?.peers ?? []) {
+      const id = site.deploymentID;
+      if (!this.#upToDate.has(id) && !this.#running.has(id))
+        this.#running.set(
+          id,
+          this.#round(site).finally(() => this.#running.delete(id)),
+        );
+    }
+  }
+
+  async idle(): Promise<void> {
+    await Promise.all(this.#running.values());
+  }
+
+  /** Throws while this site may hold what was deleted on the peer. */
+  requireCurrent(deploymentId: string): Promise<void> {
+    return getOrInsert(this.#current, deploymentId, () =>
+      this.#checkCurrent(deploymentId).catch((error: unknown) => {
+        this.#current.delete(deploymentId);
+        throw error;
+      }),
+    );
+  }
+
+  /** Stores a new checkpoint for a peer, unless this site has lost the previous one. Gives the one that it holds. */
+  async receive(site: Site, { confirmed, isFirst }: Checkpoint): Promise<number> {
+    const { epochs, clock } = this.context;
+    const { held } = await epochs.of(site);
+    if (isFirst) this.#upToDate.delete(site.deploymentID);
+    if (held >= confirmed)
+      return (await epochs.update(site, (now) => ({ held: Math.max(now.held + 1, clock.now()) }))).held;
+    await this.#noteRestore(site);
+    return held;
+  }
+
+  async #noteRestore(site: Site): Promise<void> {
+    const { context } = this;
+    context.log.warn(`this site was restored from a backup; site ${site.name} sends what has changed since`);
+    await adoptSites(context, await context.clients.connect(site));
+    this.reset();
+    await eachBucket(context, (bucket) =>
+      changeSiteState(context, bucket, ({ awaited }) => ({
+        awaited: [...new Set([...awaited, site.deploymentID])],
+        restoredMs: context.replication.startedMs,
+      })),
+    );
+  }
+
+  async #checkCurrent(deploymentId: string): Promise<void> {
+    const { recorder, clients } = this.context;
+    const { peers = [] } = (await recorder.state()) ?? {};
+    const site = peers.find(({ deploymentID }) => deploymentID === deploymentId);
+    if (site === undefined) return;
+    const peer = await clients.connect(site);
+    // MinIO keeps no checkpoints, and a site that joined late lacks the earlier deletions.
+    const witnesses = [peer, ...(await clients.others(peers, site))];
+    const ahead = witnesses.find(({ isAhead }) => isAhead);
+    if (ahead !== undefined) throw new Error(`waiting for the deletions of site ${ahead.site.name}`);
+  }
+
+  async #round(site: Site): Promise<void> {
+    const { outbox, problems } = this.context;
+    const id = site.deploymentID;
+    this.#upToDate.add(id);
+    try {
+      // A timeout means that another node runs it.
+      const round = outbox.exclusively(`exchange/${id}`, () => this.#exchange(site), LOCK_WAIT_MS);
+      if ((await orUndefined(round, 'timed-out')) !== true) this.#upToDate.delete(id);
+      problems.exchanges.delete(id);
+    } catch (error) {
+      this.#upToDate.delete(id);
+      problems.exchanges.set(id, errorMessage(error));
+    }
+  }
+
+  /** True if no step is left. */
+  async #exchange(site: Site): Promise<boolean> {
+    const { clients, epochs, recorder } = this.context;
+    await this.#checkpoint(await clients.connect(site));
+    for (;;) {
+      const [epoch, state] = [await epochs.of(site), await recorder.state()];
+      if (epoch.steps.length === 0 || state === undefined) return true;
+      if (!(await this.#runStep(state, await clients.connect(site), epoch))) return false;
+      this.onProgress();
+    }
+  }
+
+  async #checkpoint(peer: Peer): Promise<void> {
+    const { epochs, deploymentId, log } = this.context;
+    const { site, client } = peer;
+    if (peer.epoch === undefined) return;
+    const { number, confirmed } = await epochs.of(site);
+    const checkpoint: Checkpoint = { from: deploymentId, confirmed, isFirst: !this.#greeted.has(site.deploymentID) };
+    const { held } = readMessage(checkpointReplySchema, await client.ask('peer/checkpoint', checkpoint));
+    this.#greeted.add(site.deploymentID);
+    if (held >= confirmed)
+      return void (await epochs.update(site, (now) => (now.number === number ? { confirmed: held } : {})));
+    log.warn(`site ${site.name} was restored from a backup; sending what has changed since`);
+    await epochs.begin(site, EXCHANGE_STEPS, { confirmed: held });
+    // The same backup can be restored again.
+    await this.#checkpoint(peer);
+  }
+
+  /** False if the step was interrupted. */
+  async #runStep(state: SiteState, peer: Peer, { number, steps: [step, ...rest], cursor }: Epoch): Promise<boolean> {
+    const { epochs, clock, signal } = this.context;
+    const save = async (progress: Partial<Epoch>): Promise<boolean> =>
+      (await epochs.update(peer.site, (now) => (now.number === number ? progress : {}))).number === number;
+    const startedMs = clock.monotonicMs();
+    let savedMs = startedMs;
+    for await (const next of step === undefined ? [] : STEPS[step](this.context, state, peer, cursor)) {
+      signal.throwIfAborted();
+      if (clock.monotonicMs() - savedMs < CURSOR_GAP_MS) continue;
+      savedMs = clock.monotonicMs();
+      if (!(await save({ cursor: next })) || savedMs - startedMs > ROUND_MS) return false;
+    }
+    // A backup from the middle of this step must not pass for one with its result.
+    await this.#checkpoint(peer);
+    return save({ steps: rest, cursor: '' });
+  }
+}

@@ -1,0 +1,47 @@
+/** Reads a revocation back from a peer. MinIO responds with 200 also to a change that it drops. */
+import { isS3Error } from '../../../shared/client/index.js';
+import { accountOf, attachmentOf, groupOf, namesIn, type Document } from '../../iam/index.js';
+import { exceeds } from '../buckets/precedence.js';
+import type { SiteInfo } from '../messages.js';
+import type { Subject } from '../outbox.js';
+import type { Peer } from '../peer.js';
+import { timeMs } from '../state.js';
+
+/** Throws if the peer still grants what the document does not. @param document undefined for a removal */
+export async function confirmRevocation(peer: Peer, subject: Subject, document: Document | undefined): Promise<void> {
+  if (await grantsMore(peer, subject, document)) throw new Error('the site accepted the change, but did not apply it');
+}
+
+async function grantsMore(peer: Peer, { kind, name }: Subject, document: Document | undefined): Promise<boolean> {
+  const read = (entity: string): Promise<SiteInfo> => peer.client.info(peer.site, { entity, entityvalue: name });
+  if (kind === 'user' || kind === 'accessKey') {
+    if (document !== undefined && accountOf(document, name)?.isEnabled !== false) return false;
+    // MinIO shows the status of an access key only in its complete listing.
+    if (kind === 'accessKey' && !peer.isMts && document === undefined) return hasAccessKey(peer, name);
+    const listing = kind === 'accessKey' && !peer.isMts ? peer.client.info(peer.site, { users: 'true' }) : read('user');
+    const remote = (await listing).UserInfoMap.get(name);
+    return remote !== undefined && (document === undefined || remote.status !== false);
+  }
+  // A built-in policy has no time, and cannot be removed.
+  if (kind === 'policy')
+    return document === undefined && timeMs((await read('policy')).Policies.get(name)?.updatedAt) > 0;
+  if (kind === 'group') {
+    const [own, remote] = [document && groupOf(document), (await read('group')).GroupDescMap.get(name)];
+    if (remote?.status === undefined) return false;
+    return own === undefined || exceeds(remote.members, own.members) || (remote.status && !own.isEnabled);
+  }
+  if (kind !== 'attachedToUser' && kind !== 'attachedToGroup') return false;
+  const mappings = kind === 'attachedToUser' ? (await read('user')).UserPolicies : (await read('group')).GroupPolicies;
+  return exceeds(namesIn(mappings.get(name)?.policy), attachmentOf(document ?? {}).policies);
+}
+
+/** MinIO does not list the keys of a user who has the name of its root user. */
+export async function hasAccessKey({ client }: Peer, accessKey: string): Promise<boolean> {
+  try {
+    await client.call('GET', 'info-service-account', { query: { accessKey } });
+    return true;
+  } catch (error) {
+    if (isS3Error(error) && error.status === 404) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,233 @@
+/** Sends the current state of one identity to one peer. */
+import { isRejectionStatus } from '../../../shared/base/index.js';
+import { isS3Error } from '../../../shared/client/index.js';
+import {
+  accountOf,
+  attachmentOf,
+  groupOf,
+  isExternalGroup,
+  newSecretKey,
+  openToken,
+  policyDocumentOf,
+  sessionPolicyOf,
+  signToken,
+  tokenClaims,
+  type Account,
+  type Document,
+  type IdentityKind,
+} from '../../iam/index.js';
+import type { SiteContext } from '../context.js';
+import { readMessage, userInfoSchema } from '../messages.js';
+import { FORWARDED, type Entry } from '../outbox.js';
+import type { Peer } from '../peer.js';
+import { timeMs, wireTime } from '../state.js';
+import { creationTimeMs, isCredential } from './precedence.js';
+
+/** Marks the unusable credentials that replace revoked ones: the protocol cannot remove temporary credentials. */
+export const REVOKED_CLAIM = 'mtsRevoked';
+/** Longer than the clock skew that signatures allow, because MinIO refuses expired credentials. */
+const REVOKED_LIFETIME_MS = 20 * 60_000;
+const NEVER = '1970-01-01T00:00:00Z';
+const USER_TYPES = { user: 0, external: 1 };
+
+interface Sending {
+  readonly context: SiteContext;
+  readonly peer: Peer;
+  readonly entry: Entry;
+  /** Undefined if the identity was removed. */
+  readonly document: Document | undefined;
+  /** `isFollowUp` omits the time, which MinIO would compare with that of the item before. */
+  readonly send: (
+    item: { readonly mts?: object; readonly [member: string]: unknown },
+    isFollowUp?: boolean,
+  ) => Promise<void>;
+}
+
+export async function sendIdentity(
+  context: SiteContext,
+  peer: Peer,
+  entry: Entry,
+  document: Document | undefined,
+): Promise<void> {
+  const { kind, name, detail } = entry;
+  const removedMs = (await context.outbox.tombstone(entry))?.removedMs ?? 0;
+  const deliver = (state: Document | undefined, atMs: number): Promise<void> => {
+    const send: Sending['send'] = (item, isFollowUp = false) =>
+      peer.client.put('peer/iam-item', {
+        ...item,
+        updatedAt: wireTime(isFollowUp ? 0 : peer.clock.toPeer(atMs)),
+        mts: { ...item.mts, from: context.deploymentId, removedMs, createdMs: state && creationTimeMs(state) },
+      });
+    const sent = SENDERS[kind as IdentityKind]({ context, peer, entry, document: state, send });
+    return state === undefined ? sent.catch(ignoreMissing) : sent;
+  };
+  // The keys, groups and policies that the peer has for the previous user of this name must not pass to the new one.
+  const wasRemoved = entry.removedMs !== undefined && removedMs >= entry.removedMs;
+  // MinIO would also remove the new user, which the site that made the change may have sent there already.
+  const mayRemove = peer.epoch === undefined ? kind === 'user' && detail !== FORWARDED : isCredential(kind);
+  if (document !== undefined && wasRemoved && mayRemove) await deliver(undefined, removedMs);
+  const isRevocation = isCredential(kind) && (document === undefined || accountOf(document, name)?.isEnabled === false);
+  // Without a time, MinIO applies it whatever it has.
+  const isUndated = !peer.isMts && isRevocation && detail !== FORWARDED;
+  await deliver(
+    document,
+    isUndated ? 0 : isCredential(kind) && document === undefined && wasRemoved ? removedMs : entry.atMs,
+  );
+}
+
+function ignoreMissing(error: unknown): void {
+  if (!isS3Error(error) || !/does not exist|not found/i.test(error.message)) throw error;
+}
+
+const SENDERS: Readonly<Record<IdentityKind, (sending: Sending) => Promise<void>>> = {
+  policy: ({ entry: { name }, document, send }) =>
+    send({ type: 'policy', name, policy: document === undefined ? null : policyDocumentOf(document) }),
+  user: sendUser,
+  group: sendGroup,
+  attachedToUser: (sending) => sendMapping(sending, USER_TYPES.user, false),
+  attachedToOutsider: (sending) => sendMapping(sending, USER_TYPES.external, false),
+  attachedToGroup: (sending) =>
+    sendMapping(sending, USER_TYPES[isExternalGroup(sending.entry.name) ? 'external' : 'user'], true),
+  accessKey: sendAccessKey,
+  temporary: sendTemporary,
+};
+
+async function sendUser(sending: Sending): Promise<void> {
+  const { peer, entry, document, send } = sending;
+  const user = document && accountOf(document, entry.name);
+  const userReq = user && { secretKey: user.secretKey, status: user.isEnabled ? 'enabled' : 'disabled' };
+  const groups = user === undefined && !peer.isMts ? await outdatedGroups(sending) : [];
+  try {
+    await send({ type: 'iam-user', iamUser: { accessKey: entry.name, isDeleteReq: user === undefined, userReq } });
+  } finally {
+    for (const name of groups) await renewGroup(sending, name);
+  }
+}
+
+/** The groups of a user on a MinIO peer for which a later change is pending here. */
+async function outdatedGroups({ context, peer: { client, site, clock }, entry }: Sending): Promise<string[]> {
+  const user = await client.call('GET', 'user-info', { query: { accessKey: entry.name } }).catch((error: unknown) => {
+    if (!isS3Error(error) || !isRejectionStatus(error.status)) throw error;
+    return '{}';
+  });
+  const names: string[] = [];
+  for (const name of readMessage(userInfoSchema, user).memberOf) {
+    const pending = await context.outbox.pending(site, { kind: 'group', name });
+    if (pending === undefined) continue;
+    const { GroupDescMap: groups } = await client.info(site, { entity: 'group', entityvalue: name });
+    if (timeMs(groups.get(name)?.updatedAt) <= clock.toPeer(pending.atMs)) names.push(name);
+  }
+  return names;
+}
+
+/** MinIO dates a group by the last call that changed it. A call from here must not make a pending change look older. */
+function renewGroup({ context: { outbox, clock }, peer }: Sending, name: string): Promise<void> {
+  return outbox.queue([peer.site], { kind: 'group', name, atMs: clock.now() + 1 });
+}
+
+function sendMapping({ entry, document, send }: Sending, userType: number, isGroup: boolean): Promise<void> {
+  const policy = attachmentOf(document ?? {}).policies.join(',');
+  return send({ type: 'policy-mapping', policyMapping: { userOrGroup: entry.name, userType, isGroup, policy } });
+}
+
+async function sendGroup(sending: Sending): Promise<void> {
+  const { peer, entry, document, send } = sending;
+  const { name, atMs } = entry;
+  const group = document && groupOf(document);
+  const members = group?.members ?? [];
+  const groupStatus = group?.isEnabled === false ? 'disabled' : 'enabled';
+  const item = (update: object): Record<string, unknown> => ({
+    type: 'group-info',
+    groupInfo: { updateReq: { group: name, ...update } },
+  });
+  if (peer.isMts)
+    return send({ ...item({ members, groupStatus, isRemove: group === undefined }), mts: { isComplete: true } });
+  // MinIO only adds or removes members, so the difference is sent.
+  const remote = (await peer.client.info(peer.site, { entity: 'group', entityvalue: name })).GroupDescMap.get(name);
+  const kept = new Set(members);
+  const extra = remote?.members.filter((member) => !kept.has(member)) ?? [];
+  const revokes =
+    group === undefined ? remote !== undefined : extra.length > 0 || (!group.isEnabled && remote?.status === true);
+  if (timeMs(remote?.updatedAt) > peer.clock.toPeer(atMs) && (!revokes || entry.detail === FORWARDED)) return;
+  const updates = [
+    ...(extra.length > 0 ? [{ members: extra, isRemove: true }] : []),
+    // With a status and no members, MinIO would not create the group.
+    ...(group !== undefined && remote === undefined ? [{}] : []),
+    group === undefined ? { isRemove: true } : { members, groupStatus },
+  ];
+  let isBegun = false;
+  try {
+    for (const update of updates) {
+      await send(item(update), true);
+      isBegun = true;
+    }
+  } catch (error) {
+    if (isBegun) await renewGroup(sending, name);
+    throw error;
+  }
+}
+
+async function sendAccessKey({ context, peer, entry, document, send }: Sending): Promise<void> {
+  const accessKey = entry.name;
+  const account = document && accountOf(document, accessKey);
+  const change = (member: object, isFollowUp = false): Promise<void> =>
+    send({ type: 'service-account', serviceAccountChange: member }, isFollowUp);
+  const remove = (): Promise<void> => change({ crSvcAccDelete: { accessKey } });
+  if (account === undefined) return remove();
+  // MinIO refuses a key that has expired.
+  if (!peer.isMts && (account.expiresMs ?? Infinity) <= context.clock.now()) return remove().catch(ignoreMissing);
+  const { sessionPolicy: _, ...claims } = tokenClaims(account.sessionToken);
+  const fields = keyFields(account);
+  const create = { crSvcAccCreate: { ...fields, parent: account.parent, groups: account.groups, claims } };
+  try {
+    await change(create);
+  } catch (error) {
+    if (peer.isMts || !isS3Error(error)) throw error;
+    if (/taken by another user/.test(error.message)) {
+      await remove();
+      await change(create);
+    } else {
+      // It exists, or MinIO refuses its expiration as too near. A change of the other fields must still arrive.
+      return change({ crSvcAccUpdate: fields }).catch(() =>
+        change({ crSvcAccUpdate: { ...fields, expiration: undefined } }),
+      );
+    }
+  }
+  // MinIO creates every key as enabled.
+  if (!peer.isMts && !account.isEnabled) await change({ crSvcAccUpdate: fields }, true);
+}
+
+function keyFields({ accessKey, secretKey, isEnabled, name, description, expiresMs, sessionToken }: Account): object {
+  return {
+    accessKey,
+    secretKey,
+    status: isEnabled ? 'on' : 'off',
+    name,
+    description,
+    sessionPolicy: sessionPolicyOf(sessionToken) ?? null,
+    expiration: expiresMs === undefined ? NEVER : wireTime(expiresMs),
+  };
+}
+
+async function sendTemporary({ context, entry, document, send }: Sending): Promise<void> {
+  const { name: accessKey, detail: parentUser = '' } = entry;
+  const siteSecret = await context.recorder.secretKey();
+  const account = document && accountOf(document, accessKey);
+  const nowMs = context.clock.now();
+  if (account === undefined) {
+    const claims = { accessKey, parent: parentUser, exp: Math.floor((nowMs + REVOKED_LIFETIME_MS) / 1000) };
+    const sessionToken = signToken({ ...claims, [REVOKED_CLAIM]: true }, siteSecret);
+    return send({
+      type: 'sts-account',
+      stsCredential: { accessKey, secretKey: newSecretKey(), sessionToken, parentUser },
+    });
+  }
+  const { secretKey, sessionToken, parent, groups, expiresMs = 0 } = account;
+  // Credentials from before this site joined were signed with its root secret, which no peer can verify.
+  if (expiresMs <= nowMs || openToken(sessionToken, siteSecret) === undefined) return;
+  await send({
+    type: 'sts-account',
+    stsCredential: { accessKey, secretKey, sessionToken, parentUser: parent },
+    mts: { groups },
+  });
+}

@@ -1,0 +1,377 @@
+/** Adding, changing and removing sites. The caller holds the membership lock. */
+import { errorMessage, orUndefined } from '../../shared/base/index.js';
+import { isS3Error } from '../../shared/client/index.js';
+import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
+import { importAccessKey, newSecretKey, SITE_ACCESS_KEY, updateAccessKey, type Requester } from '../iam/index.js';
+import { parseJson, type SchemaOutput } from '../../shared/encoding/index.js';
+import { changeSiteState } from './buckets/identity.js';
+import { protectMarkerRules, recordBeforeJoin } from './buckets/join-record.js';
+import { linkBucket, replaceBandwidth } from './buckets/rules.js';
+import type { SiteContext } from './context.js';
+import { EXCHANGE_STEPS } from './epochs.js';
+import { SiteError } from './errors.js';
+import { idpDifference, idpSettings } from './idp-settings.js';
+import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
+import type { Peer } from './peer.js';
+import { encodeState, replicatesExpiry, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
+import type { Site, SiteState } from './state.js';
+
+export interface AddOptions {
+  readonly replicatesExpiry: boolean;
+  /** Lets sites join that already have buckets. */
+  readonly isForced: boolean;
+}
+
+type Candidate = NewSite & { readonly endpoint: string; readonly deploymentID: string; readonly hasBuckets: boolean };
+
+const hasId =
+  (id: string) =>
+  ({ deploymentID }: Pick<Site, 'deploymentID'>): boolean =>
+    deploymentID === id;
+
+/** Checks all sites before any is changed, and undoes the join if one refuses. Gives the new peers. */
+export async function addSites(
+  context: SiteContext,
+  who: Requester,
+  sent: readonly NewSite[],
+  options: AddOptions,
+): Promise<Site[]> {
+  const { recorder, clients, deploymentId, clock } = context;
+  const before = await recorder.state();
+  const candidates = await Promise.all(sent.map((site) => inspect(context, site, before)));
+  const added = checkCandidates(candidates, before, deploymentId, options);
+  const sites = candidates.map(({ name, endpoint, deploymentID }): Site => ({
+    sync: '',
+    defaultbandwidth: { bandwidthLimitPerBucket: 0, set: false, updatedAt: wireTime(0) },
+    ...before?.sites.find(hasId(deploymentID)),
+    endpoint,
+    name,
+    deploymentID,
+    'replicate-ilm-expiry': options.replicatesExpiry || (before !== undefined && replicatesExpiry(before)),
+  }));
+  if (sites.some((site) => site['replicate-ilm-expiry']))
+    for (const site of added.filter(({ hasBuckets }) => hasBuckets))
+      await clients.using(site, (client) => protectMarkerRules(context, client));
+  const wasMember = before === undefined && (await hasSiteKey(context));
+  const secretKey =
+    before === undefined ? await createSiteKey(context, who, newSecretKey()) : await recorder.secretKey();
+  const updatedMs = Math.max(clock.now(), (before?.updatedMs ?? 0) + 1);
+  const join = { svcAcctAccessKey: SITE_ACCESS_KEY, svcAcctSecretKey: secretKey, peers: wireSites(sites), mts: true };
+  const joined: Candidate[] = [];
+  try {
+    for (const site of [...added, ...candidates.filter((one) => before?.peers.some(hasId(one.deploymentID)))]) {
+      await clients.using(site, async (client) => {
+        // MinIO would keep the secret key of an earlier membership.
+        if (added.includes(site))
+          await client
+            .call('DELETE', 'delete-service-account', { query: { accessKey: SITE_ACCESS_KEY } })
+            .catch(ignoreNotFound);
+        await client.putSealed('peer/join', { ...join, svcAcctParent: site.accessKey, updatedAt: wireTime(updatedMs) });
+      });
+      joined.push(site);
+    }
+  } catch (error) {
+    const undo = { requestingDepID: deploymentId, sites: added.map(({ name }) => name), all: false };
+    await Promise.allSettled(joined.map((site) => clients.using(site, (client) => client.put('peer/remove', undo))));
+    if (before === undefined) await disableSiteKey(context);
+    throw error;
+  }
+  await saveSites(context, before, sites, updatedMs, { wasMember });
+  return sites.filter(({ deploymentID }) => added.some(hasId(deploymentID)));
+}
+
+function ignoreNotFound(error: unknown): void {
+  if (!isS3Error(error) || error.status !== 404) throw error;
+}
+
+function inspect(context: SiteContext, sent: NewSite, state: SiteState | undefined): Promise<Candidate> {
+  const endpoint = new URL(sent.endpoints).origin;
+  return context.clients.using({ ...sent, endpoint }, async (client) => {
+    const deploymentID = await client.deploymentId();
+    if (!/^[\w-]{1,64}$/.test(deploymentID)) throw new SiteError('It reports no deployment ID');
+    const isMember = deploymentID === context.deploymentId || state?.sites.some(hasId(deploymentID)) === true;
+    const { enabled } = parseJson(await client.call('GET', 'site-replication/info')) as { readonly enabled?: unknown };
+    if (enabled === true && !isMember)
+      throw new SiteError(
+        'It already replicates with other sites; run "mts admin replicate remove --all --force" there',
+      );
+    const settings = parseJson(await client.call('GET', 'site-replication/peer/idp-settings'));
+    const difference = idpDifference(idpSettings(context), settings);
+    if (difference !== undefined)
+      throw new SiteError(
+        `Its identity provider settings differ from this site's in ${difference}`,
+        'XMinioSiteReplicationIAMConfigMismatch',
+      );
+    const buckets = await client.s3.listBuckets(AbortSignal.timeout(30_000));
+    return { ...sent, endpoint, deploymentID, hasBuckets: buckets.length > 0 };
+  });
+}
+
+/** Gives those that are not members yet. */
+function checkCandidates(
+  all: readonly Candidate[],
+  state: SiteState | undefined,
+  ownId: string,
+  { isForced }: AddOptions,
+): Candidate[] {
+  for (const site of all) {
+    const twin = all.find(
+      (other) => other !== site && (other.deploymentID === site.deploymentID || other.name === site.name),
+    );
+    if (twin !== undefined)
+      throw new SiteError(`The sites ${site.name} and ${twin.name} have the same name or the same deployment ID`);
+  }
+  if (!all.some(hasId(ownId))) throw new SiteError('The site that receives this request must be one of the sites');
+  const missing = state?.sites.filter(({ deploymentID }) => !all.some(hasId(deploymentID))) ?? [];
+  if (missing.length > 0)
+    throw new SiteError(
+      `All existing sites must be listed too. Missing: ${missing.map(({ name }) => name).join(', ')}`,
+    );
+  const added = all.filter(({ deploymentID: id }) => id !== ownId && state?.sites.some(hasId(id)) !== true);
+  if (added.length === 0) throw new SiteError('These sites already replicate with each other');
+  const filled = added.find(({ hasBuckets }) => hasBuckets);
+  if (filled !== undefined && !isForced)
+    throw new SiteError(
+      `The site ${filled.name} has buckets, but only the first site may have any. List it first, or merge the sites ` +
+        'with "mts admin replicate add --force"',
+    );
+  return added;
+}
+
+async function hasSiteKey({ changes }: SiteContext): Promise<boolean> {
+  return (await changes.directory()).accessKeys.has(SITE_ACCESS_KEY);
+}
+
+/** The shared service account has the permissions of the user who set up replication on this site. */
+async function createSiteKey({ changes }: SiteContext, who: Requester, secretKey: string): Promise<string> {
+  await changes.make((draft) => {
+    if (who.session !== undefined || !(who.isRoot || draft.directory.users.has(who.user)))
+      throw new SiteError('Site replication needs the unrestricted credentials of the root user or of a built-in user');
+    return importAccessKey(draft, { accessKey: SITE_ACCESS_KEY, secretKey, user: who.user, groups: [], claims: {} });
+  });
+  return secretKey;
+}
+
+/** It is kept, because temporary credentials that it signed stay valid until they expire. */
+async function disableSiteKey({ changes }: SiteContext): Promise<void> {
+  await changes.make((draft) => updateAccessKey(draft, SITE_ACCESS_KEY, { isEnabled: false }));
+}
+
+export async function joinSites(
+  context: SiteContext,
+  who: Requester,
+  join: SchemaOutput<typeof joinSchema>,
+): Promise<void> {
+  const { recorder, deploymentId } = context;
+  const before = await recorder.state();
+  if (stateOf(join.peers, deploymentId, 0) === undefined)
+    throw new SiteError(`The sites must include this deployment (${deploymentId}) and at least one other`);
+  if (join.svcAcctAccessKey !== SITE_ACCESS_KEY) throw new SiteError(`The service account must be ${SITE_ACCESS_KEY}`);
+  if (before === undefined) {
+    if (join.svcAcctParent !== who.accessKey)
+      throw new SiteError('The parent of the service account must be the user who signs the request');
+  } else if (join.svcAcctSecretKey !== (await recorder.secretKey())) {
+    throw new SiteError('This site already replicates with other sites; send the request to one of them');
+  }
+  await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey);
+  const wasMember = before === undefined && (await hasSiteKey(context));
+  // MinIO cannot date the removal of a user. When it adds a former member, its identities prevail.
+  const followsMinio = before === undefined && !join.mts;
+  if (followsMinio) await context.outbox.clearTombstones('identities');
+  if (before === undefined) {
+    await forgetDeletions(context);
+    await createSiteKey(context, who, join.svcAcctSecretKey);
+  }
+  const sites = withOwnSettings(join.peers, before);
+  await saveSites(context, before, sites, timeMs(join.updatedAt), { wasMember, followsMinio });
+}
+
+/** A site is often emptied before it joins again, which must not delete anything on the others. */
+async function forgetDeletions({ outbox, deletions }: SiteContext): Promise<void> {
+  await deletions.clear();
+  await outbox.clearTombstones('buckets');
+}
+
+/** A restored site takes over the sites that were added and removed since its backup. */
+export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }: Peer): Promise<void> {
+  return context.outbox.exclusively('membership', async () => {
+    const before = await context.recorder.state();
+    if (before !== undefined && timeMs(updatedAt) > before.updatedMs)
+      await saveSites(context, before, withOwnSettings(peers, before), timeMs(updatedAt));
+  });
+}
+
+/** The mode and bandwidth of each peer are this site's own settings. */
+function withOwnSettings(sites: readonly Site[], before: SiteState | undefined): Site[] {
+  return sites.map((site) => {
+    const { sync, defaultbandwidth } = before?.sites.find(hasId(site.deploymentID)) ?? site;
+    return { ...site, sync, defaultbandwidth };
+  });
+}
+
+interface JoinOptions {
+  /** This site has had peers, but has none before this change. */
+  readonly wasMember?: boolean;
+  /** The identities that MinIO had in an earlier membership, and has no longer, are removed here. */
+  readonly followsMinio?: boolean;
+}
+
+/** Stores the membership. With fewer than two sites, or without this one, site replication ends here. */
+export async function saveSites(
+  context: SiteContext,
+  before: SiteState | undefined,
+  sites: readonly Site[],
+  updatedMs: number,
+  { wasMember = false, followsMinio = false }: JoinOptions = {},
+): Promise<void> {
+  const { documents, outbox, known, epochs, deploymentId } = context;
+  const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
+  const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
+    some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
+  const [added, removed] = [lacking(after, before), lacking(before, after)];
+  for (const site of added) {
+    await outbox.clear(site);
+    if (!followsMinio) await known.clear(site);
+    await beginEpoch(context, site, wasMember);
+  }
+  // A removed site may have sent a version to only some of the others.
+  if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
+  if (added.length > 0) await eachBucket(context, (bucket) => forgetPredecessor(context, before, bucket));
+  if (after === undefined) {
+    const isLastSite = sites.some(hasId(deploymentId)) || undefined;
+    await eachBucket(context, (bucket) => changeSiteState(context, bucket, () => ({ isLastSite })));
+    await documents.remove(SITE_REPLICATION_PATH);
+    await disableSiteKey(context);
+  } else await documents.writePlain(SITE_REPLICATION_PATH, encodeState(after, SITE_ACCESS_KEY));
+  // A new peer gets its rules with each bucket, once it has that bucket.
+  if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
+  if (!sites.some(hasId(deploymentId))) await forgetDeletions(context);
+  for (const site of removed) {
+    await outbox.clear(site);
+    await epochs.begin(site, [], { steps: [] });
+  }
+}
+
+/** Versions and buckets are deleted only on a site that has shared them. */
+async function beginEpoch({ epochs, outbox }: SiteContext, site: Site, wasMember: boolean): Promise<void> {
+  const { number, held } = await epochs.of(site);
+  const isReturning = number + held > 0;
+  const tombstones = outbox.tombstones('identities');
+  const needs = {
+    revocations: (await tombstones.next()).done !== true,
+    deletions: isReturning,
+    versions: isReturning || wasMember,
+  };
+  await tombstones.return();
+  await epochs.begin(
+    site,
+    EXCHANGE_STEPS.filter((step) => needs[step]),
+    { confirmed: 0 },
+  );
+}
+
+/** The bucket of a new site is merged with this one, however old it is. */
+async function forgetPredecessor(context: SiteContext, state: SiteState | undefined, name: string): Promise<void> {
+  for (const peer of state?.peers ?? [])
+    if ((await context.outbox.pending(peer, { kind: 'bucket-removal', name })) !== undefined) return;
+  await changeSiteState(context, name, () => ({ replacedMs: 0 }));
+}
+
+export async function eachBucket({ store }: SiteContext, work: (bucket: string) => Promise<void>): Promise<void> {
+  for (const { name } of await store.listBuckets()) await orUndefined(work(name), 'bucket-not-found');
+}
+
+/** Changes the endpoint, mode or bandwidth of one site, or the replication of expiration rules. Gives the changes. */
+export async function editSite(
+  context: SiteContext,
+  state: SiteState,
+  edit: SchemaOutput<typeof editSchema>,
+  expiry: boolean | undefined,
+): Promise<string[]> {
+  const { clients, recorder, outbox, clock } = context;
+  const before = state.sites.find(hasId(edit.deploymentID));
+  const { sync, defaultbandwidth: bandwidth } = edit;
+  const endpoint = edit.endpoint && new URL(edit.endpoint).origin;
+  const changes = [
+    endpoint !== '' && `endpoint ${endpoint}`,
+    sync !== '' && `sync state ${sync}`,
+    bandwidth.set && `default bandwidth ${bandwidth.bandwidthLimitPerBucket}`,
+  ].flatMap((change) => (change === false ? [] : [`${change} for peer ${before?.name}`]));
+  if (before === undefined && (changes.length > 0 || expiry === undefined))
+    throw new SiteError(`No site has the deployment ID ${JSON.stringify(edit.deploymentID)}`);
+  if (before === state.self && (sync !== '' || bandwidth.set))
+    throw new SiteError('The mode and the bandwidth are set for a peer; specify the deployment ID of another site');
+  if (expiry !== undefined) changes.push(`replicate-ilm-expiry: ${expiry}`);
+  if (changes.length === 0) throw new SiteError('Nothing to change: specify an endpoint, a mode or a bandwidth');
+  if (endpoint !== '' && before !== undefined) {
+    const access = { name: before.name, endpoint, accessKey: SITE_ACCESS_KEY, secretKey: await recorder.secretKey() };
+    await clients.using(access, (client) => client.info(before, {}));
+  }
+  if (expiry === true)
+    for (const { client } of await clients.others(state.peers, state.self)) await protectMarkerRules(context, client);
+  const nowMs = clock.now();
+  const after = before && {
+    ...before,
+    endpoint: endpoint || before.endpoint,
+    sync: sync || before.sync,
+    defaultbandwidth: bandwidth.set ? { ...bandwidth, updatedAt: wireTime(nowMs) } : before.defaultbandwidth,
+  };
+  const sites = state.sites.map((site) => withExpiry(site === before && after ? after : site, expiry));
+  if (before && after && bandwidth.set)
+    await eachBucket(context, (bucket) => replaceBandwidth(context, bucket, before, after));
+  await saveSites(context, state, sites, nowMs);
+  if (endpoint !== '' || expiry !== undefined)
+    await outbox.queue(state.peers, { kind: 'site', name: (before ?? state.self).deploymentID, atMs: nowMs });
+  return changes;
+}
+
+export const withExpiry = (site: Site, expiry: boolean | undefined): Site =>
+  expiry === undefined ? site : { ...site, 'replicate-ilm-expiry': expiry };
+
+export function removedSites(
+  { sites }: SiteState,
+  { all, sites: names }: SchemaOutput<typeof removeSchema>,
+): readonly Site[] {
+  const unknown = names.find((name) => !sites.some((site) => site.name === name));
+  if (unknown !== undefined)
+    throw new SiteError(
+      `No site is named ${JSON.stringify(unknown)}. The sites are: ${sites.map(({ name }) => name).join(', ')}`,
+      'XMinioSiteReplicationConfigMissingError',
+    );
+  if (!all && names.length === 0) throw new SiteError('Specify the sites to remove, or all');
+  return sites.filter(({ name }) => all || names.includes(name));
+}
+
+/** Removes the sites here whether or not the others respond. Gives the sites that were not notified, with the reasons. */
+export async function removeSites(
+  context: SiteContext,
+  state: SiteState,
+  removal: SchemaOutput<typeof removeSchema>,
+): Promise<{ readonly site: Site; readonly isRemoved: boolean; readonly reason: string }[]> {
+  const { clients, outbox, clock, deploymentId } = context;
+  const removed = removedSites(state, removal);
+  const kept = state.sites.filter((site) => !removed.includes(site));
+  const failures = await Promise.all(
+    state.peers.map(async (site) => {
+      try {
+        const { client, isMts } = await clients.connect(site);
+        // MinIO would remain a group of one site.
+        await client.put('peer/remove', {
+          ...removal,
+          all: removal.all || (kept.length < 2 && !isMts),
+          requestingDepID: deploymentId,
+        });
+        return [];
+      } catch (error) {
+        return [{ site, isRemoved: removed.includes(site), reason: errorMessage(error) }];
+      }
+    }),
+  );
+  const atMs = clock.now();
+  await saveSites(context, state, kept, atMs);
+  const unaware = failures
+    .flat()
+    .flatMap(({ site, isRemoved }) => (isRemoved || !kept.includes(state.self) ? [] : [site]));
+  for (const { deploymentID: name } of removed) await outbox.queue(unaware, { kind: 'site', name, atMs });
+  return failures.flat();
+}

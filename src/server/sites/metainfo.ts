@@ -1,0 +1,171 @@
+/**
+ * `metainfo`: this site's buckets and identities as its peers compare them. MinIO overwrites whatever has an older time
+ * than the one reported here, and force-deletes a bucket that is reported as deleted, so deletions are never reported.
+ */
+import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';
+import { isExternalGroup, SITE_ACCESS_KEY, type Attachment, type Directory } from '../iam/index.js';
+import { findBucket } from './buckets/identity.js';
+import { encodeMember, expiryRules, sharedDocument, sharedSettings } from './buckets/settings.js';
+import type { SiteContext } from './context.js';
+import { ownIdentities } from './identities/heal.js';
+import { isCredential } from './identities/precedence.js';
+import { replicatesExpiry, wireSites, wireTime, type SiteState } from './state.js';
+
+export type InfoQuery = Readonly<Record<string, string>>;
+
+/** The names that a query asks for, of one kind. */
+export function selection(query: InfoQuery, flag: string, entity: string): ((name: string) => boolean) | undefined {
+  if (query['entity'] === entity) return (name) => name === query['entityvalue'];
+  return query[flag] === 'true' ? () => true : undefined;
+}
+
+export async function metainfo(context: SiteContext, state: SiteState | undefined, query: InfoQuery): Promise<object> {
+  if (state === undefined) return { Enabled: false, DeploymentID: '', mts: true };
+  const { self, sites, updatedMs } = state;
+  return {
+    Enabled: true,
+    Name: self.name,
+    DeploymentID: self.deploymentID,
+    ...(await bucketInfo(context, state, query)),
+    ...(await identityInfo(context, query)),
+    ...(query['peer-state'] === 'true' && {
+      State: { name: self.name, peers: wireSites(sites), updatedAt: wireTime(updatedMs) },
+      mtsEpochs: await epochInfo(context, state),
+    }),
+    ...(query['mts-accounts'] === 'true' && { mtsAccounts: await accountInfo(context) }),
+    mts: true,
+    mtsTombstones: true,
+  };
+}
+
+async function epochInfo({ epochs }: SiteContext, { peers }: SiteState): Promise<object> {
+  const entries = peers.map(async (site) => {
+    const { held, confirmed, steps } = await epochs.of(site);
+    return [site.deploymentID, { held, confirmed, steps }] as const;
+  });
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+async function accountInfo({ changes, clock, recorder }: SiteContext): Promise<object> {
+  const all = [...ownIdentities(await changes.directory(), changes.root, clock.now(), await recorder.secretKey())];
+  return Object.fromEntries(all.filter(({ kind }) => isCredential(kind)).map(({ name, ...info }) => [name, info]));
+}
+
+async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
+  const { store } = context;
+  const isForMinio = query['minio-view'] === 'true';
+  const isOne = query['entity'] === 'bucket';
+  const wantsBucket = selection(query, 'buckets', 'bucket');
+  const wantsRule = replicatesExpiry(state) ? selection(query, 'ilm-expiry-rules', 'ilm-expiry-rule') : undefined;
+  if (wantsBucket === undefined && wantsRule === undefined) return {};
+  const names = isOne ? [query['entityvalue'] ?? ''] : (await store.listBuckets()).map(({ name }) => name);
+  const buckets = new Map<string, object>();
+  const rules = new Map<string, object>();
+  for (const bucket of names) {
+    const settings = await findBucket(store, bucket);
+    if (settings === undefined) continue;
+    if (wantsBucket !== undefined) buckets.set(bucket, wireBucket(context, state, { bucket, settings, isForMinio }));
+    for (const rule of wantsRule === undefined ? [] : expiryRules(bucketLifecycle(settings)?.rules ?? [], isForMinio)) {
+      const text = /<Rule>.*<\/Rule>/s.exec(storedLifecycle({ rules: [rule] }))?.[0];
+      const updatedAt = wireTime(settings.updatedMs.get('LifecycleConfigXML'));
+      if (wantsRule?.(rule.id) === true) rules.set(rule.id, { 'ilm-rule': text, bucket, updatedAt });
+    }
+  }
+  return { Buckets: Object.fromEntries(buckets), ILMExpiryRules: Object.fromEntries(rules) };
+}
+
+interface ListedBucket {
+  readonly bucket: string;
+  readonly settings: BucketSettings;
+  readonly isForMinio: boolean;
+}
+
+function wireBucket(
+  { problems }: SiteContext,
+  state: SiteState,
+  { bucket, settings, isForMinio }: ListedBucket,
+): object {
+  const { originMs, replacedMs, liveMs, awaited } = bucketSiteState(bucket, settings);
+  const members = sharedSettings(state, !isForMinio).flatMap((setting): [string, unknown][] => {
+    const bytes = sharedDocument(setting, settings);
+    const updatedMs = settings.updatedMs.get(setting.document) ?? 0;
+    const isUnset = bytes === undefined && updatedMs <= originMs;
+    return [
+      [setting.listed, encodeMember(setting.listed, bytes)],
+      [setting.time, wireTime(isUnset ? 0 : Math.max(updatedMs, originMs))],
+    ];
+  });
+  const waits = awaited
+    .flatMap((id) => problems.catchUps.get(`${id}/${bucket}`) ?? [])
+    .map(({ reason, command }) => `${reason}; run "${command}"`);
+  return {
+    bucket,
+    ...Object.fromEntries(members),
+    replicationConfig: encodeMember('replicationConfig', settings.documents.get('ReplicationConfigXML')),
+    replicationConfigTimestamp: wireTime(settings.updatedMs.get('ReplicationConfigXML')),
+    bucketTimestamp: wireTime(liveMs),
+    bucketDeletedTimestamp: wireTime(0),
+    mts: { originMs, replacedMs, awaited, waits },
+  };
+}
+
+async function identityInfo({ changes, clock }: SiteContext, query: InfoQuery): Promise<object> {
+  const [policies, users, groups] = [
+    selection(query, 'policies', 'policy'),
+    selection(query, 'users', 'user'),
+    selection(query, 'groups', 'group'),
+  ];
+  if (!policies && !users && !groups) return {};
+  const directory = await changes.directory();
+  const chosen = (wants: (name: string) => boolean, all: readonly (readonly [string, object])[]): object =>
+    Object.fromEntries(all.filter(([name]) => wants(name)));
+  return {
+    ...(policies && { Policies: chosen(policies, wirePolicies(directory)) }),
+    ...(users && {
+      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now())),
+      UserPolicies: chosen(users, [
+        ...wireMappings(directory.externalAttachments, 1, false),
+        ...wireMappings(directory.userAttachments, 0, false),
+      ]),
+    }),
+    ...(groups && {
+      GroupDescMap: chosen(groups, wireGroups(directory)),
+      GroupPolicies: chosen(groups, wireMappings(directory.groupAttachments, 0, true)),
+    }),
+  };
+}
+
+type Entries = readonly (readonly [name: string, info: object])[];
+
+const wirePolicies = (directory: Directory): Entries =>
+  directory.policyNames.map((name) => {
+    const { document, updatedAt = wireTime(0) } = directory.policy(name) ?? {};
+    return [name, { policy: document, updatedAt }];
+  });
+
+/** Without times, as in MinIO: with one, MinIO would never heal a user towards this site. */
+const wireUsers = ({ users, accessKeys, temporary }: Directory, root: string, nowMs: number): Entries =>
+  [...users, ...accessKeys, ...temporary]
+    .filter(
+      ([name, { parent, expiresMs = Infinity }]) => name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs,
+    )
+    .map(([name, { isEnabled }]) => [name, { status: isEnabled ? 'on' : 'off', updatedAt: wireTime(0) }]);
+
+const wireMappings = (all: ReadonlyMap<string, Attachment>, userType: number, isGroup: boolean): Entries =>
+  [...all].map(([name, { policies, updatedAt }]) => [
+    name,
+    { userOrGroup: name, userType, isGroup, policy: policies.join(','), updatedAt },
+  ]);
+
+/** MinIO also lists each LDAP group that has policies, without a status or members. */
+const wireGroups = ({ groups, groupAttachments }: Directory): Entries => [
+  ...[...groupAttachments]
+    .filter(([name, { policies }]) => isExternalGroup(name) && policies.length > 0)
+    .map(
+      ([name, { policies, updatedAt }]) => [name, { name, status: '', policy: policies.join(','), updatedAt }] as const,
+    ),
+  ...[...groups].map(([name, { isEnabled, members, updatedAt }]) => {
+    const policy = groupAttachments.get(name)?.policies.join(',') ?? '';
+    return [name, { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt }] as const;
+  }),
+];

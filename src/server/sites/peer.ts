@@ -1,0 +1,256 @@
+/** Calls to another site. */
+import { errorMessage, withLimit, type Clock } from '../../shared/base/index.js';
+import { S3 } from '../../shared/client/index.js';
+import { SITE_ACCESS_KEY } from '../iam/index.js';
+import { sealPayload } from '../../shared/encoding/index.js';
+import { isBehind, type Epoch, type Epochs } from './epochs.js';
+import { SiteError } from './errors.js';
+import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
+import { PeerClock } from './peer-clock.js';
+import type { Site } from './state.js';
+
+const CALL_TIMEOUT_MS = 30_000;
+/** A site that does not respond to a trivial call within this time is offline. */
+const PROBE_TIMEOUT_MS = 10_000;
+const CLOCK_WAIT_MS = 2000;
+const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;
+
+type Query = Readonly<Record<string, string>>;
+
+interface CallOptions {
+  readonly query?: Query;
+  readonly body?: Uint8Array;
+  readonly timeoutMs?: number;
+}
+
+interface Access {
+  readonly name: string;
+  readonly endpoint: string;
+  readonly accessKey: string;
+  readonly secretKey: string;
+}
+
+export class PeerClient {
+  readonly s3: S3;
+  readonly peerClock = new PeerClock();
+
+  constructor(
+    { name, endpoint, accessKey, secretKey }: Access,
+    authorities: readonly string[],
+    readonly signal: AbortSignal,
+    private readonly clock: Clock,
+  ) {
+    const url = new URL(endpoint).origin;
+    this.s3 = new S3(
+      { name, url, accessKey, secretKey, api: 's3v4', path: 'on', source: 'site' },
+      { authorities, idleTimeoutMs: CALL_TIMEOUT_MS },
+    );
+  }
+
+  /** @param path below `/minio/admin/v3/`. Throws S3Error and ConnectionError. */
+  async call(method: 'GET' | 'PUT' | 'DELETE', path: string, options: CallOptions = {}): Promise<Buffer> {
+    const { query, body, timeoutMs = CALL_TIMEOUT_MS } = options;
+    const deadline = new AbortController();
+    const stop = (): void => deadline.abort();
+    const timer = setTimeout(stop, timeoutMs);
+    this.signal.throwIfAborted();
+    this.signal.addEventListener('abort', stop);
+    try {
+      const plainPath = `/minio/admin/v3/${path}`;
+      const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts: 2 };
+      const sentMs = this.clock.now();
+      const response = await this.s3.stream({ ...request, signal: deadline.signal });
+      this.peerClock.observe(response.headers.date, sentMs, this.clock.now());
+      const chunks: Buffer[] = [];
+      let size = 0;
+      for await (const chunk of response.body as AsyncIterable<Buffer>) {
+        size += chunk.length;
+        if (size > RESPONSE_BYTES_MAX) throw new SiteError(`The response exceeds ${RESPONSE_BYTES_MAX} bytes`);
+        chunks.push(chunk);
+      }
+      return Buffer.concat(chunks);
+    } catch (error) {
+      if (!deadline.signal.aborted) throw error;
+      throw new SiteError(`No response within ${timeoutMs / 1000} s`, 'XMinioSiteReplicationPeerResp');
+    } finally {
+      clearTimeout(timer);
+      this.signal.removeEventListener('abort', stop);
+    }
+  }
+
+  /** @param path below `site-replication/` */
+  async put(path: string, message: unknown): Promise<void> {
+    await this.ask(path, message);
+  }
+
+  /** The same for a call with a response. */
+  ask(path: string, message: unknown): Promise<Buffer> {
+    return this.call('PUT', `site-replication/${path}`, { body: Buffer.from(JSON.stringify(message)) });
+  }
+
+  async putSealed(path: string, message: unknown): Promise<void> {
+    const body = await sealPayload(this.s3.alias.secretKey, Buffer.from(JSON.stringify(message)));
+    await this.call('PUT', `site-replication/${path}`, { body });
+  }
+
+  async bucketOperation(bucket: string, operation: string, query: Query = {}): Promise<void> {
+    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { mts: '{}', ...query, bucket, operation } });
+  }
+
+  /** `metainfo`, also of a server that is no member yet. */
+  probe(query: Query): Promise<Buffer> {
+    return this.call('GET', 'site-replication/metainfo', { query, timeoutMs: PROBE_TIMEOUT_MS });
+  }
+
+  async deploymentId(): Promise<string> {
+    const bytes = await this.call('GET', 'info', { timeoutMs: PROBE_TIMEOUT_MS });
+    const { deploymentID } = JSON.parse(bytes.toString()) as { readonly deploymentID?: unknown };
+    return typeof deploymentID === 'string' ? deploymentID : '';
+  }
+
+  /** Throws unless the server is this site: an empty listing of a server that left must not pass for removals. */
+  async info(site: Site, query: Query, timeoutMs = CALL_TIMEOUT_MS): Promise<SiteInfo> {
+    const info = readMessage(siteInfoSchema, await this.call('GET', 'site-replication/metainfo', { query, timeoutMs }));
+    if (info.DeploymentID === site.deploymentID) return info;
+    throw new SiteError(
+      info.DeploymentID === ''
+        ? 'Site replication is not enabled there; remove the site here with "mts admin replicate remove", then add it again'
+        : `Its endpoint belongs to deployment ${info.DeploymentID}, not ${site.deploymentID}`,
+    );
+  }
+}
+
+/** A site that responds, and that lists this one as its peer. */
+export interface Peer {
+  readonly site: Site;
+  readonly client: PeerClient;
+  readonly isMts: boolean;
+  /** False for MinIO and earlier releases of mts, which delete whichever bucket has the name. */
+  readonly takesTombstones: boolean;
+  /** Converts the times of MinIO. An mts peer keeps the times that it is sent, so they need no conversion. */
+  readonly clock: PeerClock;
+  /** Its view of the membership. */
+  readonly state: SiteInfo['State'];
+  /** Its epoch for this site. MinIO and earlier releases of mts have none. */
+  readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
+  /** It has deletions that this site lacks since a restore or a join. */
+  readonly isAhead: boolean;
+  /** Each site has the other's deletions, so what only one of them holds may be copied. */
+  readonly isSettled: boolean;
+}
+
+/** One client for each peer, signed with the shared service account. */
+export class PeerClients {
+  readonly #clients = new Map<string, PeerClient>();
+  /** By deployment ID: the last connection to each peer. */
+  readonly #connected = new Map<string, Peer | undefined>();
+
+  constructor(
+    private readonly deploymentId: string,
+    private readonly secretKey: () => Promise<string>,
+    private readonly epochs: Epochs,
+    private readonly authorities: readonly string[],
+    private readonly signal: AbortSignal,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Runs work with a client that is closed afterwards. */
+  async using<T>(access: Access, work: (client: PeerClient) => Promise<T>): Promise<T> {
+    const client = new PeerClient(access, this.authorities, this.signal, this.clock);
+    try {
+      return await work(client);
+    } catch (error) {
+      const code = error instanceof SiteError ? error.code : 'XMinioSiteReplicationPeerResp';
+      throw new SiteError(`Site ${access.name} (${access.endpoint}): ${errorMessage(error)}`, code);
+    } finally {
+      client.s3.transport.close();
+    }
+  }
+
+  async of(site: Site): Promise<PeerClient> {
+    const secretKey = await this.secretKey();
+    const known = this.#clients.get(site.deploymentID);
+    if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
+    known?.s3.transport.close();
+    const client = new PeerClient(
+      { ...site, accessKey: SITE_ACCESS_KEY, secretKey },
+      this.authorities,
+      this.signal,
+      this.clock,
+    );
+    this.#clients.set(site.deploymentID, client);
+    return client;
+  }
+
+  /** Checks who responds at the site's endpoint before anything is sent there. */
+  async connect(site: Site): Promise<Peer> {
+    const client = await this.of(site);
+    // Each checkpoint that was confirmed is read before the one that is held, because both grow meanwhile.
+    const own = await this.epochs.of(site);
+    const {
+      mtsEpochs,
+      State: state,
+      mts: isMts,
+      mtsTombstones: takesTombstones,
+    } = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+    if (!state.peers.some(({ deploymentID }) => deploymentID === this.deploymentId))
+      throw new SiteError('It has removed this site; run "mts admin replicate remove --all --force" here');
+    const epoch = mtsEpochs.get(this.deploymentId);
+    const isAhead =
+      epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
+    const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);
+    const peer = {
+      site,
+      client,
+      isMts,
+      takesTombstones,
+      clock: isMts ? new PeerClock() : client.peerClock,
+      state,
+      epoch,
+      isAhead,
+      isSettled,
+    };
+    this.#connected.set(site.deploymentID, peer);
+    return peer;
+  }
+
+  /** The peers except one, as far as they respond. */
+  async others(peers: readonly Site[], except: Site): Promise<Peer[]> {
+    const sites = peers.filter(({ deploymentID }) => deploymentID !== except.deploymentID);
+    const results = await Promise.allSettled(sites.map((site) => this.connect(site)));
+    return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+  }
+
+  hasMinio(peers: readonly Site[]): boolean {
+    return peers.some(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
+  }
+
+  /** The peers that may have sent a message that names no sender. */
+  possibleMinios(peers: readonly Site[]): readonly Site[] {
+    const candidates = peers.filter(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts !== true);
+    return candidates.length > 0 ? candidates : peers;
+  }
+
+  /** The sender of a message that names none, if only one peer can be it. */
+  soleMinio(peers: readonly Site[]): Site | undefined {
+    const candidates = this.possibleMinios(peers);
+    return candidates.length === 1 ? candidates[0] : undefined;
+  }
+
+  /** A time in a message from MinIO, by this site's clock. With several MinIO peers, the smallest correction applies. */
+  async minioTime(peers: readonly Site[], sentMs: number): Promise<number> {
+    const unknown = peers.filter(({ deploymentID }) => !this.#connected.has(deploymentID));
+    for (const { deploymentID } of unknown) this.#connected.set(deploymentID, undefined);
+    if (unknown.length > 0)
+      await withLimit(Promise.allSettled(unknown.map((site) => this.connect(site))), CLOCK_WAIT_MS);
+    const times = peers.flatMap(({ deploymentID }) => {
+      const peer = this.#connected.get(deploymentID);
+      return peer === undefined || peer.isMts ? [] : [peer.clock.latest(sentMs)];
+    });
+    return times.sort((a, b) => Math.abs(a - sentMs) - Math.abs(b - sentMs))[0] ?? sentMs;
+  }
+
+  close(): void {
+    for (const client of this.#clients.values()) client.s3.transport.close();
+  }
+}

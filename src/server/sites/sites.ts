@@ -1,0 +1,96 @@
+/** Loads the site replication service when this site has peers, or when an administrator calls it. */
+import { errorMessage, scheduleByTimers } from '../../shared/base/index.js';
+import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
+import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
+import { PeriodicTask } from '../../engine/jobs/index.js';
+import type { SiteOptions } from './context.js';
+import type { SiteService } from './service.js';
+import { decodeState } from './state.js';
+
+/** How soon a node notices that another node of the deployment has joined other sites. */
+const CHECK_MS = 30_000;
+
+export class Sites {
+  #service: Promise<SiteService> | undefined;
+  #isClosed = false;
+  readonly #watching: PeriodicTask;
+
+  constructor(private readonly options: SiteOptions) {
+    const check = async (): Promise<void> => {
+      if (this.#service !== undefined) return;
+      await options.changes.directory();
+      if ((await options.recorder.state()) !== undefined) await this.service();
+    };
+    // The same failure is reported where identities are loaded.
+    this.#watching = new PeriodicTask(scheduleByTimers, CHECK_MS, check, () => undefined);
+    options.replication.sites = {
+      recorded: (change) =>
+        void (change.deleted === undefined ? this.#service : this.service())?.then((service) =>
+          service.recorded(change),
+        ),
+      requireCurrent: async (deploymentId) => (await this.service()).requireCurrent(deploymentId),
+    };
+  }
+
+  start(): void {
+    this.#watching.start();
+  }
+
+  service(): Promise<SiteService> {
+    return (this.#service ??= import('./service.js').then(async ({ SiteService }) => {
+      const service = new SiteService(this.options);
+      if (this.#isClosed) await service.close();
+      return service;
+    }));
+  }
+
+  /** Never rejects: the change is durable in the outbox, and healing gives a new bucket its rules. */
+  async deliver(newBucket?: string): Promise<void> {
+    try {
+      await (await this.service()).deliver(newBucket);
+    } catch (error) {
+      this.options.log.warn('starting the delivery to peer sites failed; retrying', { reason: errorMessage(error) });
+    }
+  }
+
+  /** Whether a client's new rules for a bucket leave the site rules as they are. */
+  async keepsSiteRules(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean> {
+    const { recorder, store } = this.options;
+    if ((await recorder.state()) === undefined) return true;
+    const ofSites = (all: readonly ReplicationRule[]): string =>
+      replicationDocument(all.filter(({ id }) => isSiteRule(id)).toSorted((a, b) => a.priority - b.priority));
+    return ofSites(rules) === ofSites(replicationRules(await store.bucketSettings(bucket)));
+  }
+
+  /** For the log and `cluster status`: a configuration that cannot be used, and every long wait. */
+  async warnings(): Promise<string[]> {
+    const { documents, deploymentId, recorder } = this.options;
+    const state = decodeState(await documents.read(SITE_REPLICATION_PATH), deploymentId);
+    if (state === undefined) return [];
+    const problem = typeof state === 'string' ? state : await recorder.secretKey().then(() => undefined, errorMessage);
+    if (problem !== undefined || typeof state === 'string')
+      return [
+        `site replication is configured on these drives but is not running (${problem}): users and access keys that ` +
+          'are removed on other sites keep working here. Remove this site on the others, then add it again',
+      ];
+    const backlogs = await Promise.all(
+      state.peers.map(async (site) => ({ site, ...(await recorder.outbox.backlog(site)) })),
+    );
+    const lags = backlogs
+      .filter(({ oldestAgeSeconds }) => oldestAgeSeconds >= 60)
+      .map(
+        ({ site, pendingChanges, oldestAgeSeconds }) =>
+          `site ${JSON.stringify(site.name)} lacks ${pendingChanges} changes of identities or buckets, the oldest for ` +
+          `${Math.floor(oldestAgeSeconds / 60)} min; see "mts admin replicate status"`,
+      );
+    return [...lags, ...((await (await this.#service)?.warnings(state)) ?? [])];
+  }
+
+  async close(): Promise<void> {
+    const service = this.#service;
+    this.#isClosed = true;
+    // Not awaited: its check may be waiting for the identities, which close after this.
+    void this.#watching.close();
+    await (await service)?.close();
+  }
+}

@@ -1,0 +1,316 @@
+/** `site-replication/status`: where the sites differ, in the form that mc reads. */
+import { errorMessage } from '../../shared/base/index.js';
+import { siteRuleId } from '../../shared/bucket/index.js';
+import { namesIn } from '../iam/index.js';
+import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
+import { remoteDocument } from './buckets/compare.js';
+import { isLive } from './buckets/identity.js';
+import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
+import { canonicalJson } from './canonical.js';
+import type { SiteContext } from './context.js';
+import type { Delivery } from './delivery.js';
+import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
+import { metainfo, type InfoQuery } from './metainfo.js';
+import { refusalWaits } from './refusals.js';
+import { wireSites, wireTime, type Site, type SiteState } from './state.js';
+import { backlogWait, exchangeWait } from './waits.js';
+
+const EVERYTHING: InfoQuery = {
+  buckets: 'true',
+  users: 'true',
+  groups: 'true',
+  policies: 'true',
+  'ilm-expiry-rules': 'true',
+};
+
+/** For each setting: its names in the counters, and in a bucket's flags. */
+const SETTING_NAMES: readonly (readonly [SettingType, counter: string, mismatch: string, has?: string])[] = [
+  ['tags', 'Tags', 'TagMismatch', 'HasTagsSet'],
+  ['policy-config', 'BucketPolicies', 'PolicyMismatch', 'HasPolicySet'],
+  ['object-lock-config', 'LockConfig', 'OLockConfigMismatch', 'HasOLockConfigSet'],
+  ['sse-config', 'SSEConfig', 'SSEConfigMismatch', 'HasSSECfgSet'],
+  ['version-config', 'VersioningConfig', 'VersioningConfigMismatch'],
+  ['quota-config', 'QuotaConfig', 'QuotaCfgMismatch', 'HasQuotaCfgSet'],
+];
+
+/** One property of an entity on each site that responded; the empty text where the site lacks it. */
+interface Aspect {
+  readonly counter?: string;
+  readonly mismatch?: string;
+  readonly has?: string | undefined;
+  readonly content: (info: SiteInfo, name: string) => string;
+}
+
+interface Section {
+  readonly stats: string;
+  readonly max: string;
+  readonly entity: string;
+  readonly names: (info: SiteInfo) => Iterable<string>;
+  readonly aspects: readonly Aspect[];
+}
+
+const ofBucket =
+  (content: (bucket: BucketInfo, info: SiteInfo) => string): Aspect['content'] =>
+  (info, name) => {
+    const bucket = info.Buckets.get(name);
+    return isLive(bucket) ? content(bucket, info) : '';
+  };
+
+const mappingAspect = (member: 'UserPolicies' | 'GroupPolicies', counter: string): Aspect => ({
+  counter,
+  mismatch: 'PolicyMismatch',
+  has: 'HasPolicyMapping',
+  content: (info, name) => canonicalJson(namesIn(info[member].get(name)?.policy)),
+});
+
+function sections({ sites }: SiteState): readonly Section[] {
+  const hasRules = (bucket: BucketInfo, { DeploymentID: own }: SiteInfo): boolean =>
+    sites.every(
+      ({ deploymentID: id }) => id === own || Buffer.from(bucket.replicationConfig, 'base64').includes(siteRuleId(id)),
+    );
+  const settings = SETTING_NAMES.flatMap(([type, counter, mismatch, has]) =>
+    SETTINGS.filter((setting) => setting.type === type).map((setting) => ({
+      counter,
+      mismatch,
+      has,
+      content: ofBucket((bucket) => canonicalSetting(setting, remoteDocument(setting, bucket))),
+    })),
+  );
+  return [
+    {
+      stats: 'BucketStats',
+      max: 'MaxBuckets',
+      entity: 'bucket',
+      names: ({ Buckets }) => [...Buckets].flatMap(([name, bucket]) => (isLive(bucket) ? [name] : [])),
+      aspects: [
+        { counter: 'Buckets', has: 'HasBucket', content: ofBucket(() => 'exists') },
+        {
+          mismatch: 'ReplicationCfgMismatch',
+          has: 'HasReplicationCfg',
+          content: ofBucket((bucket, info) => (hasRules(bucket, info) ? 'complete' : '')),
+        },
+        ...settings,
+      ],
+    },
+    {
+      stats: 'PolicyStats',
+      max: 'MaxPolicies',
+      entity: 'policy',
+      names: ({ Policies }) => Policies.keys(),
+      aspects: [
+        {
+          counter: 'IAMPolicies',
+          mismatch: 'PolicyMismatch',
+          has: 'HasPolicy',
+          content: ({ Policies }, name) => canonicalJson(Policies.get(name)?.policy),
+        },
+      ],
+    },
+    {
+      stats: 'UserStats',
+      max: 'MaxUsers',
+      entity: 'user',
+      names: ({ UserInfoMap, UserPolicies }) => [...UserInfoMap.keys(), ...UserPolicies.keys()],
+      aspects: [
+        {
+          counter: 'Users',
+          mismatch: 'UserInfoMismatch',
+          has: 'HasUser',
+          content: ({ UserInfoMap }, name) => canonicalJson(UserInfoMap.get(name)),
+        },
+        mappingAspect('UserPolicies', 'UserPolicyMapping'),
+      ],
+    },
+    {
+      stats: 'GroupStats',
+      max: 'MaxGroups',
+      entity: 'group',
+      names: ({ GroupDescMap, GroupPolicies }) => [...GroupDescMap.keys(), ...GroupPolicies.keys()],
+      aspects: [
+        {
+          counter: 'Groups',
+          mismatch: 'GroupDescMismatch',
+          has: 'HasGroup',
+          content: ({ GroupDescMap }, name) => canonicalJson({ ...GroupDescMap.get(name), updatedAt: '' }),
+        },
+        mappingAspect('GroupPolicies', 'GroupPolicyMapping'),
+      ],
+    },
+    {
+      stats: 'ILMExpiryStats',
+      max: 'MaxILMExpiryRules',
+      entity: 'ilm-expiry-rule',
+      names: ({ ILMExpiryRules }) => (sites.some((site) => site['replicate-ilm-expiry']) ? ILMExpiryRules.keys() : []),
+      aspects: [
+        {
+          counter: 'ILMExpiryRules',
+          mismatch: 'ILMExpiryRuleMismatch',
+          has: 'HasILMExpiryRules',
+          content: ({ ILMExpiryRules }, name) => canonicalRule(ILMExpiryRules.get(name)?.['ilm-rule']),
+        },
+      ],
+    },
+  ];
+}
+
+function canonicalRule(rule: string | undefined): string {
+  const setting = SETTINGS.find(({ type }) => type === 'lc-config');
+  if (rule === undefined || setting === undefined) return '';
+  return canonicalSetting(setting, Buffer.from(`<LifecycleConfiguration>${rule}</LifecycleConfiguration>`));
+}
+
+export async function siteStatus(
+  context: SiteContext,
+  state: SiteState,
+  delivery: Delivery,
+  asked: InfoQuery,
+): Promise<object> {
+  const isEmpty = !asked['entity'] && ![...Object.keys(EVERYTHING), 'metrics'].some((flag) => asked[flag] === 'true');
+  const query: InfoQuery = {
+    ...(isEmpty ? EVERYTHING : asked),
+    'minio-view': String(context.clients.hasMinio(state.peers)),
+  };
+  const own = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
+  const peers = await Promise.all(state.peers.map((site) => peerStatus(context, delivery, site, query)));
+  const exchanges = await Promise.all(state.peers.map((site) => exchangeWait(context, state, site)));
+  const objects = await context.replication.status();
+  const backlogs = state.peers.map((site) => backlogWait(state, site, targetsOf(objects, site)));
+  const infos = [own, ...peers.flatMap(({ info }) => info ?? [])];
+  const summaries = new Map<SiteInfo, Record<string, number>>(infos.map((info) => [info, {}]));
+  const compared = sections(state).map((section) => compare(section, summaries, query['entity'] === section.entity));
+  return {
+    Enabled: true,
+    Sites: wireSites(state.sites),
+    StatsSummary: Object.fromEntries([...summaries].map(([info, summary]) => [info.DeploymentID, summary])),
+    ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
+    Metrics: query['metrics'] === 'true' ? objectMetrics(context, objects, peers) : {},
+    mts: {
+      waits: [...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []), ...(await refusalWaits(context, state))],
+      incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
+      peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({
+        name,
+        deploymentID,
+        online,
+        pendingChanges,
+        oldestAgeSeconds,
+        errors,
+      })),
+    },
+  };
+}
+
+/** The buckets of a site that still wait for the existing versions of other sites. */
+function incompleteBuckets({ sites }: SiteState, { DeploymentID, Buckets }: SiteInfo): object[] {
+  const nameOf = (id: string): string => sites.find(({ deploymentID }) => deploymentID === id)?.name ?? id;
+  return [...Buckets].flatMap(([bucket, { mts }]) =>
+    mts?.awaited.length
+      ? [{ bucket, site: nameOf(DeploymentID), awaited: mts.awaited.map(nameOf), waits: mts.waits }]
+      : [],
+  );
+}
+
+/** Lists the entities that differ, and counts those that each site has and those that are equal everywhere. */
+function compare(
+  section: Section,
+  summaries: ReadonlyMap<SiteInfo, Record<string, number>>,
+  listsAll: boolean,
+): object {
+  const infos = [...summaries.keys()];
+  const names = new Set(infos.flatMap((info) => [...section.names(info)]));
+  const stats = new Map<string, object>();
+  for (const name of names) {
+    const flags = new Map<SiteInfo, object>(infos.map((info) => [info, { DeploymentID: info.DeploymentID }]));
+    let differs = false;
+    for (const { counter, mismatch, has, content } of section.aspects) {
+      const contents = infos.map((info) => content(info, name));
+      const isMismatch = new Set(contents).size > 1;
+      differs ||= isMismatch;
+      for (const [index, info] of infos.entries()) {
+        const isPresent = contents[index] !== '';
+        Object.assign(flags.get(info) ?? {}, mismatch && { [mismatch]: isMismatch }, has && { [has]: isPresent });
+        const summary = summaries.get(info) ?? {};
+        const count = (key: string, counts: boolean): void =>
+          void (summary[key] = (summary[key] ?? 0) + Number(counts));
+        if (counter === undefined) continue;
+        count(`Total${counter}Count`, isPresent);
+        count(`Replicated${counter}${counter.endsWith('Mapping') ? 's' : ''}`, isPresent && !isMismatch);
+      }
+    }
+    if (differs || listsAll)
+      stats.set(name, Object.fromEntries([...flags].map(([info, flag]) => [info.DeploymentID, flag])));
+  }
+  return { [section.max]: names.size, [section.stats]: Object.fromEntries(stats) };
+}
+
+interface PeerStatus {
+  readonly site: Site;
+  readonly info: SiteInfo | undefined;
+  readonly online: boolean;
+  /** Changes of identities, buckets and their settings that the peer has not accepted yet. */
+  readonly pendingChanges: number;
+  readonly oldestAgeSeconds: number;
+  readonly errors: readonly string[];
+}
+
+async function peerStatus(context: SiteContext, delivery: Delivery, site: Site, query: InfoQuery): Promise<PeerStatus> {
+  const backlog = await context.outbox.backlog(site);
+  try {
+    const { client } = await context.clients.connect(site);
+    return { site, info: await client.info(site, query), online: true, ...backlog, errors: delivery.errorsOf(site) };
+  } catch (error) {
+    return { site, info: undefined, online: false, ...backlog, errors: [errorMessage(error)] };
+  }
+}
+
+const targetsOf = ({ targets }: ReplicationStatus, { endpoint }: Site): TargetStatus[] =>
+  targets.filter((target) => target.endpoint === new URL(endpoint).origin);
+
+function objectMetrics(
+  { replication, clock }: SiteContext,
+  objects: ReplicationStatus,
+  peers: readonly PeerStatus[],
+): object {
+  const { buckets, loads } = objects;
+  const sum = <Item>(items: readonly Item[], value: (item: Item) => number): number =>
+    items.reduce((total, item) => total + value(item), 0);
+  const amount = (some: readonly TargetStatus[], of: (target: TargetStatus) => { count: number; bytes: number }) => ({
+    count: sum(some, (target) => of(target).count),
+    bytes: sum(some, (target) => of(target).bytes),
+  });
+  const all = peers.flatMap(({ site }) => targetsOf(objects, site));
+  const level = (name: keyof Load, of: keyof Level): number => sum(loads, (load) => load[name][of]);
+  const queued = (of: keyof Level) => ({ count: level('backlogCount', of), bytes: level('backlogBytes', of) });
+  const metrics = peers.map(({ site, online }) => {
+    const some = targetsOf(objects, site);
+    const [first] = some;
+    const { current = 0, average = 0, max = 0 } = first?.latencyMs ?? {};
+    const metric = {
+      deploymentID: site.deploymentID,
+      endpoint: new URL(site.endpoint).host,
+      isOnline: online,
+      lastOnline: first?.lastOnline ?? wireTime(0),
+      totalDowntime: Math.round((first?.downtimeSeconds ?? 0) * 1e9),
+      latency: { curr: Math.round(current * 1e6), avg: Math.round(average * 1e6), max: Math.round(max * 1e6) },
+      replicatedSize: sum(some, ({ replicated }) => replicated.bytes),
+      replicatedCount: sum(some, ({ replicated }) => replicated.count),
+      failed: {
+        lastMinute: amount(some, ({ failed }) => failed.lastMinute),
+        lastHour: amount(some, ({ failed }) => failed.lastHour),
+        totals: amount(some, ({ failed }) => failed.totals),
+      },
+    };
+    return [site.deploymentID, metric] as const;
+  });
+  return {
+    activeWorkers: {
+      curr: sum(all, ({ activeTransfers }) => activeTransfers),
+      avg: level('transfers', 'average'),
+      max: level('transfers', 'max'),
+    },
+    replicaSize: sum(buckets, ({ received }) => received.bytes),
+    replicaCount: sum(buckets, ({ received }) => received.count),
+    queued: { curr: amount(all, ({ backlog }) => backlog), avg: queued('average'), max: queued('max') },
+    replMetrics: Object.fromEntries(metrics),
+    uptime: Math.floor((clock.now() - replication.startedMs) / 1000),
+  };
+}

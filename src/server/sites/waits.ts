@@ -1,0 +1,63 @@
+/** Describes each wait of site replication, with the command that ends it. Site names stand for aliases. */
+import { plural } from '../../shared/base/index.js';
+import type { TargetStatus } from '../replication/index.js';
+import type { SiteContext } from './context.js';
+import { refusalWaits } from './refusals.js';
+import type { Site, SiteState } from './state.js';
+
+/** A catch-up that has waited this long for the same thing is a warning. */
+const STALLED_MS = 10_000;
+
+export const removalCommand = ({ self }: SiteState, site: Site): string =>
+  `mts admin replicate remove ${self.name} ${site.name} --force`;
+
+/** Undefined if the peer has all of this epoch's exchange. */
+export async function exchangeWait(
+  { epochs, problems }: SiteContext,
+  state: SiteState,
+  site: Site,
+): Promise<string | undefined> {
+  const { steps, cursor } = await epochs.of(site);
+  if (steps.length === 0) return undefined;
+  const failure = problems.exchanges.get(site.deploymentID);
+  const position = steps[0] === 'versions' && cursor !== '' ? `, at ${JSON.stringify(cursor)}` : '';
+  const text = `site ${site.name} has yet to get the ${steps.join(' and ')} of this site${position}`;
+  return failure === undefined ? text : `${text} (${failure}); if it is lost, run "${removalCommand(state, site)}"`;
+}
+
+/** Undefined unless the peer responds, and has failed to accept a change of an object. */
+export function backlogWait({ self }: SiteState, site: Site, targets: readonly TargetStatus[]): string | undefined {
+  const failing = targets.filter(({ online, failing: { count } }) => online && count > 0);
+  const [first] = failing;
+  if (first === undefined) return undefined;
+  const { bucket, lastError } = first;
+  const changes = plural(
+    failing.reduce((sum, target) => sum + target.failing.count, 0),
+    'change',
+  );
+  const example =
+    lastError?.key === undefined
+      ? ''
+      : `, such as ${JSON.stringify(`${bucket}/${lastError.key}`)} (${lastError.message})`;
+  return `site ${site.name} has not accepted ${changes} of objects${example}; see "mts replicate status ${self.name}/${bucket}"`;
+}
+
+export async function waitWarnings(context: SiteContext, state: SiteState): Promise<string[]> {
+  const { problems, clock } = context;
+  const warnings = await refusalWaits(context, state);
+  for (const site of state.peers) {
+    const prefix = `${site.deploymentID}/`;
+    const exchange = problems.exchanges.has(site.deploymentID) ? await exchangeWait(context, state, site) : undefined;
+    if (exchange !== undefined) warnings.push(exchange);
+    const [first, ...others] = [...problems.catchUps].filter(
+      ([id, { sinceMs }]) => id.startsWith(prefix) && clock.monotonicMs() - sinceMs >= STALLED_MS,
+    );
+    if (first === undefined) continue;
+    const [id, { reason, command }] = first;
+    const buckets = `${id.slice(prefix.length)} ${others.length === 0 ? 'is' : `and ${others.length} more are`}`;
+    warnings.push(
+      `the bucket ${buckets} catching up with site ${site.name}, which pauses lifecycle expiration: ${reason}; run "${command}"`,
+    );
+  }
+  return warnings;
+}

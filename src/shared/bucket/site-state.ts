@@ -1,0 +1,108 @@
+/** What site replication knows of a bucket beyond its name: which bucket it is, and whether this copy is complete. */
+import { getOrInsert, isStorageError, unlessStorageError } from '../base/index.js';
+import { storedDocument } from '../encoding/index.js';
+import { replicationRules } from './replication.js';
+import type { BucketSettings } from './settings.js';
+
+/** Distinguishes a bucket from earlier and later ones with the same name. */
+export interface BucketIdentity {
+  /** When a client created it, on whichever site. */
+  readonly originMs: number;
+  /** When the previous bucket with this name was deleted; 0 if there was none. */
+  readonly replacedMs: number;
+}
+
+export interface BucketSiteState extends BucketIdentity {
+  /** Only a deletion from this time on applies to it. Later than `originMs` if it has survived a deletion. */
+  readonly liveMs: number;
+  /** The deployment IDs of the sites whose existing versions have not all arrived here. */
+  readonly awaited: readonly string[];
+  /** Some site has no rule yet, because it still has the previous bucket. */
+  readonly isPartlyLinked: boolean;
+  /** All other sites were removed. Deletions are still recorded, because one of them may join again. */
+  readonly isLastSite?: boolean | undefined;
+  /** While it catches up after a restore: versions from before this time come from the backup. */
+  readonly restoredMs?: number | undefined;
+}
+
+const DOCUMENT = 'SiteStateJSON';
+
+const stored = storedDocument<BucketSiteState>({
+  name: 'site replication state in',
+  version: 1,
+  schema: (v) =>
+    v.openFields({
+      originMs: v.number(),
+      replacedMs: v.number(),
+      liveMs: v.number(),
+      awaited: v.array(v.string()),
+      isPartlyLinked: v.boolean(),
+      isLastSite: v.optional(v.boolean()),
+      restoredMs: v.optional(v.number()),
+    }),
+});
+
+/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+const known = new WeakMap<Uint8Array, BucketSiteState>();
+
+/** Throws state-unreadable. */
+export function bucketSiteState(bucket: string, { documents, createdMs }: BucketSettings): BucketSiteState {
+  const bytes = documents.get(DOCUMENT);
+  // MinIO takes a bucket without a creation time for a missing one.
+  const originMs = Math.max(createdMs, 1);
+  if (bytes === undefined) return { originMs, replacedMs: 0, liveMs: originMs, awaited: [], isPartlyLinked: false };
+  return getOrInsert(known, bytes, () => stored.decode(bytes, `buckets/${bucket}/.metadata.bin`));
+}
+
+export function siteStateDocuments(state: BucketSiteState): BucketSettings['documents'] {
+  return new Map([[DOCUMENT, stored.encode(state)]]);
+}
+
+/** True while a key that is missing here may only be waiting for its first transfer from another site. */
+export function isCatchingUp(settings: BucketSettings): boolean {
+  try {
+    return settings.documents.has(DOCUMENT) && bucketSiteState('', settings).awaited.length > 0;
+  } catch (error) {
+    if (isStorageError(error, 'state-unreadable')) return true;
+    throw error;
+  }
+}
+
+/** True if deletions of versions are recorded for sites that are restored or join again. */
+export function logsDeletions(settings: BucketSettings): boolean {
+  if (siteArns(settings).length > 0) return true;
+  if (!settings.documents.has(DOCUMENT)) return false;
+  return unlessStorageError(() => bucketSiteState('', settings).isLastSite, 'state-unreadable') === true;
+}
+
+/** True if `later` was created after `earlier` had been deleted. */
+export const replaces = (later: BucketIdentity, earlier: BucketIdentity): boolean =>
+  later.replacedMs >= earlier.originMs;
+
+/** With it, a site names the bucket for which it sends or requests an object. */
+export const BUCKET_IDENTITY_HEADER = 'x-mts-bucket-identity';
+
+/** Empty for a bucket that does not replicate to sites. */
+export function bucketIdentityHeaders(bucket: string, settings: BucketSettings): Record<string, string> {
+  if (siteArns(settings).length === 0) return {};
+  const { originMs, replacedMs } = bucketSiteState(bucket, settings);
+  return { [BUCKET_IDENTITY_HEADER]: `${originMs},${replacedMs}` };
+}
+
+const SITE_RULE_PREFIX = 'site-repl-';
+
+export const siteRuleId = (deploymentId: string): string => SITE_RULE_PREFIX + deploymentId;
+
+export const isSiteRule = (id: string): boolean => id.startsWith(SITE_RULE_PREFIX);
+
+/** The targets that are peer sites. */
+export function siteArns(settings: Pick<BucketSettings, 'documents'>): string[] {
+  return replicationRules(settings).flatMap(({ id, arn }) => (isSiteRule(id) ? [arn] : []));
+}
+
+/** The deployment ID of the peer site that is this target; undefined for any other target. */
+export function siteOfArn(settings: Pick<BucketSettings, 'documents'>, arn: string): string | undefined {
+  return replicationRules(settings)
+    .find((rule) => rule.arn === arn && isSiteRule(rule.id))
+    ?.id.slice(SITE_RULE_PREFIX.length);
+}

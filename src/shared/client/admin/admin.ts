@@ -1,0 +1,375 @@
+/**
+ * The admin calls of one server. Failures are S3Errors (with MinIO's admin codes) and ConnectionErrors, as for S3.
+ */
+import { addAbortSignal } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { signJwt } from '../../encoding/index.js';
+import type { S3 } from '../s3.js';
+import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
+import type { S3ClientResponse } from '../s3-request.js';
+import { encodeStrict } from '../sign.js';
+import { rejectWebPage, responseBytes } from './response.js';
+import { jsonObjects } from './json-stream.js';
+import type {
+  BackgroundHeal,
+  BucketImport,
+  BucketQuota,
+  DataUsageInfo,
+  HealSettings,
+  HealStart,
+  HealStatus,
+  InspectedFile,
+  DeadLetterPage,
+  DeadLetterResult,
+  KmsKeyStatus,
+  LogLine,
+  QuarantinedItem,
+  ServerInfo,
+  ServiceResult,
+  StorageInfo,
+  TraceLine,
+  WireScannerMetrics,
+} from './types.js';
+
+export type TraceType =
+  | 's3'
+  | 'internal'
+  | 'storage'
+  | 'os'
+  | 'scanner'
+  | 'decommission'
+  | 'healing'
+  | 'batch-replication'
+  | 'batch-keyrotation'
+  | 'batch-expire'
+  | 'rebalance'
+  | 'replication-resync'
+  | 'bootstrap'
+  | 'ftp'
+  | 'ilm'
+  | 'kms'
+  | 'formatting';
+
+export const TRACE_TYPES: readonly TraceType[] = [
+  's3',
+  'internal',
+  'storage',
+  'os',
+  'scanner',
+  'decommission',
+  'healing',
+  'batch-replication',
+  'batch-keyrotation',
+  'batch-expire',
+  'rebalance',
+  'replication-resync',
+  'bootstrap',
+  'ftp',
+  'ilm',
+  'kms',
+  'formatting',
+];
+
+export interface TraceOptions {
+  readonly types: readonly TraceType[];
+  readonly onlyErrors?: boolean;
+  /** Requests that took at least this long. */
+  readonly thresholdMs?: number;
+  /** Ends the stream this long after the server has accepted it. It is then an error if the server ends it earlier. */
+  readonly durationMs?: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+type Method = 'GET' | 'POST' | 'PUT';
+
+interface CallOptions {
+  readonly query?: Readonly<Record<string, string | undefined>>;
+  /** A Buffer is sent as is, anything else as JSON. */
+  readonly body?: unknown;
+  readonly signal?: AbortSignal | undefined;
+  readonly attempts?: number;
+}
+
+/** Bit in the admin API's metrics `types` that selects the scanner. */
+const SCANNER_METRICS = 1;
+const OS_METRICS = 4;
+/** Polls repeat anyway, so a failed one is not retried. */
+const ONE_ATTEMPT = 1;
+
+export class Admin {
+  constructor(readonly s3: S3) {}
+
+  info(signal?: AbortSignal): Promise<ServerInfo> {
+    return this.#json('GET', 'info', { signal, query: { metrics: 'false' } });
+  }
+
+  storageInfo(signal?: AbortSignal): Promise<StorageInfo> {
+    return this.#json('GET', 'storageinfo', { signal });
+  }
+
+  dataUsage(signal?: AbortSignal): Promise<DataUsageInfo> {
+    return this.#json('GET', 'datausageinfo', { signal });
+  }
+
+  /** The buckets that the user may use. Unlike ListBuckets, this does not count as S3 traffic. */
+  async bucketNames(signal?: AbortSignal): Promise<string[]> {
+    const account: { readonly Buckets?: readonly { readonly name: string }[] | null } = await this.#json(
+      'GET',
+      'accountinfo',
+      { signal },
+    );
+    return (account.Buckets ?? []).map(({ name }) => name);
+  }
+
+  backgroundHeal(signal?: AbortSignal): Promise<BackgroundHeal> {
+    return this.#json('POST', 'background-heal/status', { signal });
+  }
+
+  /** @param path `bucket/prefix`, empty for everything */
+  startHeal(
+    path: string,
+    settings: HealSettings,
+    options: { readonly force: boolean; readonly signal?: AbortSignal },
+  ): Promise<HealStart> {
+    const body = { recreate: false, updateParity: false, nolock: false, ...settings };
+    return this.#json('POST', healPath(path), {
+      body,
+      signal: options.signal,
+      query: options.force ? { forceStart: 'true' } : {},
+    });
+  }
+
+  pollHeal(path: string, clientToken: string, signal?: AbortSignal): Promise<HealStatus> {
+    return this.#json('POST', healPath(path), { signal, query: { clientToken } });
+  }
+
+  stopHeal(path: string): Promise<HealStart> {
+    return this.#json('POST', healPath(path), { query: { forceStop: 'true' } });
+  }
+
+  service(action: 'restart' | 'stop' | 'freeze' | 'unfreeze', isDryRun: boolean): Promise<ServiceResult> {
+    return this.#json('POST', 'service', { query: { action, 'dry-run': String(isDryRun), type: '2' } });
+  }
+
+  /** Only mts. Fails with XMinioAdminNodeNotStoppable unless the cluster can serve without the node. */
+  async restartNode(node: string, signal?: AbortSignal): Promise<void> {
+    await this.#json('POST', 'mts/restart-node', { query: { node }, signal, attempts: ONE_ATTEMPT });
+  }
+
+  /** Events until the signal aborts or the server ends the stream. */
+  async *trace({
+    types,
+    onlyErrors = false,
+    thresholdMs = 0,
+    durationMs,
+    signal,
+  }: TraceOptions): AsyncGenerator<TraceLine, void> {
+    const flags = Object.fromEntries(TRACE_TYPES.map((type) => [type, String(types.includes(type))]));
+    yield* this.#stream(
+      'trace',
+      { ...flags, err: String(onlyErrors), threshold: `${Math.round(thresholdMs * 1e6)}ns` },
+      signal,
+      durationMs,
+    ) as AsyncGenerator<TraceLine, void>;
+  }
+
+  /** The last `limit` lines of the server's log, then new ones. */
+  async *logs({
+    node,
+    limit,
+    kind,
+    durationMs,
+    signal,
+  }: {
+    readonly node?: string | undefined;
+    readonly limit: number;
+    readonly kind: string;
+    /** As for `trace`. */
+    readonly durationMs?: number;
+    readonly signal?: AbortSignal;
+  }): AsyncGenerator<LogLine, void> {
+    yield* this.#stream(
+      'log',
+      { node: node ?? '', limit: String(limit), logType: kind },
+      signal,
+      durationMs,
+    ) as AsyncGenerator<LogLine, void>;
+  }
+
+  /** The scanner status of a MinIO server, or undefined if it reports none. mts includes it in `info`. */
+  async scanner(signal?: AbortSignal): Promise<WireScannerMetrics | undefined> {
+    const once = { types: String(SCANNER_METRICS), n: '1', interval: '1s' };
+    for await (const answer of this.#stream('metrics', once, signal) as AsyncGenerator<
+      { readonly aggregated?: { readonly scanner?: WireScannerMetrics } },
+      void
+    >)
+      return answer.aggregated?.scanner;
+    return undefined;
+  }
+
+  /** The time on each node of a MinIO cluster, in milliseconds. mts reports clock offsets with its info instead. */
+  async nodeTimes(signal?: AbortSignal): Promise<Map<string, number>> {
+    const query = { types: String(OS_METRICS), n: '1', interval: '1s', 'by-host': 'true' };
+    for await (const metrics of this.#stream('metrics', query, signal)) {
+      const { by_host: hosts = {} } = metrics as { by_host?: Record<string, { os?: { collected: string } }> };
+      return new Map(Object.entries(hosts).flatMap(([host, { os }]) => (os ? [[host, Date.parse(os.collected)]] : [])));
+    }
+    return new Map();
+  }
+
+  /** The command lines of a MinIO cluster's processes. Throws if it reports none. */
+  async commandLines(signal?: AbortSignal): Promise<string[]> {
+    for await (const health of this.#stream('healthinfo', { sysprocess: 'true', deadline: '10s' }, signal)) {
+      const processes = (health as { sys?: { procinfo?: { cmd_line?: string }[] } }).sys?.procinfo ?? [];
+      // The first report covers only the queried node.
+      if (processes.length > 0) return processes.map((one) => one.cmd_line ?? '');
+    }
+    throw new Error('the server does not report its command line');
+  }
+
+  /** Metrics in Prometheus' text format. */
+  async metrics(endpoint: MetricsEndpoint, signal?: AbortSignal): Promise<string> {
+    await this.s3.refreshCredentials();
+    return this.#text(
+      await this.#send(
+        'GET',
+        metricsPath(endpoint),
+        { signal, attempts: ONE_ATTEMPT },
+        { authorization: `Bearer ${this.metricsToken()}` },
+      ),
+    );
+  }
+
+  /** The bearer token for scrapers. It lasts a hundred years, as in mc, or until the secret key changes. */
+  metricsToken(nowMs = Date.now()): string {
+    const { accessKey, secretKey } = this.s3.credentials;
+    const exp = Math.floor(nowMs / 1000) + 100 * 365 * 24 * 3600;
+    return signJwt({ exp, sub: accessKey, iss: 'prometheus' }, secretKey);
+  }
+
+  /** A file as each drive has it, e.g. `.minio.sys`, `format.json`. */
+  async inspect(volume: string, file: string, signal?: AbortSignal): Promise<readonly InspectedFile[]> {
+    const answer = await this.#call('GET', 'inspect-data', { query: { volume, file }, signal });
+    const { readInspectResponse } = await import('./inspect.js');
+    return readInspectResponse(await buffer(answer.body));
+  }
+
+  quota(bucket: string): Promise<BucketQuota> {
+    return this.#json('GET', 'get-bucket-quota', { query: { bucket } });
+  }
+
+  /** 0 removes the quota. */
+  async setQuota(bucket: string, sizeBytes: number): Promise<void> {
+    const body = { quota: sizeBytes, size: 0, rate: 0, requests: 0, ...(sizeBytes > 0 && { quotatype: 'hard' }) };
+    await this.#text(await this.#call('PUT', 'set-bucket-quota', { query: { bucket }, body }));
+  }
+
+  /** Exports the metadata of a bucket, or of all buckets if `bucket` is empty, as a zip archive. */
+  async exportBuckets(bucket: string): Promise<Buffer> {
+    return responseBytes(await this.#call('GET', 'export-bucket-metadata', { query: { bucket } }));
+  }
+
+  /**
+   * Imports the metadata of a bucket, or of all buckets if `bucket` is empty. Throws before sending an invalid archive.
+   */
+  async importBuckets(archive: Buffer, bucket: string): Promise<Readonly<Record<string, BucketImport>>> {
+    const { settingsOfBucket } = await import('./bucket-archive.js');
+    const body = await settingsOfBucket(archive, bucket);
+    const answer = await this.#text(await this.#call('PUT', 'import-bucket-metadata', { query: { bucket }, body }));
+    return (JSON.parse(answer) as { readonly buckets?: Readonly<Record<string, BucketImport>> }).buckets ?? {};
+  }
+
+  async kmsKeys(): Promise<readonly string[]> {
+    const keys = await this.#kms('GET', 'list', { pattern: '*' });
+    return ((JSON.parse(keys) as readonly { readonly name: string }[] | null) ?? []).map(({ name }) => name);
+  }
+
+  async createKmsKey(keyName: string): Promise<void> {
+    await this.#kms('POST', 'create', { 'key-id': keyName });
+  }
+
+  /** @param keyName undefined for the server's default key */
+  async kmsKeyStatus(keyName: string | undefined): Promise<KmsKeyStatus> {
+    return JSON.parse(await this.#kms('GET', 'status', { 'key-id': keyName ?? '' })) as KmsKeyStatus;
+  }
+
+  /** Only mts has a quarantine. */
+  listQuarantine(): Promise<QuarantinedItem[]> {
+    return this.#json('GET', 'mts/quarantine');
+  }
+
+  restoreQuarantined(id: string): Promise<{ readonly id: string }> {
+    return this.#json('POST', 'mts/quarantine/restore', { query: { id } });
+  }
+
+  emptyQuarantine(olderThanMs: number): Promise<{ readonly removed: number }> {
+    return this.#json('POST', 'mts/quarantine/empty', { query: { olderThanMs: String(olderThanMs) } });
+  }
+
+  /** @param target an ARN or `NAME:TYPE`; empty for all targets */
+  listDeadLetters(target: string, after: string): Promise<DeadLetterPage> {
+    return this.#json('GET', 'mts/dead-letters', { query: { target, after } });
+  }
+
+  changeDeadLetters(
+    action: 'replay' | 'remove',
+    target: string,
+    ids: readonly string[] | 'all',
+  ): Promise<DeadLetterResult> {
+    const selection = ids === 'all' ? { all: 'true' } : { ids: ids.join(',') };
+    return this.#json('POST', `mts/dead-letters/${action}`, { query: { target, ...selection }, attempts: 1 });
+  }
+
+  async #json<T>(method: 'GET' | 'POST', path: string, options: CallOptions = {}): Promise<T> {
+    return JSON.parse(await this.#text(await this.#call(method, path, options))) as T;
+  }
+
+  async *#stream(
+    path: string,
+    query: Readonly<Record<string, string>>,
+    signal: AbortSignal | undefined,
+    durationMs?: number,
+  ): AsyncGenerator<unknown, void> {
+    const response = await this.s3.stream({ method: 'GET', plainPath: `/minio/admin/v3/${path}`, query, signal });
+    const { body } = rejectWebPage(response, this.s3.alias.url);
+    const end = durationMs === undefined ? undefined : AbortSignal.timeout(durationMs);
+    try {
+      yield* jsonObjects(end === undefined ? body : addAbortSignal(end, body));
+      if (end !== undefined) throw new Error(`the server closed the ${path} stream`);
+    } catch (error) {
+      if (end?.aborted !== true) throw error;
+    } finally {
+      body.destroy();
+    }
+  }
+
+  #call(method: Method, path: string, options: CallOptions) {
+    return this.#send(method, `/minio/admin/v3/${path}`, options, {});
+  }
+
+  async #kms(method: 'GET' | 'POST', call: string, query: Readonly<Record<string, string>>): Promise<string> {
+    return this.#text(await this.#send(method, `/minio/kms/v1/key/${call}`, { query }, {}));
+  }
+
+  async #send(method: Method, plainPath: string, options: CallOptions, headers: Readonly<Record<string, string>>) {
+    const { query, body, signal, attempts } = options;
+    const response = await this.s3.request({
+      method,
+      plainPath,
+      query,
+      signal,
+      headers: { ...headers },
+      ...(body !== undefined && { body: Buffer.isBuffer(body) ? body : Buffer.from(JSON.stringify(body)) }),
+      ...(attempts !== undefined && { attempts }),
+    });
+    return rejectWebPage(response, this.s3.alias.url);
+  }
+
+  async #text(answer: S3ClientResponse): Promise<string> {
+    return (await responseBytes(answer)).toString('utf8');
+  }
+}
+
+function healPath(path: string): string {
+  return `heal/${encodeStrict(path, true)}`;
+}

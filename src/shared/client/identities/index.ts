@@ -1,0 +1,110 @@
+/** The admin API for users, groups, policies, access keys and identity providers. */
+import { errorMessage } from '../../base/index.js';
+import { readZip } from '../../encoding/index.js';
+import { isS3Error } from '../errors.js';
+import type { S3 } from '../s3.js';
+import { AccessKeys } from './access-keys.js';
+import { IdentityCalls } from './calls.js';
+import { Groups } from './groups.js';
+import { Policies } from './policies.js';
+import { IdentityProviders } from './providers.js';
+import { Users } from './users.js';
+
+export { newCredentials } from './access-keys.js';
+export { ldapLogin } from './ldap-login.js';
+export type * from './access-keys.js';
+export type * from './groups.js';
+export type * from './policies.js';
+export type * from './providers.js';
+export type * from './users.js';
+
+/** The result of importing an archive. */
+export type ImportReport = Readonly<Partial<Record<'skipped' | 'removed' | 'added' | 'failed', ImportedEntries>>>;
+
+/** Entries are names. A mapping is an object keyed by the name; a failed entry is an object with `name`. */
+export type ImportedEntries = Readonly<
+  Partial<
+    Record<
+      'policies' | 'users' | 'groups' | 'serviceAccounts' | 'userPolicies' | 'groupPolicies' | 'stsPolicies',
+      readonly (string | Readonly<Record<string, unknown>>)[] | null
+    >
+  >
+>;
+
+export class Identities {
+  readonly users: Users;
+  readonly groups: Groups;
+  readonly policies: Policies;
+  readonly accessKeys: AccessKeys;
+  readonly providers: IdentityProviders;
+  readonly #calls: IdentityCalls;
+
+  constructor(s3: S3) {
+    this.#calls = new IdentityCalls(s3);
+    this.users = new Users(this.#calls);
+    this.groups = new Groups(this.#calls);
+    this.policies = new Policies(this.#calls);
+    this.accessKeys = new AccessKeys(this.#calls);
+    this.providers = new IdentityProviders(this.#calls);
+  }
+
+  /** Exports all identities as a zip archive, with unencrypted secrets. */
+  export(): Promise<Buffer> {
+    return this.#calls.bytes('GET', 'export-iam');
+  }
+
+  /**
+   * Imports an archive. Resolves to undefined on older servers, which send no report. Throws before sending an invalid
+   * archive.
+   */
+  async import(archive: Buffer): Promise<ImportReport | undefined> {
+    const disabled = await disabledIn(archive);
+    const report = await this.#send(archive);
+    // MinIO enables all groups and access keys that it imports.
+    const isIn = (kind: 'groups' | 'serviceAccounts', name: string): boolean =>
+      report === undefined || report.added?.[kind]?.includes(name) === true;
+    for (const group of disabled.groups.filter((name) => isIn('groups', name)))
+      await this.groups.setStatus(group, 'disabled').catch(notDisabled(group));
+    for (const key of disabled.accessKeys.filter((name) => isIn('serviceAccounts', name)))
+      await this.accessKeys.edit(key, { newStatus: 'off' }).catch(notDisabled(key));
+    return report;
+  }
+
+  async #send(archive: Buffer): Promise<ImportReport | undefined> {
+    try {
+      return await this.#calls.json('PUT', 'import-iam-v2', { body: archive });
+    } catch (error) {
+      if (!isS3Error(error, 'XMinioAdminVersionMismatch')) throw error;
+      await this.#calls.bytes('PUT', 'import-iam', { body: archive });
+      return undefined;
+    }
+  }
+}
+
+const notDisabled =
+  (name: string) =>
+  (error: unknown): never => {
+    const reason = errorMessage(error);
+    throw new Error(
+      `The import completed, but ${name} is disabled in the archive and could not be disabled on the server: ` +
+        `${reason}`,
+      {
+        cause: error,
+      },
+    );
+  };
+
+/** The names of the disabled groups and access keys in an archive. */
+async function disabledIn(
+  archive: Buffer,
+): Promise<{ readonly groups: readonly string[]; readonly accessKeys: readonly string[] }> {
+  const files = new Map((await readZip(archive)).map(({ name, bytes }) => [name, bytes]));
+  const withStatus = (file: string, status: string): string[] => {
+    const text = Buffer.from(files.get(`iam-assets/${file}.json`) ?? '').toString('utf8') || '{}';
+    const entries = Object.entries(
+      (JSON.parse(text) ?? {}) as Readonly<Record<string, { readonly status?: unknown } | null>>,
+    );
+    return entries.flatMap(([name, entry]) => (entry?.status === status ? [name] : []));
+  };
+  return { groups: withStatus('groups', 'disabled'), accessKeys: withStatus('svcaccts', 'off') };
+}

@@ -1,0 +1,101 @@
+/** The users, groups, policies and access keys of a server, in a form that can be compared with another's. */
+import { readZip } from '../../encoding/index.js';
+import { Identities } from '../identities/index.js';
+import type { S3 } from '../s3.js';
+import { policyPermissions } from './canonical.js';
+
+export interface Identity {
+  readonly kind: string;
+  readonly name: string;
+  /** Site replication does not copy it. */
+  readonly isLocal?: boolean;
+  /** The values include secret keys, and are never shown. */
+  readonly fields: Readonly<Record<string, string>>;
+  /** The message with which a peer site would send it. */
+  readonly item?: object;
+}
+
+interface Exported {
+  readonly secretKey?: string;
+  readonly status?: string;
+  readonly members?: readonly string[] | null;
+  readonly policy?: string;
+  readonly parent?: string;
+  readonly groups?: readonly string[] | null;
+  readonly claims?: Readonly<Record<string, unknown>> | null;
+  readonly sessionPolicy?: unknown;
+  readonly expiration?: string | null;
+}
+
+const EXTERNAL_USER_TYPE = 1;
+
+const sorted = (names: readonly string[] | null | undefined): string => JSON.stringify([...new Set(names)].sort());
+const statusOf = ({ status = '' }: Exported): string => (['off', 'disabled'].includes(status) ? 'disabled' : 'enabled');
+
+/** Needs `admin:ExportIAM`. */
+export async function identitiesOf(s3: S3): Promise<Identity[]> {
+  const files = new Map((await readZip(await new Identities(s3).export())).map(({ name, bytes }) => [name, bytes]));
+  const read = (file: string, isOptional = false): [string, Exported][] => {
+    const bytes = files.get(`iam-assets/${file}.json`);
+    if (bytes === undefined && !isOptional) throw new Error(`the export has no ${file}.json`);
+    return Object.entries((JSON.parse(Buffer.from(bytes ?? '').toString() || '{}') ?? {}) as Record<string, Exported>);
+  };
+  const users = new Map(read('users'));
+  const attachments = (all: readonly [string, Exported][], isGroup: boolean, userType = 0): Identity[] =>
+    all.flatMap(([name, { policy = '' }]) => {
+      const kind = `policies of ${isGroup ? 'group' : 'user'}`;
+      const item = { type: 'policy-mapping', policyMapping: { userOrGroup: name, userType, isGroup, policy } };
+      const policies = sorted(policy.split(',').map((one) => one.trim()));
+      return policy === '' ? [] : { kind, name, fields: { policies }, item };
+    });
+  // The others belong to temporary credentials.
+  const ldapUsers = read('stsuser_mappings', true).filter(([name]) => /^\w+=.+,/.test(name));
+  return [
+    ...read('policies').map(([name, policy]) => ({
+      kind: 'policy',
+      name,
+      fields: { statements: sorted(policyPermissions(policy)) },
+      item: { type: 'policy', name, policy },
+    })),
+    ...[...users].map(([name, user]) => ({
+      kind: 'user',
+      name,
+      fields: { secretKey: user.secretKey ?? '', status: statusOf(user) },
+      item: {
+        type: 'iam-user',
+        iamUser: { accessKey: name, userReq: { secretKey: user.secretKey, status: statusOf(user) } },
+      },
+    })),
+    ...read('groups').map(([name, group]) => ({
+      kind: 'group',
+      name,
+      fields: { members: sorted(group.members), status: statusOf(group) },
+      item: {
+        type: 'group-info',
+        groupInfo: { updateReq: { group: name, members: group.members, groupStatus: statusOf(group) } },
+      },
+    })),
+    ...read('svcaccts').flatMap(([name, key]) => accessKey(name, key, users)),
+    ...attachments(read('user_mappings'), false),
+    ...attachments(ldapUsers, false, EXTERNAL_USER_TYPE),
+    ...attachments(read('group_mappings'), true),
+  ];
+}
+
+function accessKey(name: string, key: Exported, users: ReadonlyMap<string, unknown>): Identity[] {
+  const { parent = '', secretKey = '', claims, sessionPolicy } = key;
+  // A key that does not expire has a time in 1970 or in the year 1.
+  const expirySeconds = Math.max(0, Math.floor(Date.parse(key.expiration ?? '') / 1000) || 0);
+  if (name === 'site-replicator-0' || (expirySeconds > 0 && expirySeconds * 1000 < Date.now())) return [];
+  const isOfRoot = !users.has(parent) && !['ldapUser', 'sub'].some((claim) => claim in (claims ?? {}));
+  const fields = {
+    // The root users of two sites may have different names.
+    user: isOfRoot ? '' : parent,
+    secretKey,
+    status: statusOf(key),
+    policy: sorted(policyPermissions(sessionPolicy)),
+    expiration: String(expirySeconds),
+  };
+  const item = { type: 'service-account', serviceAccountChange: { crSvcAccCreate: { ...key, accessKey: name } } };
+  return [{ kind: 'access key', name, isLocal: isOfRoot, fields, item }];
+}

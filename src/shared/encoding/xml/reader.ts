@@ -1,0 +1,202 @@
+/**
+ * XML in: a strict parser that turns a small document into a tree. It refuses document types (so no entity can be
+ * declared), and stops at limits of size, depth and number of elements before memory is spent.
+ */
+import { createRequire } from 'node:module';
+import type * as Saxes from 'saxes';
+import { shortened, StorageError } from '../../base/index.js';
+
+/** Loaded for the first document, so that commands that parse no XML start faster. */
+let saxes: typeof Saxes | undefined;
+
+/** S3's documents are at most five levels deep. */
+const DEPTH_MAX = 12;
+/** A completion of 10,000 parts with a checksum each has 40,001 elements, and 80,001 with all five. */
+const ELEMENTS_MAX = 100_000;
+/** The longest text is a key of 1,024 bytes, each of them escaped. */
+const TEXT_LENGTH_MAX = 16 * 1024;
+/** The message of S3. */
+const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not validate against our published schema';
+/** The parser gets the text in slices of this length, so that a limit stops it before it has built much. */
+const SLICE_LENGTH = 16 * 1024;
+/** S3's documents have one for a namespace, and two on a grantee. */
+const ATTRIBUTES_MAX = 50_000;
+/** Characters that can cost the parser ten times as much as others. The limit allows 1,000 keys that have nothing else, with their indentation. */
+const COSTLY = '&\r\n\t]-?';
+const COSTLY_MAX = 1_200_000;
+const LESS_THAN = 0x3c;
+
+export interface XmlElement {
+  /** Without its namespace prefix. */
+  readonly name: string;
+  /** The text directly inside, without that of children and the white space after them. */
+  text: string;
+  readonly children: XmlElement[];
+}
+
+export interface XmlLimits {
+  readonly depth: number;
+  readonly elements: number;
+  /** Of the text in one element. */
+  readonly textLength: number;
+}
+
+/** Parses a request body or a stored document. Throws document-malformed. */
+export function parseXml(bytes: Uint8Array, textLength = TEXT_LENGTH_MAX): XmlElement {
+  refuseHuge(bytes, textLength);
+  return parseXmlText(decodeUtf8(fromDeclaration(bytes)), { depth: DEPTH_MAX, elements: ELEMENTS_MAX, textLength });
+}
+
+/** Removes white space before the XML declaration, which MinIO accepts and XML does not. */
+export function fromDeclaration(bytes: Uint8Array): Buffer {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const [space = ''] = /^[ \t\r\n]+(?=<\?xml)/.exec(buffer.toString('latin1', 0, TEXT_LENGTH_MAX)) ?? [];
+  return buffer.subarray(space.length);
+}
+
+/** Throws document-malformed. */
+export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
+  const builder = new TreeBuilder(limits);
+  const { SaxesParser } = (saxes ??= createRequire(import.meta.url)('saxes') as typeof Saxes);
+  const parser = new SaxesParser();
+  parser.on('error', ({ message }) => {
+    const problem = shortened(message.replace(/^\d+:\d+: |\.$/g, ''));
+    throw new StorageError('document-malformed', `${NOT_WELL_FORMED} (line ${parser.line}: ${problem})`);
+  });
+  parser.on('doctype', () => {
+    throw malformed('DOCTYPE declarations are not allowed.');
+  });
+  let [attributes, tagEnd] = [0, 0];
+  parser.on('attribute', () => {
+    if (++attributes > Math.max(ATTRIBUTES_MAX, limits.elements / 2))
+      throw malformed(`The document has too many attributes; the limit is ${ATTRIBUTES_MAX}.`);
+  });
+  parser.on('opentag', (tag) => {
+    tagEnd = parser.position;
+    builder.open(tag.name);
+  });
+  parser.on('closetag', () => {
+    tagEnd = parser.position;
+    builder.close();
+  });
+  parser.on('text', (piece) => builder.text(piece));
+  parser.on('cdata', (piece) => builder.text(piece));
+  for (let at = 0; at < text.length; at += SLICE_LENGTH) {
+    // Comments, CDATA sections and declarations may contain any number of `<`.
+    if (at - tagEnd > 2 * limits.textLength) throw tooLong(limits.textLength);
+    parser.write(text.slice(at, at + SLICE_LENGTH));
+  }
+  parser.close();
+  return builder.root();
+}
+
+class TreeBuilder {
+  readonly #open: XmlElement[] = [];
+  #count = 0;
+  #root: XmlElement | undefined;
+
+  constructor(private readonly limits: XmlLimits) {}
+
+  open(name: string): void {
+    if (++this.#count > this.limits.elements) throw tooMany(this.limits.elements);
+    if (this.#open.length >= this.limits.depth)
+      throw malformed(`The document is nested too deeply; the limit is ${this.limits.depth} levels.`);
+    const colon = name.indexOf(':');
+    const opened: XmlElement = { name: colon < 0 ? name : name.slice(colon + 1), text: '', children: [] };
+    const parent = this.#open.at(-1);
+    if (parent) parent.children.push(opened);
+    else this.#root = opened;
+    this.#open.push(opened);
+  }
+
+  close(): void {
+    this.#open.pop();
+  }
+
+  text(piece: string): void {
+    const current = this.#open.at(-1);
+    if (!current) return;
+    // Indentation is not part of any value.
+    if (current.children.length > 0 && piece.trim() === '') return;
+    current.text += piece;
+    if (current.text.length > this.limits.textLength) throw tooLong(this.limits.textLength);
+    // The parser joins a string for each escape and line break, 32 bytes each. Converting it makes V8 store it flat.
+    Number(piece);
+  }
+
+  root(): XmlElement {
+    if (!this.#root) throw malformed();
+    return this.#root;
+  }
+}
+
+/** A fast check that jumps from tag to tag, before the parser processes every character. */
+function refuseHuge(bytes: Uint8Array, textLength: number): void {
+  let count = 0;
+  for (let start = 0; start < bytes.length;) {
+    const found = bytes.indexOf(LESS_THAN, start + 1);
+    const next = found < 0 ? bytes.length : found;
+    if (next - start > textLength) throw tooLong(textLength);
+    // An element has two tags.
+    if (++count > 2 * ELEMENTS_MAX + 2) throw tooMany(ELEMENTS_MAX);
+    start = next;
+  }
+  if (bytes.length <= COSTLY_MAX) return;
+  let costly = 0;
+  for (const code of Buffer.from(COSTLY))
+    for (let at = bytes.indexOf(code); at >= 0; at = bytes.indexOf(code, at + 1))
+      if (++costly > COSTLY_MAX) throw malformed(`The document has more than ${COSTLY_MAX} escapes and line breaks.`);
+}
+
+function tooMany(limit: number): StorageError {
+  return malformed(`The document has too many elements; the limit is ${limit}.`);
+}
+
+function tooLong(limit: number): StorageError {
+  return malformed(`A name or value is longer than ${limit} bytes.`);
+}
+
+/** The only child of that name, undefined if there is none. Throws document-malformed if there are several. */
+export function child(parent: XmlElement, name: string): XmlElement | undefined {
+  let found: XmlElement | undefined;
+  for (const candidate of parent.children) {
+    if (candidate.name !== name) continue;
+    if (found) throw malformed(`${name} may be given only once.`);
+    found = candidate;
+  }
+  return found;
+}
+
+/** The text of the only child of that name. */
+export function childText(parent: XmlElement, name: string): string | undefined {
+  return child(parent, name)?.text;
+}
+
+export function childrenNamed(parent: XmlElement, name: string): XmlElement[] {
+  return parent.children.filter((one) => one.name === name);
+}
+
+/** The root, checked to have one of the names. */
+export function parseRoot(bytes: Uint8Array, ...names: readonly string[]): XmlElement {
+  const root = parseXml(bytes);
+  if (!names.includes(root.name)) throw malformed();
+  return root;
+}
+
+/** The error for a document that is not XML, or not the expected document. */
+export function malformed(detail?: string): StorageError {
+  return new StorageError(
+    'document-malformed',
+    detail === undefined ? NOT_WELL_FORMED : `The XML that you provided was not accepted. ${detail}`,
+  );
+}
+
+const utf8 = new TextDecoder('utf-8', { fatal: true });
+
+function decodeUtf8(bytes: Uint8Array): string {
+  try {
+    return utf8.decode(bytes);
+  } catch {
+    throw malformed('The document is not valid UTF-8.');
+  }
+}

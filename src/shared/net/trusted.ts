@@ -1,0 +1,8 @@
+/** The CAs trusted for outgoing TLS, as a complete list for libraries that take one. */
+import { rootCertificates } from 'node:tls';
+import { trustedCaCertificates } from '../http/index.js';
+
+/** @param authorities the operator's. All PEM. */
+export function trusted(authorities: readonly string[]): Promise<string[]> {
+  return Promise.resolve(trustedCaCertificates([], authorities) ?? [...rootCertificates]);
+}
