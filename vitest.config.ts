@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import LongestFirst from './test/longest-first.js';
+import LongestFirst from './test/support/setup/longest-first.js';
 
 /** Tests run the built program: the code that users run, with its worker threads. */
 const built = [{ find: /^(?:\.\.\/)+(src|commands)\/(.*\.js)$/, replacement: join(import.meta.dirname, 'dist/$1/$2') }];
@@ -14,18 +14,18 @@ const seeds = 'test/simulation/seeds.test.ts';
 
 /** Tests with fake timers or of a process's memory pools, which need a process that no other file has used. */
 const isolated = [
-  'test/base/shared-memory.test.ts',
-  'test/cluster/locks/lock-group.test.ts',
-  'test/content/concurrent-encryption.test.ts',
-  'test/net/peer/wire/channel.test.ts',
-  'test/operations/mirror/watch.test.ts',
-  'test/s3/access-log/buffer.test.ts',
-  'test/server/housekeeping.test.ts',
-  'test/store/large-transfers.test.ts',
-  'test/store/read/runs.test.ts',
-  'test/store/read/shard-race.test.ts',
-  'test/store/write/stripe-pool-waits.test.ts',
-  'test/store/write/stripe-pool.test.ts',
+  'test/shared/base/shared-memory.test.ts',
+  'test/engine/cluster/locks/lock-group.test.ts',
+  'test/engine/content/concurrent-encryption.test.ts',
+  'test/shared/net/peer/framing/channel.test.ts',
+  'test/cli/operations/mirror/watch.test.ts',
+  'test/server/s3/access-log/buffer.test.ts',
+  'test/server/main/housekeeping.test.ts',
+  'test/engine/store/large-transfers.test.ts',
+  'test/engine/store/read/runs.test.ts',
+  'test/engine/store/read/shard-race.test.ts',
+  'test/engine/store/write/stripe-pool-waits.test.ts',
+  'test/engine/store/write/stripe-pool.test.ts',
 ];
 
 /** Tests against a real MinIO: `npm run test:minio`. */
@@ -52,8 +52,12 @@ process.env['MTS_OUTAGE_SECONDS'] ??= '0';
 export default defineConfig({
   resolve: { alias: built },
   test: {
-    globalSetup: ['./test/build.ts', './test/tmpfs.ts', './test/fixtures/unpacked.ts'],
-    setupFiles: ['./test/tmpfs-per-file.ts', './test/equal-bytes.ts', './test/property-seed.ts'],
+    globalSetup: ['./test/support/setup/build.ts', './test/support/setup/tmpfs.ts', './test/support/setup/unpacked.ts'],
+    setupFiles: [
+      './test/support/setup/tmpfs-per-file.ts',
+      './test/support/setup/equal-bytes.ts',
+      './test/support/setup/property-seed.ts',
+    ],
     pool: 'forks',
     // Files that run in parallel slow each other down.
     testTimeout: 360_000,
@@ -74,7 +78,7 @@ export default defineConfig({
       { name: 'exhaustive', description: 'A test against MinIO that `npm run test:minio` runs only with `--all`.' },
       { name: 'calibration', description: 'Checks a model against MinIO, without mts; fresh seeds leave it out.' },
     ],
-    reporters: process.env['CI'] ? ['default', './test/closing-line.ts'] : ['default'],
+    reporters: process.env['CI'] ? ['default', './test/support/setup/closing-line.ts'] : ['default'],
     projects: [
       {
         extends: true,

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
-import { MTS } from '../test/e2e/server-process.js';
+import { MTS } from '../test/support/servers/server-process.js';
 import { BenchServer, KEYS, MIB } from './server.js';
 import { median } from './throughput/table.js';
 

@@ -8,9 +8,9 @@
 import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../test/e2e/server-process.js';
-import { firstLoadMs, logIn, openBrowser, openConsole, pageMs } from '../test/web/browser.js';
-import { ROOT } from '../test/web/visitor.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../test/support/servers/server-process.js';
+import { firstLoadMs, logIn, openBrowser, openConsole, pageMs } from '../test/support/clients/browser.js';
+import { ROOT } from '../test/support/clients/visitor.js';
 
 const ROUNDS = 9;
 const SLOWER = 4;

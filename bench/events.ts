@@ -7,17 +7,17 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 import type { EventTargets } from '../src/server/events/index.js';
-import { change, openTargets, stateOf, type EventService } from '../test/events/services/event-service.js';
-import { KafkaServer } from '../test/events/services/kafka-server.js';
-import { MariadbServer } from '../test/events/services/mariadb-server.js';
-import { Mosquitto } from '../test/events/services/mosquitto.js';
-import { NatsServer } from '../test/events/services/nats-server.js';
-import { Nsqd } from '../test/events/services/nsqd.js';
-import { OpenSearch } from '../test/events/services/opensearch.js';
-import { PostgresServer } from '../test/events/services/postgres-server.js';
-import { RabbitMq } from '../test/events/services/rabbitmq.js';
-import { RedisServer } from '../test/events/services/redis-server.js';
-import { WebhookReceiver } from '../test/events/services/webhook-receiver.js';
+import { change, openTargets, stateOf, type EventService } from '../test/support/services/event-service.js';
+import { KafkaServer } from '../test/support/services/kafka-server.js';
+import { MariadbServer } from '../test/support/services/mariadb-server.js';
+import { Mosquitto } from '../test/support/services/mosquitto.js';
+import { NatsServer } from '../test/support/services/nats-server.js';
+import { Nsqd } from '../test/support/services/nsqd.js';
+import { OpenSearch } from '../test/support/services/opensearch.js';
+import { PostgresServer } from '../test/support/services/postgres-server.js';
+import { RabbitMq } from '../test/support/services/rabbitmq.js';
+import { RedisServer } from '../test/support/services/redis-server.js';
+import { WebhookReceiver } from '../test/support/services/webhook-receiver.js';
 
 const EARLY = 10_000;
 const TOTAL = 100_000;

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { BodyLoad } from '../test/e2e/body-load.js';
+import { BodyLoad } from '../test/support/clients/body-load.js';
 
 const PROBE_PAUSE_MS = 10;
 

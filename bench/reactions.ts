@@ -7,8 +7,8 @@ import { closeSync, constants, existsSync, linkSync, openSync, renameSync, rmSyn
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { TestCluster, outcomeOf, type TestNode } from '../test/e2e/cluster/harness.js';
-import { LARGE, get, makeBucket, put } from '../test/e2e/cluster/s3.js';
+import { TestCluster, outcomeOf, type TestNode } from '../test/support/cluster/harness.js';
+import { LARGE, get, makeBucket, put } from '../test/support/cluster/s3.js';
 
 /** Timeout for a response, or for healing missed writes. */
 const LIMIT_MS = 60_000;

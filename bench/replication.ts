@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Marker } from '../src/shared/client/index.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../test/e2e/server-process.js';
-import { Site } from '../test/replication/site.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../test/support/servers/server-process.js';
+import { Site } from '../test/support/servers/replication-site.js';
 
 const BODY = Buffer.alloc(4096, 'x');
 const CONCURRENCY = 16;

@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runPerf, type PerfEndpoint, type PerfOp, type PerfResult } from '../src/cli/operations/index.js';
-import { MTS_COMMAND } from '../test/e2e/server-process.js';
-import { reservePort } from '../test/ports.js';
+import { MTS_COMMAND } from '../test/support/servers/server-process.js';
+import { reservePort } from '../test/support/ports.js';
 import { rawWrites, staticReads, type FloorRow } from './floor.js';
 
 export const KEYS = { accessKey: 'bench-operator', secretKey: 'bench-operator-secret' };

@@ -8,8 +8,8 @@ import { appendFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { reservePort } from '../test/ports.js';
-import { generateKey, OpenSsh } from '../test/sftp/openssh.js';
+import { reservePort } from '../test/support/ports.js';
+import { generateKey, OpenSsh } from '../test/support/clients/openssh.js';
 import { BenchServer, KEYS, MIB } from './server.js';
 
 const FILE_MIB = Number(process.env['MTS_BENCH_SFTP_MIB'] ?? 1024);

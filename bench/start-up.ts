@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MTS } from '../test/e2e/server-process.js';
+import { MTS } from '../test/support/servers/server-process.js';
 
 const EXECUTABLE = join(import.meta.dirname, `../release/mts-linux-${process.arch}`);
 const ROUNDS = 15;

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { PerfEndpoint, PerfOp } from '../../src/cli/operations/index.js';
-import { TestCluster, type ClusterOptions } from '../../test/e2e/cluster/harness.js';
-import { ACCESS_KEY, SECRET_KEY } from '../../test/e2e/server-process.js';
+import { TestCluster, type ClusterOptions } from '../../test/support/cluster/harness.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../test/support/servers/server-process.js';
 import {
   BenchServer,
   encryptionSettings,

@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LightClient, makePayload } from '../../src/cli/operations/perf/light-client.js';
-import { MTS_COMMAND } from '../../test/e2e/server-process.js';
+import { MTS_COMMAND } from '../../test/support/servers/server-process.js';
 import { BenchServer, KEYS, MIB } from '../server.js';
 import { commandEnvironment } from '../start-up.js';
 import { median, type BenchContext } from './table.js';

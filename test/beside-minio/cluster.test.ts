@@ -3,10 +3,10 @@
 import { ListBucketsCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { TestCluster, until, type TestNode } from '../e2e/cluster/harness.js';
-import { get, makeBucket, put, remove } from '../e2e/cluster/s3.js';
-import { runSchedule } from '../e2e/cluster/schedule.js';
-import { ACCESS_KEY, SECRET_KEY } from '../e2e/server-process.js';
+import { TestCluster, until, type TestNode } from '../support/cluster/harness.js';
+import { get, makeBucket, put, remove } from '../support/cluster/s3.js';
+import { runSchedule } from '../support/cluster/schedule.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 import { MINIO, lookAtObjects } from './servers.js';
 
 const SCHEDULES = [401, 402, 403, 404, 405, 406];

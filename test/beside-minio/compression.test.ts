@@ -16,8 +16,8 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
 const MIB = 1024 * 1024;

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readZip } from '../../src/shared/encoding/index.js';
-import { runMts } from '../../test/commands/mts.js';
-import { doctor, featureRows, findingsOf, lineOf, mtsOn, WAIT } from '../doctor/run-doctor.js';
-import { TestCluster } from '../e2e/cluster/harness.js';
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { reservePort } from '../ports.js';
+import { runMts } from '../support/clients/mts.js';
+import { doctor, featureRows, findingsOf, lineOf, mtsOn, WAIT } from '../support/clients/run-doctor.js';
+import { TestCluster } from '../support/cluster/harness.js';
+import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { reservePort } from '../support/ports.js';
 import { MINIO } from './servers.js';
 
 it('diagnoses MinIO and lists the features that it uses', async () => {

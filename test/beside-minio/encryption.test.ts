@@ -15,9 +15,9 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { one as certificate } from '../net/test-certificates.js';
-import { IS_SOAK, ONE_PROCESS_IN_CI } from '../soak.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { one as certificate } from '../support/fixtures/test-certificates.js';
+import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { KES, startKes } from './kes.js';
 import { lookAtObjects, MINIO } from './servers.js';
 

@@ -10,11 +10,11 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../e2e/server-process.js';
-import { MariadbServer } from '../events/services/mariadb-server.js';
-import { PostgresServer } from '../events/services/postgres-server.js';
-import { RedisServer } from '../events/services/redis-server.js';
-import { clientOf } from '../fixtures/served.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { MariadbServer } from '../support/services/mariadb-server.js';
+import { PostgresServer } from '../support/services/postgres-server.js';
+import { RedisServer } from '../support/services/redis-server.js';
+import { clientOf } from '../support/fixtures/served.js';
 import { startMinio, startMts } from './servers.js';
 
 const Bucket = 'photos';

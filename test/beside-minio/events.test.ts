@@ -9,9 +9,9 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../e2e/server-process.js';
-import { WebhookReceiver } from '../events/services/webhook-receiver.js';
-import { clientOf } from '../fixtures/served.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../support/servers/server-process.js';
+import { WebhookReceiver } from '../support/services/webhook-receiver.js';
+import { clientOf } from '../support/fixtures/served.js';
 import { startMinio, startMts } from './servers.js';
 
 const BUCKET = 'watched';

@@ -5,9 +5,9 @@ import { mkdirSync } from 'node:fs';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { LdapServer } from '../iam/sources/ldap-server.js';
-import { OpenIdProvider } from '../iam/sources/openid-provider.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { LdapServer } from '../support/services/ldap-server.js';
+import { OpenIdProvider } from '../support/services/openid-provider.js';
 import { MINIO } from './servers.js';
 
 const GROUP = 'cn=readers,ou=groups,dc=example,dc=org';

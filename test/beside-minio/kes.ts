@@ -5,9 +5,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { API_KEY, IDENTITY } from '../doubles/kes-server.js';
-import { reservePort } from '../ports.js';
-import { one } from '../net/test-certificates.js';
+import { API_KEY, IDENTITY } from '../support/doubles/kes-server.js';
+import { reservePort } from '../support/ports.js';
+import { one } from '../support/fixtures/test-certificates.js';
 
 export const KES = process.env['MTS_KES'];
 

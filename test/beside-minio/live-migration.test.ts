@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
 import { readText, type S3 } from '../../src/shared/client/index.js';
-import { runMts } from '../../test/commands/mts.js';
-import { TestSite, WAIT } from '../sites/site.js';
+import { runMts } from '../support/clients/mts.js';
+import { TestSite, WAIT } from '../support/sites/site.js';
 import { STEPS } from './migration-guide.js';
 import { MINIO } from './servers.js';
 

@@ -4,11 +4,11 @@ import { createHash } from 'node:crypto';
 import { getOrInsert } from '../../src/shared/base/index.js';
 import { Admin } from '../../src/shared/client/admin/admin.js';
 import { isS3Error, md5Header, readText } from '../../src/shared/client/index.js';
-import { generator } from '../mutations.js';
-import { UNPROXIED, type Member } from '../sites/model/member.js';
-import { oddPolicy, publicPolicy, retentionOf } from '../sites/model/documents.js';
-import { ModelUser, USER_CHANGES } from '../sites/model/users.js';
-import { keyOf } from '../sites/site.js';
+import { generator } from '../support/fuzzing.js';
+import { UNPROXIED, type Member } from '../support/models/sites/member.js';
+import { oddPolicy, publicPolicy, retentionOf } from '../support/models/sites/documents.js';
+import { ModelUser, USER_CHANGES } from '../support/models/sites/users.js';
+import { keyOf } from '../support/sites/site.js';
 
 const BUCKETS = ['photos', 'reports', 'uploads'];
 const KEYS = ['a.txt', 'b c+ü.txt', 'dir/', 'dir/inner', 'deep/er/', 'deep/er/file'];

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
 
-import { runMts, spawnMts, type Ended } from '../../test/commands/mts.js';
-import { KMS, Member } from '../sites/model/member.js';
-import { WAIT } from '../sites/site.js';
-import { scaled } from '../soak.js';
+import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
+import { KMS, Member } from '../support/models/sites/member.js';
+import { WAIT } from '../support/sites/site.js';
+import { scaled } from '../support/soak.js';
 import { MessyDeployment } from './messy-deployment.js';
 import { GUIDE, STEPS } from './migration-guide.js';
 import { MINIO } from './servers.js';

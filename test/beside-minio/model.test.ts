@@ -1,5 +1,5 @@
 // @module-tag exhaustive
-/** The random steps that a bucket of mts and its model agree on (test/store/model), sent to MinIO and to mts by S3. */
+/** The random steps that a bucket of mts and its model agree on (test/engine/store/model), sent to MinIO and to mts by S3. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
@@ -9,12 +9,12 @@ import type { LifecycleRule, Versioning } from '../../src/shared/bucket/index.js
 import type { S3 } from '../../src/shared/client/index.js';
 import { Session } from '../../src/cli/operations/index.js';
 import { putLifecycle } from '../../src/cli/operations/lifecycle/index.js';
-import { ManualClock } from '../doubles/manual-clock.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { expire } from '../store/model/expiry.js';
-import { Model } from '../store/model/model.js';
-import { below, rulesOf } from '../store/model/rules.js';
-import { expectSame, stepsOfNow, stepsOfThePast } from '../store/model/steps.js';
+import { ManualClock } from '../support/doubles/manual-clock.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { expire } from '../support/models/bucket/expiry.js';
+import { Model } from '../support/models/bucket/model.js';
+import { below, rulesOf } from '../support/models/bucket/rules.js';
+import { expectSame, stepsOfNow, stepsOfThePast } from '../support/models/bucket/steps.js';
 import { S3Bucket } from './s3-bucket.js';
 import { MINIO } from './servers.js';
 

@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { MTS, temporaryFolder } from '../e2e/server-process.js';
-import { unpackFixture } from '../fixtures/fixture.js';
-import { countVersions, writeTimes } from '../fixtures/served.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { scrambleDrives, restoreFormats } from '../offline/rescue-harness.js';
+import { MTS, temporaryFolder } from '../support/servers/server-process.js';
+import { unpackFixture } from '../support/fixtures/fixture.js';
+import { countVersions, writeTimes } from '../support/fixtures/served.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { scrambleDrives, restoreFormats } from '../support/drives/rescue-harness.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';
 
 const OLD = [

@@ -9,11 +9,11 @@ import { expect, it } from 'vitest';
 
 import { S3, loadIdentities } from '../../src/shared/client/index.js';
 import type { FeatureUse } from '../../src/cli/doctor/index.js';
-import { mtsOn } from '../doctor/run-doctor.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { TYPICAL_POLICIES } from '../iam/policy/typical.js';
-import { md5, rawRequest, request, type RawResponse } from '../s3/requester.js';
-import { keysOf, policyOf, type Keys } from '../server/access-fixture.js';
+import { mtsOn } from '../support/clients/run-doctor.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { TYPICAL_POLICIES } from '../support/models/policy/typical.js';
+import { md5, rawRequest, request, type RawResponse } from '../support/clients/requester.js';
+import { keysOf, policyOf, type Keys } from '../support/servers/access-fixture.js';
 import { MINIO } from './servers.js';
 
 const ROOT = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };

@@ -14,11 +14,11 @@ import {
   type StorageClass,
 } from '@aws-sdk/client-s3';
 import { expect, it, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../e2e/server-process.js';
-import type { Fixture, FixtureVersion } from '../fixtures/fixture.js';
-import { clientOf, writeTimes } from '../fixtures/served.js';
-import { randomOf } from '../offline/rescue-harness.js';
-import { IS_SOAK, scaled } from '../soak.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../support/servers/server-process.js';
+import type { Fixture, FixtureVersion } from '../support/fixtures/fixture.js';
+import { clientOf, writeTimes } from '../support/fixtures/served.js';
+import { randomOf } from '../support/drives/rescue-harness.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';
 import { put, type Written } from './writing.js';
 

@@ -3,9 +3,9 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { Link, Site, WAIT } from '../replication/site.js';
-import { reservePort } from '../ports.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { Link, Site, WAIT } from '../support/servers/replication-site.js';
+import { reservePort } from '../support/ports.js';
 import { MINIO } from './servers.js';
 
 const bucket = 'papers';

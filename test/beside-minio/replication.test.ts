@@ -8,9 +8,9 @@ import { promisify } from 'node:util';
 import { S3, type CreateMultipartUploadRequest } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { one as certificate } from '../net/test-certificates.js';
-import { IS_SOAK } from '../soak.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { one as certificate } from '../support/fixtures/test-certificates.js';
+import { IS_SOAK } from '../support/soak.js';
 import { MINIO } from './servers.js';
 
 const Bucket = 'papers';

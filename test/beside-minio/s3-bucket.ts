@@ -3,8 +3,8 @@ import { isS3Error, type S3 } from '../../src/shared/client/index.js';
 import type { RemoteLocation } from '../../src/cli/operations/index.js';
 import { getLegalHold, getRetention, putLegalHold, putRetention } from '../../src/cli/operations/object-lock/index.js';
 import { setTags } from '../../src/cli/operations/objects/tags.js';
-import type { ManualClock } from '../doubles/manual-clock.js';
-import type { ModelResponse, KeptVersion, RealBucket } from '../store/model/real.js';
+import type { ManualClock } from '../support/doubles/manual-clock.js';
+import type { ModelResponse, KeptVersion, RealBucket } from '../support/models/bucket/real.js';
 
 /** What of a server's bucket begins with a prefix. With a clock, what is written gets its time: MinIO lets administrators say so. */
 export class S3Bucket implements RealBucket {

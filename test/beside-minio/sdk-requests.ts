@@ -3,7 +3,7 @@ import { createHash, createHmac } from 'node:crypto';
 import { request as httpRequest } from 'node:http';
 import { text } from 'node:stream/consumers';
 import * as sdk from '@aws-sdk/client-s3';
-import { ACCESS_KEY, SECRET_KEY } from '../e2e/server-process.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 
 export interface Unsigned {
   readonly method: string;

@@ -1,8 +1,8 @@
 /** A real MinIO and mts, in turns on the same drives. */
 import { spawnSync } from 'node:child_process';
-import { ServerProcess, MTS } from '../e2e/server-process.js';
-import type { Fixture } from '../fixtures/fixture.js';
-import { clientOf, expectEverything } from '../fixtures/served.js';
+import { ServerProcess, MTS } from '../support/servers/server-process.js';
+import type { Fixture } from '../support/fixtures/fixture.js';
+import { clientOf, expectEverything } from '../support/fixtures/served.js';
 
 /** Path of its binary: see vitest.config.ts. */
 export const MINIO = process.env['MTS_MINIO'] ?? '';

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
-import { Member } from '../sites/model/member.js';
-import { WAIT } from '../sites/site.js';
+import { Member } from '../support/models/sites/member.js';
+import { WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 const TAGS = '<Tagging><TagSet><Tag><Key>state</Key><Value>done</Value></Tag></TagSet></Tagging>';

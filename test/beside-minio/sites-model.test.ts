@@ -1,8 +1,8 @@
-/** The seeded histories of test/sites/model.test.ts, with a real MinIO as the first of the three sites. */
+/** The seeded histories of test/server/sites/model.test.ts, with a real MinIO as the first of the three sites. */
 import { it } from 'vitest';
 
-import { runHistory } from '../sites/model/run.js';
-import { IS_SOAK, scaled } from '../soak.js';
+import { runHistory } from '../support/models/sites/run.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
 import { MINIO } from './servers.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);

@@ -1,10 +1,10 @@
 /** Settings, locks and deletions that MinIO would reset, drop or repeat as a peer of mts. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
-import { generator } from '../mutations.js';
-import { Member, ROOT, UNPROXIED } from '../sites/model/member.js';
-import { retentionOf } from '../sites/model/documents.js';
-import { keyOf, WAIT } from '../sites/site.js';
+import { generator } from '../support/fuzzing.js';
+import { Member, ROOT, UNPROXIED } from '../support/models/sites/member.js';
+import { retentionOf } from '../support/models/sites/documents.js';
+import { keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 const EXCLUDING =

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 
 import { Admin } from '../../src/shared/client/admin/admin.js';
 import { compareSites } from '../../src/shared/client/verify/site.js';
-import { Site } from '../replication/site.js';
-import { Member, shortenTimers } from '../sites/model/member.js';
-import { oddPolicy } from '../sites/model/documents.js';
-import { allowing, keyOf, WAIT } from '../sites/site.js';
+import { Site } from '../support/servers/replication-site.js';
+import { Member, shortenTimers } from '../support/models/sites/member.js';
+import { oddPolicy } from '../support/models/sites/documents.js';
+import { allowing, keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 it('copies missing identities and new secret keys, unless they were revoked meanwhile', async () => {

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { temporaryFolder } from '../e2e/server-process.js';
-import { replicateCommands } from '../sites/replicate-commands.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { replicateCommands } from '../support/sites/replicate-commands.js';
 import {
   bucketsFollow,
   deletionSparesUnreplicated,
@@ -14,8 +14,8 @@ import {
   identitiesFollow,
   joinWithData,
   revocationsSurviveOutage,
-} from '../sites/scenarios.js';
-import { TestSite, WAIT } from '../sites/site.js';
+} from '../support/sites/scenarios.js';
+import { TestSite, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
 /** These wait for MinIO's healing, which runs every 30 seconds. */

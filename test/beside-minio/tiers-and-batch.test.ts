@@ -11,11 +11,11 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { BatchCalls } from '../../src/shared/client/batch/index.js';
 import type { S3 } from '../../src/shared/client/index.js';
-import { RemoteLink } from '../doubles/remote-link.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { content, md5 } from '../store/test-set.js';
-import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
-import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { RemoteLink } from '../support/doubles/remote-link.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { content, md5 } from '../support/drives/test-set.js';
+import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../support/clients/tiers.js';
+import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { MINIO } from './servers.js';
 
 const ENV = {

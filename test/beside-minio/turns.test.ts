@@ -1,9 +1,9 @@
 // @module-tag exhaustive
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../e2e/server-process.js';
-import type { Fixture } from '../fixtures/fixture.js';
-import { clientOf, countVersions, writeTimes } from '../fixtures/served.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import type { Fixture } from '../support/fixtures/fixture.js';
+import { clientOf, countVersions, writeTimes } from '../support/fixtures/served.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';
 import { removeHalf, write, type Written } from './writing.js';
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
-import { request, type RawResponse } from '../s3/requester.js';
-import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
+import { request, type RawResponse } from '../support/clients/requester.js';
+import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { MINIO } from './servers.js';
 
 const send = ({ port }: ServerProcess, method: string, target: string, more = {}): Promise<RawResponse> =>

@@ -11,7 +11,7 @@ import {
   type S3Client,
   type StorageClass,
 } from '@aws-sdk/client-s3';
-import type { FixtureVersion } from '../fixtures/fixture.js';
+import type { FixtureVersion } from '../support/fixtures/fixture.js';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

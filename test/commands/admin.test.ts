@@ -4,8 +4,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { S3 } from '../../src/shared/client/s3.js';
-import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
-import { runMts, spawnMts, type Ended } from './mts.js';
+import { openAdmin, type AdminFixture } from '../support/servers/admin-server.js';
+import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
 
 let admin: AdminFixture;
 let s3: S3;

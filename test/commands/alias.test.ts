@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { ended, Harness } from './cp-harness.js';
+import { ended, Harness } from '../support/clients/cp-harness.js';
 
 let harness: Harness;
 beforeAll(async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startServer, type RunningServer } from '../../src/server/main/index.js';
-import { runMts } from './mts.js';
+import { runMts } from '../support/clients/mts.js';
 
 let [root, server] = ['', undefined as RunningServer | undefined];
 let environment: Record<string, string> = {};

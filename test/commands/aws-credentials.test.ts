@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parseAlias } from '../../src/shared/client/index.js';
 import { shareDownload } from '../../src/cli/operations/objects/share.js';
-import { answer, withServer, type ReceivedRequest } from '../client/fake-server.js';
-import { ended, Harness, type Ended } from './cp-harness.js';
+import { answer, withServer, type ReceivedRequest } from '../support/doubles/fake-server.js';
+import { ended, Harness, type Ended } from '../support/clients/cp-harness.js';
 
 const NO_METADATA = { AWS_EC2_METADATA_DISABLED: 'true' };
 

@@ -13,12 +13,12 @@ import { md5Header, type BatchStatus, type S3 } from '../../src/shared/client/in
 import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { sealPayload } from '../../src/shared/encoding/index.js';
-import { metricValues } from '../admin/metric-values.js';
-import { RemoteLink } from '../doubles/remote-link.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { content, md5 } from '../store/test-set.js';
-import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../tiers/clients.js';
-import { runMts, type Ended } from './mts.js';
+import { metricValues } from '../support/servers/metric-values.js';
+import { RemoteLink } from '../support/doubles/remote-link.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { content, md5 } from '../support/drives/test-set.js';
+import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../support/clients/tiers.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
 
 const folder = temporaryFolder('batch');
 let server: OpenServer;

@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/shared/client/s3.js';
-import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { runMts, type Ended } from './mts.js';
+import { openAdmin, type AdminFixture } from '../support/servers/admin-server.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
 
 const folder = temporaryFolder('buckets');
 let admin: AdminFixture;

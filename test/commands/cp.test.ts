@@ -2,7 +2,7 @@
 // @module-tag node24
 import { existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Harness, sha256 } from './cp-harness.js';
+import { Harness, sha256 } from '../support/clients/cp-harness.js';
 
 const MIB = 1024 * 1024;
 

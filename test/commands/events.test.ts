@@ -3,10 +3,10 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
-import { WebhookReceiver } from '../events/services/webhook-receiver.js';
-import { reservePort } from '../ports.js';
-import { runMts, spawnMts, type Ended } from './mts.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
+import { WebhookReceiver } from '../support/services/webhook-receiver.js';
+import { reservePort } from '../support/ports.js';
+import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
 
 const folder = temporaryFolder('event-commands');
 let web: WebhookReceiver;
@@ -147,9 +147,9 @@ it('changes are shown as they happen', async () => {
   let shown = '';
   watching.stdout?.on('data', (chunk: Buffer) => (shown += chunk.toString()));
   const put = async (): Promise<string> => {
-    for (const name of ['events.test.ts', 'mts.ts'])
+    for (const name of ['events.test.ts', '../support/clients/mts.ts'])
       await server.mts('cp', join(import.meta.dirname, name), 'srv/photos/');
-    await server.mts('cp', join(import.meta.dirname, 'mts.ts'), 'srv/photos/watch.ts');
+    await server.mts('cp', join(import.meta.dirname, '../support/clients/mts.ts'), 'srv/photos/watch.ts');
     return shown;
   };
   await expect.poll(put, { timeout: 30_000 }).not.toBe('');
@@ -162,7 +162,7 @@ it.each(['prefix', 'directory'])('find --watch lists a %s, then matches new writ
   const target = kind === 'prefix' ? 'srv/photos/inbox' : join(folder.toString(), 'inbox');
   if (kind === 'directory') mkdirSync(target);
   const write = (suffix: string): Promise<unknown> =>
-    server.mts('cp', join(import.meta.dirname, 'mts.ts'), target + suffix);
+    server.mts('cp', join(import.meta.dirname, '../support/clients/mts.ts'), target + suffix);
   await write('/old.log');
   const finding = spawnMts(['find', target, '--name', '*.log', '--filter', '- tmp/**', '--watch'], alias());
   onTestFinished(() => void finding.kill('SIGKILL'));

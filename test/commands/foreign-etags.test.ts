@@ -6,10 +6,10 @@ import { silentLog } from '../../src/shared/base/index.js';
 import { Session } from '../../src/cli/operations/index.js';
 import { startServer } from '../../src/server/main/index.js';
 import { convertDrives } from '../../src/cli/offline/convert/index.js';
-import { contentKeys } from '../offline/content-keys.js';
-import { convertListener } from '../offline/convert-listener.js';
-import { runMts } from './mts.js';
-import { saveAll } from '../offline/rescue-harness.js';
+import { contentKeys } from '../support/fixtures/content-keys.js';
+import { convertListener } from '../support/doubles/convert-listener.js';
+import { runMts } from '../support/clients/mts.js';
+import { saveAll } from '../support/drives/rescue-harness.js';
 
 /** What a MinIO with --no-compat, or one that replicates, gives objects: it looks like an MD5 and is none. */
 const ETAG = '6c80d4d43256427da9a27bff7cc5b607';

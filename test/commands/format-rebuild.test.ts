@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { emptyDrive, unpackFixture } from '../fixtures/fixture.js';
-import { formatFile } from '../offline/rebuild-harness.js';
-import { runMts } from './mts.js';
+import { emptyDrive, unpackFixture } from '../support/fixtures/fixture.js';
+import { formatFile } from '../support/drives/rebuild-harness.js';
+import { runMts } from '../support/clients/mts.js';
 
 const MTS = join(import.meta.dirname, '../../bin/run.js');
 

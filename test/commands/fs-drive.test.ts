@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { unpackFixture } from '../fixtures/fixture.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { runMts, spawnMts } from './mts.js';
+import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { unpackFixture } from '../support/fixtures/fixture.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { runMts, spawnMts } from '../support/clients/mts.js';
 
 test('an FS drive is reported at startup, and works with mts ls, cp, cat and admin info', async () => {
   using folder = temporaryFolder('fs-command');

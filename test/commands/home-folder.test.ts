@@ -1,8 +1,8 @@
 // @module-tag long
 import { expect, it } from 'vitest';
 
-import { AccessServer, ROOT } from '../server/access-fixture.js';
-import { runMts } from './mts.js';
+import { AccessServer, ROOT } from '../support/servers/access-fixture.js';
+import { runMts } from '../support/clients/mts.js';
 
 it('lists a home folder that is named without a trailing slash', async () => {
   const server = await AccessServer.start();

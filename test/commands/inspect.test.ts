@@ -11,7 +11,7 @@ import {
   serializeXlMeta,
   type ObjectVersion,
 } from '../../src/shared/format/index.js';
-import { emptyDrive, unpackFixture, type Fixture } from '../fixtures/fixture.js';
+import { emptyDrive, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 
 const MTS = join(import.meta.dirname, '../../bin/run.js');
 

@@ -1,8 +1,8 @@
 /** What an operator does about lifecycle rules, against a server in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/shared/client/s3.js';
-import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
-import { runMts, type Ended } from './mts.js';
+import { openAdmin, type AdminFixture } from '../support/servers/admin-server.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
 
 let admin: AdminFixture;
 beforeAll(async () => {

@@ -1,7 +1,7 @@
 // @module-tag long
 import { closeSync, openSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { Harness } from './cp-harness.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 let harness: Harness;
 beforeAll(async () => {

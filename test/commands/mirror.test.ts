@@ -1,7 +1,7 @@
 // @module-tag long
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ended, Harness, until } from './cp-harness.js';
+import { ended, Harness, until } from '../support/clients/cp-harness.js';
 
 describe('mirror', () => {
   let h: Harness;

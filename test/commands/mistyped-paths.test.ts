@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { Harness } from './cp-harness.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 /** Commands at once: each is a process. */
 const PARALLEL = 4;

@@ -1,6 +1,6 @@
 // @module-tag long
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Harness } from './cp-harness.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 describe('perf', () => {
   let h: Harness;

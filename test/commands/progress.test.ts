@@ -3,11 +3,11 @@
 /** The progress display in tmux, and `--stats`. A proxy holds requests, so that each state lasts until it is seen. */
 import { closeSync, openSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { ended, Harness, until } from './cp-harness.js';
-import { MTS } from '../e2e/server-process.js';
-import { Terminal } from '../e2e/terminal.js';
-import { errorResponse } from '../e2e/transfers/faults/moments.js';
-import { Proxy, type Rule } from '../e2e/transfers/proxy.js';
+import { ended, Harness, until } from '../support/clients/cp-harness.js';
+import { MTS } from '../support/servers/server-process.js';
+import { Terminal } from '../support/clients/terminal.js';
+import { errorResponse } from '../support/transfers/faults/moments.js';
+import { Proxy, type Rule } from '../support/transfers/proxy.js';
 
 let h: Harness;
 let proxy: Proxy;

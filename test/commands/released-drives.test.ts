@@ -9,8 +9,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { S3 } from '../../src/shared/client/index.js';
 import { Session } from '../../src/cli/operations/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
-import { runMts } from './mts.js';
-import { temporaryFolder } from '../e2e/server-process.js';
+import { runMts } from '../support/clients/mts.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
 
 const folder = temporaryFolder('released');
 const root = join(folder.toString(), 'released');
@@ -20,7 +20,12 @@ let s3: S3;
 let environment: Record<string, string>;
 
 beforeAll(async () => {
-  execFileSync('tar', ['xzf', join(import.meta.dirname, '../fixtures/released-0.1.0.tar.gz'), '-C', folder.toString()]);
+  execFileSync('tar', [
+    'xzf',
+    join(import.meta.dirname, '../support/fixtures/released-0.1.0.tar.gz'),
+    '-C',
+    folder.toString(),
+  ]);
   server = await startServer({ drives: [join(root, 'drives/d{1...4}')], ...keys });
   s3 = new Session({ configDir: root }).s3Of({ ...server, name: 'now', api: 's3v4', path: 'on', source: '' });
   environment = {

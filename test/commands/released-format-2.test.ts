@@ -5,9 +5,9 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebhookReceiver } from '../events/services/webhook-receiver.js';
-import { runMts, type Ended } from './mts.js';
+import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { WebhookReceiver } from '../support/services/webhook-receiver.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
 
 const folder = temporaryFolder('format-2');
 let webhook: WebhookReceiver;
@@ -16,7 +16,7 @@ let server: ServerProcess;
 beforeAll(async () => {
   execFileSync('tar', [
     'xzf',
-    join(import.meta.dirname, '../fixtures/released-format-2.tar.gz'),
+    join(import.meta.dirname, '../support/fixtures/released-format-2.tar.gz'),
     '-C',
     folder.toString(),
   ]);

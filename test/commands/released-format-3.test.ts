@@ -11,9 +11,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startServer, type RunningServer } from '../../src/index.js';
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { WebhookReceiver } from '../events/services/webhook-receiver.js';
-import { runMts, type Ended } from './mts.js';
+import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { WebhookReceiver } from '../support/services/webhook-receiver.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
 
 /** The drives record these addresses. They are below the range of `reservePort`. */
 const PORTS = { remote: 19301, berlin: 19302, paris: 19303 };
@@ -29,7 +29,7 @@ let server: ServerProcess;
 beforeAll(async () => {
   execFileSync('tar', [
     'xzf',
-    join(import.meta.dirname, '../fixtures/released-format-3.tar.gz'),
+    join(import.meta.dirname, '../support/fixtures/released-format-3.tar.gz'),
     '-C',
     folder.toString(),
   ]);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import * as aws from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { temporaryFolder, WAIT_MS } from '../e2e/server-process.js';
+import { temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
 
 const Bucket = 'locked';
 
@@ -36,7 +36,7 @@ async function expectLocks(s3: aws.S3): Promise<void> {
 
 it('keeps the changes that two drives missed, also if they return while two others are offline', async () => {
   using folder = temporaryFolder('format-4');
-  const archive = join(import.meta.dirname, '../fixtures/released-format-4.tar.gz');
+  const archive = join(import.meta.dirname, '../support/fixtures/released-format-4.tar.gz');
   execFileSync('tar', ['xzf', archive, '-C', folder.toString()]);
   const root = join(folder.toString(), 'released');
   const offline = ['d3', 'd4'].map((name) => join(root, name));

@@ -1,8 +1,8 @@
 /** The `replicate` commands against two mts servers. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
 
-import { TestSite } from '../sites/site.js';
-import { replicateCommands, replicationLag } from '../sites/replicate-commands.js';
+import { TestSite } from '../support/sites/site.js';
+import { replicateCommands, replicationLag } from '../support/sites/replicate-commands.js';
 
 describe('replicate', { tags: ['long'] }, () => {
   let source: TestSite;

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { unpackFixture } from '../fixtures/fixture.js';
-import { driveSnapshot } from '../offline/rescue-harness.js';
-import { runMts } from './mts.js';
+import { unpackFixture } from '../support/fixtures/fixture.js';
+import { driveSnapshot } from '../support/drives/rescue-harness.js';
+import { runMts } from '../support/clients/mts.js';
 
 let root: string;
 let drive: string;

@@ -1,7 +1,7 @@
 // @module-tag long
 import { existsSync, symlinkSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ended, Harness } from './cp-harness.js';
+import { ended, Harness } from '../support/clients/cp-harness.js';
 
 describe('rm', () => {
   let h: Harness;

@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { errorResponse } from '../e2e/transfers/faults/moments.js';
-import { Proxy, type Rule } from '../e2e/transfers/proxy.js';
-import { ended, Harness, until, type Ended } from './cp-harness.js';
+import { errorResponse } from '../support/transfers/faults/moments.js';
+import { Proxy, type Rule } from '../support/transfers/proxy.js';
+import { ended, Harness, until, type Ended } from '../support/clients/cp-harness.js';
 
 let h: Harness;
 let proxy: Proxy;

@@ -4,7 +4,7 @@ import { symlinkSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { getLifecycle } from '../../src/cli/operations/lifecycle/stored.js';
 import { ShareLinks } from '../../src/cli/operations/objects/share-links.js';
-import { Harness } from './cp-harness.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 let h: Harness;
 beforeAll(async () => {

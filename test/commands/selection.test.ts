@@ -10,7 +10,7 @@ import {
   untilUnreachable,
 } from '../../src/cli/operations/transfer/index.js';
 import type { RemoteLocation } from '../../src/cli/operations/transfer/location.js';
-import { Harness } from './cp-harness.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 let h: Harness;
 beforeAll(async () => {

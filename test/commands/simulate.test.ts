@@ -1,9 +1,9 @@
 // @module-tag long
 import { expect, it, vi } from 'vitest';
 
-import { WAIT_MS } from '../e2e/server-process.js';
-import { AccessServer, keysOf, policyOf, ROOT } from '../server/access-fixture.js';
-import { runMts, spawnMts, type Ended } from './mts.js';
+import { WAIT_MS } from '../support/servers/server-process.js';
+import { AccessServer, keysOf, policyOf, ROOT } from '../support/servers/access-fixture.js';
+import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
 
 const OFFICE = {
   Effect: 'Allow',

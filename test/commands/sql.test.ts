@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { fixture } from '../select/query.js';
-import { Harness } from './cp-harness.js';
+import { fixture } from '../support/clients/select-query.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 let h: Harness;
 beforeAll(async () => {

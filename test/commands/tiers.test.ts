@@ -10,12 +10,12 @@ import { Identities } from '../../src/shared/client/identities/index.js';
 import { TierCalls } from '../../src/shared/client/tiers/index.js';
 import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { sealPayload } from '../../src/shared/encoding/index.js';
-import { openAdmin, type AdminFixture } from '../admin/admin-server.js';
-import { metricValues } from '../admin/metric-values.js';
-import { runMts, type Ended } from './mts.js';
-import { RemoteLink } from '../doubles/remote-link.js';
-import { content, md5 } from '../store/test-set.js';
-import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn } from '../tiers/clients.js';
+import { openAdmin, type AdminFixture } from '../support/servers/admin-server.js';
+import { metricValues } from '../support/servers/metric-values.js';
+import { runMts, type Ended } from '../support/clients/mts.js';
+import { RemoteLink } from '../support/doubles/remote-link.js';
+import { content, md5 } from '../support/drives/test-set.js';
+import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn } from '../support/clients/tiers.js';
 
 const SECRET = 'secret-of-the-tier';
 const AT_ONCE = '<Transition><Days>0</Days><StorageClass>TIER</StorageClass></Transition>';

@@ -3,10 +3,10 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { unpackFixture } from '../fixtures/fixture.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { IS_SOAK } from '../soak.js';
-import { runMts } from './mts.js';
+import { unpackFixture } from '../support/fixtures/fixture.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { IS_SOAK } from '../support/soak.js';
+import { runMts } from '../support/clients/mts.js';
 
 let root: string;
 beforeEach(() => (root = mkdtempSync(join(tmpdir(), 'mts-test-untouched-'))));

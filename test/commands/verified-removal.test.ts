@@ -7,9 +7,9 @@ import { undo } from '../../src/cli/operations/objects/undo.js';
 import { planCopies } from '../../src/cli/operations/transfer/copy-plan.js';
 import type { RemoteLocation } from '../../src/cli/operations/transfer/location.js';
 import { removeLocation, type RemovalOptions } from '../../src/cli/operations/transfer/removal.js';
-import { answer, withServer } from '../client/fake-server.js';
-import { contextIn, copy } from '../operations/transfer/copy.js';
-import { Harness } from './cp-harness.js';
+import { answer, withServer } from '../support/doubles/fake-server.js';
+import { contextIn, copy } from '../support/clients/copy.js';
+import { Harness } from '../support/clients/cp-harness.js';
 
 let h: Harness;
 beforeAll(async () => {

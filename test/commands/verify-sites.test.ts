@@ -10,9 +10,9 @@ import { compareSites } from '../../src/shared/client/verify/site.js';
 import { silentLog } from '../../src/shared/base/index.js';
 import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { writeZip } from '../../src/shared/encoding/index.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { clientOf, hostOf, type Endpoint } from '../tiers/clients.js';
-import { runMts } from './mts.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { clientOf, hostOf, type Endpoint } from '../support/clients/tiers.js';
+import { runMts } from '../support/clients/mts.js';
 
 const KEYS = { accessKey: 'operator', secretKey: 'operator-secret' };
 const folder = temporaryFolder('verify-sites');

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer } from '../../src/server/main/index.js';
-import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { runMts } from './mts.js';
+import { unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { runMts } from '../support/clients/mts.js';
 
 let root: string;
 let fixture: Fixture;

@@ -7,11 +7,20 @@ import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 
 import { VERSION } from '../../src/server/main/version.js';
-import { NamespaceHosts } from '../e2e/cluster/hosts.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { one } from '../net/test-certificates.js';
-import { CHART, HELM, passesProbes, render, REQUIRED_VALUES, ROOT_SECRET, startPod, statefulSetOf } from './helm.js';
-import { baseImage, type Container } from './image.js';
+import { NamespaceHosts } from '../support/cluster/hosts.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { one } from '../support/fixtures/test-certificates.js';
+import {
+  CHART,
+  HELM,
+  passesProbes,
+  render,
+  REQUIRED_VALUES,
+  ROOT_SECRET,
+  startPod,
+  statefulSetOf,
+} from '../support/release/helm.js';
+import { baseImage, type Container } from '../support/release/image.js';
 
 const POLL = { timeout: 200_000, interval: 500 };
 const ALL_FEATURES = {

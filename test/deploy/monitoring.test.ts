@@ -12,12 +12,12 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
 import { Admin } from '../../src/shared/client/admin/admin.js';
 import { S3 } from '../../src/shared/client/s3.js';
-import { API_KEY, KesServer } from '../doubles/kes-server.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { ServiceProcess, type ServiceCommand } from '../e2e/service-process.js';
-import { one } from '../net/test-certificates.js';
-import { reservePort } from '../ports.js';
-import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { API_KEY, KesServer } from '../support/doubles/kes-server.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { ServiceProcess, type ServiceCommand } from '../support/services/service-process.js';
+import { one } from '../support/fixtures/test-certificates.js';
+import { reservePort } from '../support/ports.js';
+import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 
 const POLL = { timeout: 100_000, interval: 250 };
 const shipped = (name: string): string => readFileSync(join(import.meta.dirname, '../../deploy', name), 'utf8');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { SUBSYSTEMS, type Subsystem } from '../../src/shared/config/index.js';
-import { readCommands } from './commands.js';
+import { readCommands } from '../support/docs/commands.js';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');

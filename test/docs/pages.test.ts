@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { commandsPage } from './commands.js';
-import { withTables } from './tables.js';
+import { commandsPage } from '../support/docs/commands.js';
+import { withTables } from '../support/docs/tables.js';
 
 const docs = join(import.meta.dirname, '../../docs');
 const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));

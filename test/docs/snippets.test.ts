@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
-import { MTS, ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { reservePort } from '../ports.js';
+import { MTS, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { reservePort } from '../support/ports.js';
 
 const root = join(import.meta.dirname, '../..');
 const clients = join(root, 'test/e2e/clients');

@@ -13,10 +13,10 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { IS_SOAK, scaled } from '../soak.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
 import { driveStates } from './drive-states.js';
-import { LoopDrive } from './loop-drive.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
+import { LoopDrive } from '../support/drives/loop-drive.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
 
 const BUCKET = 'broken-drives';
 const isRoot = process.getuid?.() === 0;

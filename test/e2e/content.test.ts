@@ -20,9 +20,9 @@ import {
 import { describe, expect, it } from 'vitest';
 import { silentLog } from '../../src/shared/base/index.js';
 import { openServer } from '../../src/server/main/server.js';
-import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { one as certificate } from '../net/test-certificates.js';
-import { temporaryFolder } from './server-process.js';
+import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
+import { one as certificate } from '../support/fixtures/test-certificates.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
 
 interface Served extends AsyncDisposable {
   readonly s3: S3Client;

@@ -6,11 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 
 import { startServer } from '../../src/server/main/index.js';
-import { unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { clientOf, countVersions, expectEverything, writeTimes } from '../fixtures/served.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { IS_SOAK, scaled } from '../soak.js';
-import { MTS, temporaryFolder } from './server-process.js';
+import { unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
+import { clientOf, countVersions, expectEverything, writeTimes } from '../support/fixtures/served.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
+import { MTS, temporaryFolder } from '../support/servers/server-process.js';
 
 interface Report {
   readonly versionCount: number;

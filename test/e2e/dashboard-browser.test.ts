@@ -2,9 +2,9 @@
 /** The dashboard's clients and browser in a real terminal. */
 import { expect, it } from 'vitest';
 
-import { AccessServer, ROOT, type Keys } from '../server/access-fixture.js';
-import { MTS } from './server-process.js';
-import { Terminal } from './terminal.js';
+import { AccessServer, ROOT, type Keys } from '../support/servers/access-fixture.js';
+import { MTS } from '../support/servers/server-process.js';
+import { Terminal } from '../support/clients/terminal.js';
 
 const SIZES = { 'ada/照片/a': 300, 'ada/照片/b': 400, 'ada/cafe\u0301\u001b[2J': 20, 'eve/c': 5 };
 

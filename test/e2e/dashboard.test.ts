@@ -3,11 +3,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ONE_PROCESS_IN_CI } from '../soak.js';
-import { TestCluster, until } from './cluster/harness.js';
-import { head, makeBucket, put } from './cluster/s3.js';
-import { ACCESS_KEY, MTS, SECRET_KEY } from './server-process.js';
-import { Terminal } from './terminal.js';
+import { ONE_PROCESS_IN_CI } from '../support/soak.js';
+import { TestCluster, until } from '../support/cluster/harness.js';
+import { head, makeBucket, put } from '../support/cluster/s3.js';
+import { ACCESS_KEY, MTS, SECRET_KEY } from '../support/servers/server-process.js';
+import { Terminal } from '../support/clients/terminal.js';
 
 const OBJECTS = 200;
 const PANELS = [

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { decodeHealingTracker } from '../../src/shared/format/index.js';
-import { ACCESS_KEY, MTS, SECRET_KEY } from './server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY } from '../support/servers/server-process.js';
 
 interface Status {
   readonly sets: readonly { readonly drives: readonly { readonly path: string; readonly state: string }[] }[];

@@ -16,17 +16,17 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../src/server/events/index.js';
-import type { EventService } from '../contracts/event-target.js';
-import { KafkaServer } from '../events/services/kafka-server.js';
-import { MariadbServer } from '../events/services/mariadb-server.js';
-import { NatsServer } from '../events/services/nats-server.js';
-import { OpenSearch } from '../events/services/opensearch.js';
-import { PostgresServer } from '../events/services/postgres-server.js';
-import { RabbitMq } from '../events/services/rabbitmq.js';
-import { RedisServer } from '../events/services/redis-server.js';
-import { WebhookReceiver } from '../events/services/webhook-receiver.js';
-import { scaled } from '../soak.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
+import type { EventService } from '../support/contracts/event-target.js';
+import { KafkaServer } from '../support/services/kafka-server.js';
+import { MariadbServer } from '../support/services/mariadb-server.js';
+import { NatsServer } from '../support/services/nats-server.js';
+import { OpenSearch } from '../support/services/opensearch.js';
+import { PostgresServer } from '../support/services/postgres-server.js';
+import { RabbitMq } from '../support/services/rabbitmq.js';
+import { RedisServer } from '../support/services/redis-server.js';
+import { WebhookReceiver } from '../support/services/webhook-receiver.js';
+import { scaled } from '../support/soak.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
 
 const BUCKET = 'watched';
 const KEYS = Array.from({ length: 50 }, (_, index) => `late/${index}`);

@@ -12,8 +12,8 @@ import { Client as MinioClient } from 'minio';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../src/server/events/index.js';
-import { WebhookReceiver } from '../events/services/webhook-receiver.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
+import { WebhookReceiver } from '../support/services/webhook-receiver.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
 
 const BUCKET = 'watched';
 const EVERY_CHANGE = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'] as const;

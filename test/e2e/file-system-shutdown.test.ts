@@ -15,9 +15,9 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished } from 'vitest';
-import { IS_SOAK, scaled } from '../soak.js';
-import { LoopDrive } from './loop-drive.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
+import { IS_SOAK, scaled } from '../support/soak.js';
+import { LoopDrive } from '../support/drives/loop-drive.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
 
 const BUCKETS = ['plain', 'versioned'] as const;
 const CLIENTS_PER_BUCKET = 3;

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { entriesIn } from '../../src/engine/drive/thread/files/entries.js';
-import { featureRows, findingsOf, KEYS, lineOf, mtsOn, WAIT } from '../doctor/run-doctor.js';
-import { request, type RawResponse } from '../s3/requester.js';
-import { ServerProcess, stagedOn } from './server-process.js';
-import { Random } from './transfers/random.js';
+import { featureRows, findingsOf, KEYS, lineOf, mtsOn, WAIT } from '../support/clients/run-doctor.js';
+import { request, type RawResponse } from '../support/clients/requester.js';
+import { ServerProcess, stagedOn } from '../support/servers/server-process.js';
+import { Random } from '../support/transfers/random.js';
 
 let directory: string;
 const at = (path: string): string => join(directory, path);

@@ -1,12 +1,12 @@
 // @module-tag long
 import { ListPartsCommand, type S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
-import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { expectEverything, writeTimes } from '../fixtures/served.js';
+import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { expectEverything, writeTimes } from '../support/fixtures/served.js';
 import { isHealed, until } from './drive-states.js';
-import { serve } from './serve-fixture.js';
-import { temporaryFolder, WAIT_MS } from './server-process.js';
+import { serve } from '../support/servers/serve-fixture.js';
+import { temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
 
 interface Shape {
   readonly name: string;

@@ -5,10 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateBucketCommand, DeleteObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { describe, expect, it } from 'vitest';
 
-import { filesBelow } from '../store/heal/damage.js';
-import { content } from '../store/test-set.js';
+import { filesBelow } from '../support/drives/damage.js';
+import { content } from '../support/drives/test-set.js';
 import { isHealed, until } from './drive-states.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from './server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
 
 const BUCKET = 'healing-test';
 const SLOT = 1;

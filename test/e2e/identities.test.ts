@@ -12,7 +12,7 @@ import * as s3 from '@aws-sdk/client-s3';
 import { AssumeRoleCommand, STSClient } from '@aws-sdk/client-sts';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import { ServerProcess } from './server-process.js';
+import { ServerProcess } from '../support/servers/server-process.js';
 
 type Key = readonly [accessKey: string, secretKey: string];
 type Answer = readonly ['ok', unknown] | readonly ['refused', number, string];
@@ -32,7 +32,7 @@ interface Manifest {
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'mts-test-identities-'));
-execFileSync('tar', ['xzf', join(import.meta.dirname, '../fixtures/2025-service.tar.gz'), '-C', folder]);
+execFileSync('tar', ['xzf', join(import.meta.dirname, '../support/fixtures/2025-service.tar.gz'), '-C', folder]);
 const manifest = JSON.parse(readFileSync(join(folder, 'service-open/manifest.json'), 'utf8')) as Manifest;
 
 /** The fixture's retention periods and lifecycle rules end on some day, so server and clients run on a fixed date. */

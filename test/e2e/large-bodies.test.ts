@@ -2,8 +2,8 @@
 /** With a heap of 256 MB, every route survives its largest permitted body in each shape, eight at once. */
 import { expect, it } from 'vitest';
 
-import { IS_SOAK } from '../soak.js';
-import { BodyLoad } from './body-load.js';
+import { IS_SOAK } from '../support/soak.js';
+import { BodyLoad } from '../support/clients/body-load.js';
 
 /** For each parser, one of the shapes that need the most memory. The soak suite runs all routes and shapes. */
 const SAMPLE: Readonly<Record<string, readonly string[]>> = {

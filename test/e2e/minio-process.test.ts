@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { temporaryFolder, WAIT_MS, workersOf } from './server-process.js';
+import { temporaryFolder, WAIT_MS, workersOf } from '../support/servers/server-process.js';
 
 const root = join(import.meta.dirname, '../..');
 

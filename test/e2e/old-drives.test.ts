@@ -29,9 +29,9 @@ import {
 import { describe, expect, it } from 'vitest';
 
 import { startServer } from '../../src/server/main/index.js';
-import { ofFixture, unpackFixture, type Fixture } from '../fixtures/fixture.js';
-import { snapshotOf } from '../fixtures/snapshot.js';
-import { temporaryFolder } from './server-process.js';
+import { ofFixture, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
+import { snapshotOf } from '../support/fixtures/snapshot.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
 
 async function serve(fixture: Fixture, readOnly = false): Promise<{ readonly s3: S3Client } & AsyncDisposable> {
   const { accessKey, secretKey } = fixture.manifest.credentials;

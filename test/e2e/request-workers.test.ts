@@ -24,8 +24,8 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { reservePort } from '../ports.js';
-import { unfinishedPut } from './cluster/s3.js';
+import { reservePort } from '../support/ports.js';
+import { unfinishedPut } from '../support/cluster/s3.js';
 import {
   ACCESS_KEY,
   SECRET_KEY,
@@ -35,7 +35,7 @@ import {
   workersOf,
   writesPartFile,
   WAIT_MS,
-} from './server-process.js';
+} from '../support/servers/server-process.js';
 
 const WORKERS = 3;
 const BUCKET = 'test1';

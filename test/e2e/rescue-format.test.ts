@@ -3,11 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { ofFixture, unpackFixture } from '../fixtures/fixture.js';
-import { expectEverything, writeTimes } from '../fixtures/served.js';
-import { scrambleDrives, restoreFormats } from '../offline/rescue-harness.js';
-import { serve } from './serve-fixture.js';
-import { MTS, ServerProcess, temporaryFolder } from './server-process.js';
+import { ofFixture, unpackFixture } from '../support/fixtures/fixture.js';
+import { expectEverything, writeTimes } from '../support/fixtures/served.js';
+import { scrambleDrives, restoreFormats } from '../support/drives/rescue-harness.js';
+import { serve } from '../support/servers/serve-fixture.js';
+import { MTS, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
 
 function runMts(...words: readonly string[]): {
   readonly code: number | null;

@@ -2,10 +2,10 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'vitest';
-import { reservePort } from '../ports.js';
-import { RemoteSetup } from './remote-server.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from './server-process.js';
-import { ServiceProcess, type ServiceCommand } from './service-process.js';
+import { reservePort } from '../support/ports.js';
+import { RemoteSetup } from '../support/servers/remote-server.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { ServiceProcess, type ServiceCommand } from '../support/services/service-process.js';
 
 const WEED = join(import.meta.dirname, '../../node_modules/.cache/test-services/seaweedfs/bin/weed');
 const OTHER_PORTS = [

@@ -8,11 +8,11 @@ import { text } from 'node:stream/consumers';
 import { createServer as createTlsServer } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { startServer } from '../../src/server/main/index.js';
-import { certificate, HOST } from '../outbound/certificate.js';
-import { reservePort } from '../ports.js';
-import { RemoteSetup, withKeys } from './remote-server.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from './server-process.js';
-import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from './service-process.js';
+import { certificate, HOST } from '../support/fixtures/proxy-certificate.js';
+import { reservePort } from '../support/ports.js';
+import { RemoteSetup, withKeys } from '../support/servers/remote-server.js';
+import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../support/services/service-process.js';
 
 class Squid extends ServiceProcess {
   protected readonly command: ServiceCommand = {

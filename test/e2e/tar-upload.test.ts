@@ -8,8 +8,8 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { md5, request, sign, type RequestSpec } from '../s3/requester.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, stagedOn, temporaryFolder } from './server-process.js';
+import { md5, request, sign, type RequestSpec } from '../support/clients/requester.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, stagedOn, temporaryFolder } from '../support/servers/server-process.js';
 
 const EXTRACT = { 'x-amz-meta-snowball-auto-extract': 'true' };
 let folder: string & Disposable;

@@ -4,12 +4,12 @@ import { expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../src/server/main/index.js';
 import { SYSTEM_VOLUME } from '../../src/shared/format/index.js';
-import { unpackFixture } from '../fixtures/fixture.js';
-import { expectEverything, writeTimes } from '../fixtures/served.js';
-import { FixtureDeployment, storeOver } from '../store/deployment.js';
-import { body, finalizeWithMd5 } from '../store/test-set.js';
-import { serve } from './serve-fixture.js';
-import { temporaryFolder } from './server-process.js';
+import { unpackFixture } from '../support/fixtures/fixture.js';
+import { expectEverything, writeTimes } from '../support/fixtures/served.js';
+import { FixtureDeployment, storeOver } from '../support/drives/deployment.js';
+import { body, finalizeWithMd5 } from '../support/drives/test-set.js';
+import { serve } from '../support/servers/serve-fixture.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
 
 const TIERS = 'config/tier-config.bin';
 

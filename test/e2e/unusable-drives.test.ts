@@ -7,8 +7,8 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../soak.js';
-import { ServerProcess, temporaryFolder, WAIT_MS } from './server-process.js';
+import { ONE_PROCESS_IN_CI } from '../support/soak.js';
+import { ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
 
 const POLL = { timeout: WAIT_MS, interval: 250 };
 const ENV = {

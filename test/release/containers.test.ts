@@ -4,10 +4,10 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { parse } from 'yaml';
 
-import { HELM, passesProbes, resourcesIn, startPod, statefulSetOf } from '../deploy/helm.js';
-import { baseImage, buildImage, Container, type Image, type RunOptions } from '../deploy/image.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { execute, MINIO_PROGRAMS, ROOT, version } from './artifacts.js';
+import { HELM, passesProbes, resourcesIn, startPod, statefulSetOf } from '../support/release/helm.js';
+import { baseImage, buildImage, Container, type Image, type RunOptions } from '../support/release/image.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { execute, MINIO_PROGRAMS, ROOT, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';
 
 interface Service {

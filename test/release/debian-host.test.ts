@@ -3,10 +3,10 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, inject, it } from 'vitest';
 
-import { baseImage, Container } from '../deploy/image.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { ipOnly } from '../net/test-certificates.js';
-import { MINIO_PROGRAMS, version } from './artifacts.js';
+import { baseImage, Container } from '../support/release/image.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { ipOnly } from '../support/fixtures/test-certificates.js';
+import { MINIO_PROGRAMS, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';
 
 const folder = temporaryFolder('host');

@@ -7,12 +7,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { parse } from 'yaml';
 
-import { buildImage, Container, type Image } from '../deploy/image.js';
-import { temporaryFolder } from '../e2e/server-process.js';
-import { unpackFixture } from '../fixtures/fixture.js';
-import { one } from '../net/test-certificates.js';
-import { IS_SOAK } from '../soak.js';
-import { ROOT } from './artifacts.js';
+import { buildImage, Container, type Image } from '../support/release/image.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { unpackFixture } from '../support/fixtures/fixture.js';
+import { one } from '../support/fixtures/test-certificates.js';
+import { IS_SOAK } from '../support/soak.js';
+import { ROOT } from '../support/release/artifacts.js';
 
 const POLL = { timeout: 100_000, interval: 200 };
 const CREDENTIALS = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator-secret' };

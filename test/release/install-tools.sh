@@ -3,7 +3,7 @@
 set -euo pipefail
 cache=$PWD/node_modules/.cache
 source test/beside-minio/install.sh
-[ -x "$cache/test-linters/bin/helm" ] && command -v systemctl >/dev/null || bash test/install-tools.sh
+[ -x "$cache/test-linters/bin/helm" ] && command -v systemctl >/dev/null || bash test/support/setup/install-tools.sh
 
 bash test/runtimes/with-node.sh "$(cat .node-version)" true
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { ROOT } from './artifacts.js';
+import { ROOT } from '../support/release/artifacts.js';
 
 /** The code blocks below a heading, up to the next one. Throws unless there are `count`, so that none goes untested. */
 export function codeBlocks(page: string, heading: string, count: number): string[] {

@@ -3,8 +3,8 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 
-import { ServerProcess, temporaryFolder } from '../e2e/server-process.js';
-import { execute, NODE, ROOT, version } from './artifacts.js';
+import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { execute, NODE, ROOT, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';
 
 const PAGE = 'guides/test-server.md';

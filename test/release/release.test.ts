@@ -16,11 +16,17 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 
 import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, workersOf } from '../e2e/server-process.js';
-import { corruptRequests } from '../packaging/corruption.js';
-import { Host } from '../platform/host.js';
-import { testPlatform } from '../platform/scenario.js';
-import { execute, NODE, NODE_EXE, ROOT, version, wineEnvironment } from './artifacts.js';
+import {
+  ACCESS_KEY,
+  SECRET_KEY,
+  ServerProcess,
+  temporaryFolder,
+  workersOf,
+} from '../support/servers/server-process.js';
+import { corruptRequests } from '../support/release/corruption.js';
+import { Host } from '../support/release/host.js';
+import { testPlatform } from '../support/contracts/platform.js';
+import { execute, NODE, NODE_EXE, ROOT, version, wineEnvironment } from '../support/release/artifacts.js';
 import { inBareRoot } from './private-root.js';
 
 const folder = temporaryFolder('release');

@@ -2,8 +2,8 @@
 import { join, resolve } from 'node:path';
 import type { TestProject } from 'vitest/node';
 
-import { temporaryFolder } from '../e2e/server-process.js';
-import { execute, NODE, NODE_EXE, ROOT, wineEnvironment } from './artifacts.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { execute, NODE, NODE_EXE, ROOT, wineEnvironment } from '../support/release/artifacts.js';
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   await execute('bash', ['test/release/install-tools.sh'], ROOT);

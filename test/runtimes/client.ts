@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';
 
-import { ACCESS_KEY, SECRET_KEY } from '../e2e/server-process.js';
-import { DEADLINE_MS } from '../e2e/transfers/cli.js';
-import { bodyOf, type Headers, type Reply } from '../e2e/transfers/s3.js';
-import { presign, sign, type Signed } from '../s3/requester.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
+import { DEADLINE_MS } from '../support/transfers/cli.js';
+import { bodyOf, type Headers, type Reply } from '../support/transfers/s3.js';
+import { presign, sign, type Signed } from '../support/clients/requester.js';
 
 export const BUCKET = 'files';
 const CREDENTIALS = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };

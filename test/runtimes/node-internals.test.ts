@@ -9,7 +9,7 @@ import { connect as connectTls, createServer } from 'node:tls';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { acceptConnections, serveConnections } from '../../src/shared/net/index.js';
 import { detachParser, handleOf, setTlsHost } from '../../src/shared/platform/index.js';
-import { one } from '../net/test-certificates.js';
+import { one } from '../support/fixtures/test-certificates.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 

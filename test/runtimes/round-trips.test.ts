@@ -8,12 +8,12 @@ import type { ClientRequest } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { TestCluster, until } from '../e2e/cluster/harness.js';
-import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf } from '../e2e/server-process.js';
-import { Cli, DEADLINE_MS } from '../e2e/transfers/cli.js';
-import { Random } from '../e2e/transfers/random.js';
-import { bodyOf } from '../e2e/transfers/s3.js';
-import { IS_SOAK } from '../soak.js';
+import { TestCluster, until } from '../support/cluster/harness.js';
+import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf } from '../support/servers/server-process.js';
+import { Cli, DEADLINE_MS } from '../support/transfers/cli.js';
+import { Random } from '../support/transfers/random.js';
+import { bodyOf } from '../support/transfers/s3.js';
+import { IS_SOAK } from '../support/soak.js';
 import { BUCKET, Client, presigned, responseTo, signature } from './client.js';
 import { MIB, UPLOADS } from './uploads.js';
 

@@ -10,10 +10,10 @@ const SERIES = [22, 24, 26];
 /** Beside the round trips, these cover the assumptions about Node.js in docs/internals/runtime.md. */
 const TESTS = [
   'test/runtimes',
-  'test/client/connections.test.ts',
-  'test/net/listener-connections.test.ts',
-  'test/net/raw-target.test.ts',
-  'test/server/relay.test.ts',
+  'test/shared/client/connections.test.ts',
+  'test/shared/net/listener-connections.test.ts',
+  'test/shared/net/raw-target.test.ts',
+  'test/server/main/relay.test.ts',
 ];
 
 /** Returns the version numbers in a text, oldest first. */

@@ -5,10 +5,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
-import { ACCESS_KEY, temporaryFolder } from '../e2e/server-process.js';
-import type { Random } from '../e2e/transfers/random.js';
-import { elements, type Headers } from '../e2e/transfers/s3.js';
-import { encodeChunks, sha256 } from '../s3/requester.js';
+import { ACCESS_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import type { Random } from '../support/transfers/random.js';
+import { elements, type Headers } from '../support/transfers/s3.js';
+import { encodeChunks, sha256 } from '../support/clients/requester.js';
 import { BUCKET, presigned, signature, type Client } from './client.js';
 
 export const MIB = 1024 * 1024;

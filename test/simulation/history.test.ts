@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { isLinearizable, type Effect, type Operation } from './history.js';
+import { isLinearizable, type Effect, type Operation } from '../support/simulation/history.js';
 
 const at = (startMs: number, endMs: number, effect: Effect, openMs?: number): Operation => ({
   key: 'key',

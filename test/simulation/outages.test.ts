@@ -1,11 +1,11 @@
 /** How long requests take during an outage, in virtual time. */
 import { expect, it } from 'vitest';
 
-import { Clients } from './clients.js';
-import { Cluster } from './cluster.js';
-import { installGlobals } from './globals.js';
-import { History } from './history.js';
-import { World } from './world.js';
+import { Clients } from '../support/simulation/clients.js';
+import { Cluster } from '../support/simulation/cluster.js';
+import { installGlobals } from '../support/simulation/globals.js';
+import { History } from '../support/simulation/history.js';
+import { World } from '../support/simulation/world.js';
 
 const RESPONSE_MS_MAX = 10_000;
 const BUCKET = { name: 'plain', keepsOlder: false };

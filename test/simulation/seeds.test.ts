@@ -3,10 +3,10 @@ import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
-import { scaled } from '../soak.js';
-import { drill, DRILL_SEEDS } from './drill.js';
-import { LAYOUT_COUNT } from './layouts.js';
-import { simulate } from './simulation.js';
+import { scaled } from '../support/soak.js';
+import { drill, DRILL_SEEDS } from '../support/simulation/drill.js';
+import { LAYOUT_COUNT } from '../support/simulation/layouts.js';
+import { simulate } from '../support/simulation/simulation.js';
 
 /** Its time is virtual: it takes what the tests beside it, which mind the real one, leave of the processors. Linux has priorities for threads. */
 beforeAll(() => {
@@ -26,7 +26,7 @@ it.each(SEEDS)(
   { timeout: 900_000 },
   async (seed) => {
     const { findings, traceHash } = await simulate(seed);
-    expect(findings.join('\n'), `see it with: npx tsx test/simulation/run.ts ${seed} 1`).toBe('');
+    expect(findings.join('\n'), `see it with: npx tsx test/support/simulation/run.ts ${seed} 1`).toBe('');
     if (seed === SEEDS[0])
       expect((await simulate(seed)).traceHash, 'a seed gives the same trace again').toBe(traceHash);
   },

@@ -1,12 +1,12 @@
 // @module-tag long
 /** The drives of simulations are held to the contract of all drives, at the world's pace. */
 import { LocalDrive } from '../../src/engine/drive/index.js';
-import { describeDrive } from '../contracts/drive.js';
-import { Disk } from './disk.js';
-import { FileSystems, MOUNTS } from './file-systems.js';
-import { installGlobals } from './globals.js';
-import { startThread } from './thread.js';
-import { EPOCH_MS, World } from './world.js';
+import { describeDrive } from '../support/contracts/drive.js';
+import { Disk } from '../support/simulation/disk.js';
+import { FileSystems, MOUNTS } from '../support/simulation/file-systems.js';
+import { installGlobals } from '../support/simulation/globals.js';
+import { startThread } from '../support/simulation/thread.js';
+import { EPOCH_MS, World } from '../support/simulation/world.js';
 
 describeDrive('A simulated drive', () => {
   const world = new World(1);

@@ -1,6 +1,6 @@
 /**
  * Where an object goes: the set that its key hashes to, the order of its shards over the drives of that set, and the pool
- * that takes a new object. Layout as real servers wrote it (test vectors in test/cluster/placement.test.ts).
+ * that takes a new object. Layout as real servers wrote it (test vectors in test/engine/cluster/placement.test.ts).
  */
 import { crc32 } from 'node:zlib';
 

@@ -1,5 +1,5 @@
 /**
- * One drive, local or remote. The contract suite in test/contracts/drive.ts holds every implementation to these comments.
+ * One drive, local or remote. The contract suite in test/support/contracts/drive.ts holds every implementation to these comments.
  *
  * Names: a *volume* is a bucket or `.minio.sys`; a *path* is relative to its volume with `/` between components, none of
  * them empty, `.` or `..`. A call that breaks this is refused with `file-name-invalid`.

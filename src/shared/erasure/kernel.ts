@@ -1,6 +1,6 @@
 /**
  * The interface of the erasure code. It has three implementations (SIMD, the wasm package, plain TypeScript), and one
- * contract suite, test/contracts/kernel.ts, checks that their results are the same.
+ * contract suite, test/support/contracts/kernel.ts, checks that their results are the same.
  */
 export type BodyName = 'simd' | 'wasm' | 'reference';
 

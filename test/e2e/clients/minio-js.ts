@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import { Client, CopyDestinationOptions, CopySourceOptions, type BucketItem } from 'minio';
 import { expect } from 'vitest';
 
-import { patterned } from './tree.js';
+import { patterned } from '../../support/clients/tree.js';
 
 const BUCKET = 'minio-js-session';
 const KEYS = [

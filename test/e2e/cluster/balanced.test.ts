@@ -21,10 +21,10 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, WAIT_MS } from '../server-process.js';
-import { scaled } from '../../soak.js';
-import { Balancer } from './balancer.js';
-import { TestCluster, until, type TestNode } from './harness.js';
+import { ACCESS_KEY, SECRET_KEY, WAIT_MS } from '../../support/servers/server-process.js';
+import { scaled } from '../../support/soak.js';
+import { Balancer } from '../../support/cluster/balancer.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
 
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 const DOWNLOAD = join(import.meta.dirname, '../clients/boto3-download.py');

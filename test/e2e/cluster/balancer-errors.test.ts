@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 
 import { listen, parseListenAddress } from '../../../src/shared/net/index.js';
-import { Balancer } from './balancer.js';
+import { Balancer } from '../../support/cluster/balancer.js';
 
 it('nginx keeps using nodes that return 503 for one object, and repeats a read that one node refuses', async () => {
   const nodes = await Promise.all(

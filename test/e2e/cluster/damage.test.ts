@@ -24,10 +24,16 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, MTS, SECRET_KEY, WITHOUT_ROOT_FILE_ACCESS, WAIT_MS } from '../server-process.js';
-import { ONE_PROCESS_IN_CI } from '../../soak.js';
-import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
-import { LARGE, get, head, keys, makeBucket, put, remove } from './s3.js';
+import {
+  ACCESS_KEY,
+  MTS,
+  SECRET_KEY,
+  WITHOUT_ROOT_FILE_ACCESS,
+  WAIT_MS,
+} from '../../support/servers/server-process.js';
+import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
+import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
+import { LARGE, get, head, keys, makeBucket, put, remove } from '../../support/cluster/s3.js';
 
 const PARITY = 4;
 const SMALL = Buffer.from('kept inside the metadata');

@@ -7,10 +7,10 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../../soak.js';
-import { WAIT_MS } from '../server-process.js';
-import { TestCluster, until, type TestNode } from './harness.js';
-import { LARGE, buckets, get, keys, makeBucket, put, remove, text } from './s3.js';
+import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
+import { WAIT_MS } from '../../support/servers/server-process.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { LARGE, buckets, get, keys, makeBucket, put, remove, text } from '../../support/cluster/s3.js';
 
 let cluster: TestCluster;
 let m1: TestNode;

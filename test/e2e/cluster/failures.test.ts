@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../server-process.js';
-import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../../support/servers/server-process.js';
+import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
 import {
   LARGE,
   beginUpload,
@@ -26,7 +26,7 @@ import {
   removeAll,
   text,
   unfinishedPut,
-} from './s3.js';
+} from '../../support/cluster/s3.js';
 
 let cluster: TestCluster;
 const node = (machine: number): TestNode => cluster.node(machine);

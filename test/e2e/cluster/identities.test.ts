@@ -5,8 +5,8 @@ import { expect, it } from 'vitest';
 
 import { Identities } from '../../../src/shared/client/identities/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
-import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
-import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
+import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
 
 /** More than a node has workers: each request comes on a connection of its own, and none may be left out. */
 const REQUESTS = 8;

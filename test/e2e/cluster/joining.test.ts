@@ -4,10 +4,10 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../../soak.js';
-import { WAIT_MS } from '../server-process.js';
-import { TestCluster, until, type TestNode } from './harness.js';
-import { makeBucket, put, text } from './s3.js';
+import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
+import { WAIT_MS } from '../../support/servers/server-process.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { makeBucket, put, text } from '../../support/cluster/s3.js';
 
 let cluster: TestCluster;
 const node = (machine: number): TestNode => cluster.node(machine);

@@ -9,9 +9,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, workersOf, writesPartFile, WAIT_MS } from '../server-process.js';
-import { TestCluster, until, type TestNode } from './harness.js';
-import { makeBucket } from './s3.js';
+import {
+  ACCESS_KEY,
+  SECRET_KEY,
+  temporaryFolder,
+  workersOf,
+  writesPartFile,
+  WAIT_MS,
+} from '../../support/servers/server-process.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { makeBucket } from '../../support/cluster/s3.js';
 
 /** Simulates four cores. While `marker` exists, the process seems to have one to itself, however busy the host is. */
 const fourCores = (marker: string): string => `import os from 'node:os';

@@ -7,10 +7,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../../soak.js';
-import { WAIT_MS } from '../server-process.js';
-import { TestCluster, outcomeOf, until, type TestNode } from './harness.js';
-import { LARGE, buckets, get, keys, makeBucket, put, remove } from './s3.js';
+import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
+import { WAIT_MS } from '../../support/servers/server-process.js';
+import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
+import { LARGE, buckets, get, keys, makeBucket, put, remove } from '../../support/cluster/s3.js';
 
 const isRoot = process.getuid?.() === 0;
 if (!isRoot) console.warn('partitions between machines are tested as root only');

@@ -18,10 +18,10 @@ import {
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
-import { scaled } from '../../soak.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, workersOf, writesPartFile } from '../server-process.js';
-import { TestCluster, until, type TestNode } from './harness.js';
-import { get, makeBucket } from './s3.js';
+import { scaled } from '../../support/soak.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, workersOf, writesPartFile } from '../../support/servers/server-process.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { get, makeBucket } from '../../support/cluster/s3.js';
 
 const DATA_SHARDS = 4;
 const MIB = 1024 * 1024;

@@ -15,10 +15,10 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf, writesPartFile } from '../server-process.js';
-import { IS_SOAK } from '../../soak.js';
-import { TestCluster, until, type TestNode } from './harness.js';
-import { makeBucket, unfinishedPut } from './s3.js';
+import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf, writesPartFile } from '../../support/servers/server-process.js';
+import { IS_SOAK } from '../../support/soak.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { makeBucket, unfinishedPut } from '../../support/cluster/s3.js';
 
 /** Connects anew for every request, so that all workers get some. */
 function clientOf({ url }: TestNode): S3Client {

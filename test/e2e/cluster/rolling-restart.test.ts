@@ -19,9 +19,9 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { scaled } from '../../soak.js';
-import { WAIT_MS } from '../server-process.js';
-import { TestCluster, until } from './harness.js';
+import { scaled } from '../../support/soak.js';
+import { WAIT_MS } from '../../support/servers/server-process.js';
+import { TestCluster, until } from '../../support/cluster/harness.js';
 
 const Bucket = 'locked';
 const ROUNDS = scaled(1, 10);

@@ -5,10 +5,10 @@ import { expect, it } from 'vitest';
 
 import { Admin, JobsClient, type JobDetails } from '../../../src/shared/client/admin/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
-import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
-import { ONE_PROCESS_IN_CI } from '../../soak.js';
-import { TestCluster, until } from './harness.js';
-import { makeBucket, put } from './s3.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
+import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
+import { TestCluster, until } from '../../support/cluster/harness.js';
+import { makeBucket, put } from '../../support/cluster/s3.js';
 
 const OBJECTS = 600;
 /** Keys below `.minio.sys` that a scan also visits, at most. */

@@ -4,8 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { TestCluster } from './harness.js';
-import { runSchedule } from './schedule.js';
+import { TestCluster } from '../../support/cluster/harness.js';
+import { runSchedule } from '../../support/cluster/schedule.js';
 
 describe('three nodes with two drives each, under load with kills, stops, pauses, drive loss and bitrot', () => {
   let cluster: TestCluster;

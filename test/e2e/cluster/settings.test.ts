@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 
 import { Configuration } from '../../../src/shared/client/configuration/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
-import { ACCESS_KEY, SECRET_KEY } from '../server-process.js';
-import { TestCluster, until, type TestNode } from './harness.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
+import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
 
 /** More than a node has workers: each request comes on a connection of its own. */
 const REQUESTS = 8;

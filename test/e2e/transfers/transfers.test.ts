@@ -2,10 +2,10 @@
 // @module-tag system
 /** Generated transfers under faults; see docs/internals/testing.md. Mounts and PID namespaces need root. */
 import { afterAll, beforeAll, test, vi } from 'vitest';
-import { scaled } from '../../soak.js';
-import { describeCase } from './case.js';
-import { caseOf, CI_SEEDS, ROUND_SIZE } from './design.js';
-import { CONCURRENCY, Pool, report } from './pool.js';
+import { scaled } from '../../support/soak.js';
+import { describeCase } from '../../support/transfers/case.js';
+import { caseOf, CI_SEEDS, ROUND_SIZE } from '../../support/transfers/design.js';
+import { CONCURRENCY, Pool, report } from '../../support/transfers/pool.js';
 
 vi.setConfig({ maxConcurrency: CONCURRENCY });
 

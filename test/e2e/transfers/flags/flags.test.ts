@@ -3,13 +3,13 @@
 /** Generated trees, filters, dry runs and backups; see docs/internals/testing.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readRules } from '../../../../src/cli/operations/filter/index.js';
-import { scaled } from '../../../soak.js';
-import { Pool } from '../pool.js';
-import { Random } from '../random.js';
-import { checkChanges } from './changes.js';
-import { checkReads } from './reads.js';
-import { FILTER_KINDS, namesOf, plant, rulesOf, selectedByRclone } from './selection.js';
-import { Trees, type FlagCase } from './trees.js';
+import { scaled } from '../../../support/soak.js';
+import { Pool } from '../../../support/transfers/pool.js';
+import { Random } from '../../../support/transfers/random.js';
+import { checkChanges } from '../../../support/transfers/flags/changes.js';
+import { checkReads } from '../../../support/transfers/flags/reads.js';
+import { FILTER_KINDS, namesOf, plant, rulesOf, selectedByRclone } from '../../../support/transfers/flags/selection.js';
+import { Trees, type FlagCase } from '../../../support/transfers/flags/trees.js';
 
 /** The lengths of these lists and of FILTER_KINDS have no common factor, so 210 seeds have every combination. */
 const COMMANDS = ['backup', 'cp', 'mirror', 'mv', 'rm', 'read'] as const;

@@ -1,0 +1,136 @@
+/**
+ * The findings for things that hang. The servers and the checks run in this process, so that they share its clock.
+ * @module-tag long
+ */
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import type { S3 } from '../../../src/shared/client/index.js';
+import { ReplicationAdmin } from '../../../src/shared/client/replication/index.js';
+import { TierCalls } from '../../../src/shared/client/tiers/index.js';
+import type { Check, Finding } from '../../../src/cli/doctor/index.js';
+import { startServer, type RunningServer } from '../../../src/server/main/index.js';
+import { RemoteLink } from '../../support/doubles/remote-link.js';
+import { clientOf, hostOf, versionsIn } from '../../support/clients/tiers.js';
+import { findingsOf, KEYS, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
+
+let server: RunningServer;
+let remote: RunningServer;
+let link: RemoteLink;
+let s3: S3;
+
+beforeAll(async () => {
+  [server, remote] = await Promise.all([startServer(KEYS), startServer(KEYS)]);
+  link = await RemoteLink.open(remote.url);
+  s3 = clientOf(server);
+  const other = clientOf(remote);
+  for (const client of [s3, other]) {
+    for (const bucket of ['tiered', 'replicated']) await client.createBucket(bucket);
+    await client.setVersioning('replicated', 'Enabled');
+  }
+  other.transport.close();
+});
+
+afterAll(async () => {
+  s3.transport.close();
+  await link[Symbol.asyncDispose]();
+  await Promise.all([server.close(), remote.close()]);
+});
+
+/** `severity check: problem`. A server that is too busy for a short timeout gives none. */
+async function findings(timeoutMs = 60_000, url = server.url, ignored: Check[] = []): Promise<string[]> {
+  const found = await findingsOf({ url }, { timeoutMs, ignored }).catch((): Finding[] => []);
+  return found.map(({ severity, check, problem }) => `${severity} ${check}: ${problem}`);
+}
+
+const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
+
+/** Until the end of the test. Timers are not affected. */
+function advanceClock(minutes: number): void {
+  if (!vi.isFakeTimers()) {
+    vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true });
+    onTestFinished(() => void vi.useRealTimers());
+  }
+  vi.setSystemTime(Date.now() + minutes * 60_000);
+}
+
+/** Adds the tier COLD at `url`, and transitions an object of the bucket `tiered` to it. */
+async function withTieredObject(client: S3, url: string): Promise<TierCalls> {
+  const tiers = new TierCalls(client);
+  const MinIO = { Endpoint: url, AccessKey: KEYS.accessKey, SecretKey: KEYS.secretKey, Bucket: 'tiered' };
+  await tiers.add({ Version: 'v1', Type: 'minio', Name: 'COLD', MinIO }, false);
+  const transition = '<Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition>';
+  const body = Buffer.from(
+    `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>${transition}</Rule></LifecycleConfiguration>`,
+  );
+  const lifecycle = { bucket: 'tiered', query: { lifecycle: '' } };
+  (await client.request({ method: 'PUT', ...lifecycle, body })).body.resume();
+  await client.put('tiered', 'object', Buffer.from('text'));
+  await expect.poll(() => versionsIn(client, 'tiered'), WAIT).toMatchObject([{ storageClass: 'COLD' }]);
+  (await client.request({ method: 'DELETE', ...lifecycle })).body.resume();
+  return tiers;
+}
+
+it('reports a status and a check that do not arrive in time', async () => {
+  await using proxy = await RemoteLink.open(server.url);
+  proxy.hold(({ url = '' }) => /\/v3\/info|\?policy/.test(url));
+  await expect
+    .poll(() => findings(1000, proxy.url), WAIT)
+    .toEqual(
+      expect.arrayContaining([
+        matching(/^critical nodes: the cluster status gave no result/),
+        matching(/^unknown public-buckets: the check gave no result/),
+      ]),
+    );
+});
+
+it('reports a tier, a job and a replication target that hang', async () => {
+  const tiers = await withTieredObject(s3, link.url);
+  const target = `${hostOf({ url: link.url, ...KEYS })}/replicated`;
+  expect((await mtsOn(server, ['replicate', 'add', 'srv/replicated', '--remote-bucket', target])).code).toBe(0);
+
+  const hold = link.hold(({ url = '' }) => /^\/(tiered|replicated\/object)/.test(url));
+  onTestFinished(hold.release);
+  await tiers.recall('COLD');
+  await s3.put('replicated', 'object', Buffer.from('text'));
+  await expect.poll(hold.count, WAIT).toBeGreaterThanOrEqual(2);
+  await expect.poll(() => findings(2000), WAIT).toContainEqual(matching(/^warning tiers: the tier is slow/));
+
+  // Every attempt moves the clock, because the job may not have recorded its last progress before the first.
+  const later = (): Promise<string[]> => (advanceClock(8), findings(60_000, server.url, ['tiers']));
+  await expect
+    .poll(later, WAIT)
+    .toEqual(
+      expect.arrayContaining([
+        matching(/^warning jobs: the tier-recall job has made no progress for \d+ minutes/),
+        matching(/^warning queues: the replication target lags; changes queued: 1, the oldest for \d+ min/),
+      ]),
+    );
+});
+
+it('reports a job that waits for an offline tier', async () => {
+  await using source = await startServer(KEYS);
+  await using cold = await startServer(KEYS);
+  const [own, other] = [clientOf(source), clientOf(cold)];
+  onTestFinished(() => [own, other].forEach(({ transport }) => transport.close()));
+  for (const client of [own, other]) await client.createBucket('tiered');
+  const tiers = await withTieredObject(own, cold.url);
+  await cold.close();
+  await tiers.recall('COLD');
+  await expect
+    .poll(() => findings(60_000, source.url, ['tiers']), WAIT)
+    .toContainEqual(matching(/^warning jobs: the tier-recall job is stalled: ./));
+});
+
+it('reports a site that has lacked changes for a minute', async () => {
+  await using first = await startServer(KEYS);
+  await using second = await startServer(KEYS);
+  const client = clientOf(first);
+  onTestFinished(() => client.transport.close());
+  const sites = Object.entries({ first, second }).map(([name, { url }]) => ({ name, endpoints: url, ...KEYS }));
+  await new ReplicationAdmin(client).addSites(sites, { replicateILMExpiry: false, force: false });
+  await second.close();
+  await client.createBucket('missed');
+  advanceClock(2);
+  await expect
+    .poll(() => findings(60_000, first.url), WAIT)
+    .toContainEqual(matching(/^warning site-replication: site "second" lacks \d+ changes .* the oldest for \d+ min/));
+});

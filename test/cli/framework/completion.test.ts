@@ -1,0 +1,36 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { CommandTable } from '../../../src/cli/framework/command/arguments.js';
+import { expected } from '../../../src/cli/framework/command/completion.js';
+
+const table = JSON.parse(
+  readFileSync(join(import.meta.dirname, '../../../oclif.manifest.json'), 'utf8'),
+) as CommandTable;
+const at = (line: string): ReturnType<typeof expected> => expected(line.split(' '), table);
+
+describe('at TAB', () => {
+  it.each([
+    ['mts al', ['alias']],
+    ['mts alias ', ['export', 'import', 'list', 'remove', 'set']],
+    ['mts admin service re', ['restart']],
+    ['mts cp --recu', ['--recursive']],
+    ['mts rm --ver', ['--version-id', '--versions']],
+    ['mts nosuch ', []],
+  ])('%s is one of %j', (line, words) => {
+    expect(at(line)).toEqual({ kind: 'words', words });
+  });
+
+  it.each([
+    ['mts cp ', { kind: 'place', begun: '', isLocal: false }],
+    ['mts cp -r a.txt local/ph', { kind: 'place', begun: 'local/ph', isLocal: false }],
+    ['mts ls --rewind 1d local/', { kind: 'place', begun: 'local/', isLocal: false }],
+    ['mts server /mnt/', { kind: 'place', begun: '/mnt/', isLocal: true }],
+    ['mts cp --config-dir /et', { kind: 'place', begun: '/et', isLocal: true }],
+    ['mts admin info lo', { kind: 'alias', begun: 'lo' }],
+    ['mts alias remove lo', { kind: 'alias', begun: 'lo' }],
+    ['mts admin user svcacct list lo', { kind: 'alias', begun: 'lo' }],
+  ])('%s completes a path', (line, location) => {
+    expect(at(line)).toEqual(location);
+  });
+});

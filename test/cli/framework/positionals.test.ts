@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+
+import { argument, countsOf } from '../../../src/cli/framework/command/positionals.js';
+import { readCommands } from '../../support/docs/commands.js';
+
+it.each([
+  [
+    ['one', 'optional'],
+    [1, 2],
+  ],
+  [
+    ['one', 'list'],
+    [2, Infinity],
+  ],
+  [
+    ['one', 'optional', 'optional list'],
+    [1, Infinity],
+  ],
+] as const)('the arguments %j allow between %j values', (counts, limits) => {
+  expect(countsOf(Object.fromEntries(counts.map((count, index) => [index, argument('', count)])))).toEqual(limits);
+});
+
+it('every command declares its arguments in an unambiguous order', () => {
+  for (const { id, args } of readCommands()) {
+    const shape = Object.values(args).map(({ required, multiple }) => (required ? 'R' : 'O') + (multiple ? '+' : ''));
+    // Without any, the framework would take the first argument for a subcommand.
+    expect(shape.join(''), id).toMatch(/^(?=.)R*(O*\+?|\+R)$/);
+  }
+});

@@ -1,0 +1,84 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Session } from '../../../src/cli/operations/session/session.js';
+import { refuseForeignSyntax, type LocationUse } from '../../../src/cli/operations/session/location-guard.js';
+
+const folder = mkdtempSync(join(tmpdir(), 'mts-test-places-'));
+const session = new Session({ configDir: folder });
+const here = process.cwd();
+beforeAll(() => {
+  process.env['MC_HOST_S'] = 'http://127.0.0.1:9';
+  process.chdir(folder);
+  mkdirSync('site');
+});
+afterAll(() => {
+  session.close();
+  delete process.env['MC_HOST_S'];
+  process.chdir(here);
+  rmSync(folder, { recursive: true });
+});
+
+const CHANGES: readonly LocationUse[] = ['source', 'target', 'remove', 'clear'];
+const REMOVALS: readonly LocationUse[] = ['remove', 'clear'];
+
+test.each<[slip: string, uses: readonly LocationUse[], said: RegExp]>([
+  ['', ['look', ...CHANGES], /argument is empty/],
+  ['S//site', CHANGES, /empty path element/],
+  ['S//', CHANGES, /empty path element/],
+  ['S/bkt//', CHANGES, /empty path element/],
+  ['S/bkt//site', ['target', 'clear'], /empty path element/],
+  ['S/bkt/a//b', ['target', 'clear'], /empty path element/],
+  ['S', REMOVALS, /entire server.*site-wide removal/],
+  ['S/', REMOVALS, /entire server.*site-wide removal/],
+  ['/', CHANGES, /root directory/],
+  ['//', CHANGES, /root directory/],
+  ['/.', REMOVALS, /root directory/],
+  ['site//', ['clear'], /empty path element/],
+  ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a local directory/],
+])('`%s` is rejected as a mistake for %j', (slip, uses, said) => {
+  for (const use of uses) expect(() => session.location(slip, use), use).toThrow(said);
+});
+
+test.each<[text: string, uses: readonly LocationUse[]]>([
+  ['S/bkt', CHANGES],
+  ['S/bkt/', CHANGES],
+  ['S/bkt/a/b/', CHANGES],
+  ['S', ['look', 'source', 'target']],
+  ['new.bin', CHANGES],
+  ['./nosuch/bkt/', CHANGES],
+  ['../nosuch', CHANGES],
+  ['site/new/one', CHANGES],
+  [join(folder, 'new', 'one'), CHANGES],
+  [`${folder}//site/one`, ['source', 'target', 'remove']],
+  ['/.', ['source', 'target']],
+])('`%s` is accepted for %j', (text, uses) => {
+  for (const use of uses) expect(session.location(text, use).text).toBe(text);
+});
+
+test('clearing an entire server needs --dangerous, and never accepts an empty path element', () => {
+  expect(session.location('S/', 'clear', true)).toMatchObject({ alias: 'S', bucket: '' });
+  expect(() => session.location('S//', 'clear', true)).toThrow(/empty path element/);
+});
+
+test('read-only commands accept an extra slash before the bucket, as mc does', () => {
+  expect(session.location('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
+});
+
+test('the remote paths of other tools do not become local names', () => {
+  const check = (text: string) => () => refuseForeignSyntax(text, 'target', (name) => name === 'm');
+  for (const text of [
+    's3://bkt/',
+    'http://h:9000/bkt',
+    'm:bkt',
+    'other:bkt/x',
+    '10.0.0.10:80/bkt',
+    'other:',
+    'me@host:file',
+    '-',
+  ])
+    expect(check(text), text).toThrow('is not a valid');
+  for (const text of ['./s3://bkt', '12:30.log', 'logs/12:30/x', 'backup-2026-01-31T12:30:00+00:00/', './-'])
+    expect(check(text), text).not.toThrow();
+});

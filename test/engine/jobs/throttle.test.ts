@@ -1,0 +1,101 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+
+import { SystemClock } from '../../../src/shared/base/index.js';
+import type { ErasureSet } from '../../../src/engine/cluster/index.js';
+import { scheduleByTimers } from '../../../src/shared/base/index.js';
+import { TaskRun, Throttle, newRecord, type Speed } from '../../../src/engine/jobs/index.js';
+import { DEFAULT_SPEEDS } from '../../../src/engine/store/index.js';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const TOTAL_MS = 60_000;
+
+/** The share of simulated time in which at least one of the workers is working on an item. */
+async function workingShare(
+  itemsMs: readonly number[],
+  isBusy: boolean,
+  { speed = DEFAULT_SPEEDS.jobs, active }: { readonly speed?: Speed; readonly active?: Set<Throttle> } = {},
+): Promise<number> {
+  const clock = Object.assign(new SystemClock(), { monotonicMs: () => Date.now() });
+  const throttle = new Throttle({
+    clock,
+    schedule: scheduleByTimers,
+    isBusy: () => isBusy,
+    speed: () => speed,
+    active,
+  });
+  const endMs = Date.now() + TOTAL_MS;
+  let workedMs = 0;
+  let coveredUntilMs = 0;
+  const workers = itemsMs.map(async (itemMs) => {
+    const leave = throttle.enter();
+    for (await throttle.pause(); Date.now() < endMs; await throttle.pause()) {
+      workedMs += Math.max(0, Date.now() + itemMs - Math.max(coveredUntilMs, Date.now()));
+      coveredUntilMs = Math.max(coveredUntilMs, Date.now() + itemMs);
+      const { pausedMs } = throttle;
+      await new Promise((resolve) => setTimeout(resolve, itemMs));
+      throttle.charge(pausedMs);
+    }
+    leave();
+  });
+  await Promise.all(workers);
+  return workedMs / TOTAL_MS;
+}
+
+async function simulated<T>(work: Promise<T>): Promise<T> {
+  await vi.advanceTimersByTimeAsync(2 * TOTAL_MS);
+  return work;
+}
+
+it.each([[[40]], [[30, 40, 70, 110]], [[900, 40]]])(
+  'works for about a quarter of the time with items of %j ms',
+  async (items) => {
+    const share = await simulated(workingShare(items, true));
+    expect(share).toBeGreaterThan(0.2);
+    expect(share).toBeLessThan(0.3);
+  },
+);
+
+it('does not pause on an idle server', async () => {
+  expect(await simulated(workingShare([200], false))).toBe(1);
+});
+
+it('limits a job, a drive rebuild and the scanner together to the largest of their shares', async () => {
+  const active = new Set<Throttle>();
+  const { jobs, heal, scanner } = DEFAULT_SPEEDS;
+  const shares = await simulated(
+    Promise.all([jobs, heal, scanner].map((speed) => workingShare([30], true, { speed, active }))),
+  );
+  expect(shares.reduce((sum, share) => sum + share)).toBeCloseTo(1 / 3, 1);
+  expect(Math.min(...shares)).toBeGreaterThan(0.03);
+  expect(await simulated(workingShare([30], true, { active }))).toBeCloseTo(1 / 4, 1);
+});
+
+it("counts the work after an item's last call of pace, such as the verification of a large copy", async () => {
+  const clock = Object.assign(new SystemClock(), { monotonicMs: () => Date.now() });
+  const timing = { clock, schedule: scheduleByTimers };
+  const throttle = new Throttle({ ...timing, isBusy: () => true, speed: () => DEFAULT_SPEEDS.jobs });
+  const { signal } = new AbortController();
+  const lease = { signal, check: () => undefined, release: () => undefined };
+  const stored = { from: newRecord('run'), write: () => Promise.resolve() };
+  const task = new TaskRun({ ...timing, ...stored, node: '', set: {} as ErasureSet, lease, signal, throttle });
+  const endMs = Date.now() + TOTAL_MS;
+  let [workedMs, coveredUntilMs] = [0, 0];
+  const work = async (ms: number): Promise<void> => {
+    workedMs += Math.max(0, Date.now() + ms - Math.max(coveredUntilMs, Date.now()));
+    coveredUntilMs = Math.max(coveredUntilMs, Date.now() + ms);
+    await new Promise((resolve) => setTimeout(resolve, ms));
+  };
+  const worker = async (tailMs: number): Promise<void> => {
+    while (Date.now() < endMs)
+      await task.paced(async () => {
+        await work(10);
+        await task.pace();
+        await work(tailMs);
+      });
+  };
+  await simulated(task.perform(async () => void (await Promise.all([worker(10), worker(150)]))));
+  expect(workedMs / TOTAL_MS).toBeGreaterThan(0.2);
+  expect(workedMs / TOTAL_MS).toBeLessThan(0.3);
+});

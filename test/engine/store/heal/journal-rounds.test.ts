@@ -1,0 +1,208 @@
+/** Which entries a round of the heal journal heals, and which it removes afterwards. */
+import { describe, expect, it, vi } from 'vitest';
+
+import { silentLog, StorageError } from '../../../../src/shared/base/index.js';
+import { LocalLocker, type Deployment } from '../../../../src/engine/cluster/index.js';
+import { DriveProblems } from '../../../../src/engine/store/heal/drive-problems.js';
+import { HealQueue } from '../../../../src/engine/store/heal/heal-queue.js';
+import { Journal, type JournalOptions } from '../../../../src/engine/store/heal/journal.js';
+import type { HealItem } from '../../../../src/engine/store/heal/types.js';
+import { isBehind } from '../../../../src/engine/store/read/missed-by.js';
+import { scriptedSet } from '../../../support/doubles/scripted-drive.js';
+
+/** The outcome of a version, and its state on drive 1 before and after. */
+function item(text: string): HealItem {
+  const [outcome, before, after] = text.split(' ');
+  return { outcome, drives: [{}, { before, after }] } as unknown as HealItem;
+}
+
+/** Drive 0 has the journal, in which drive 1 has missed changes of these paths. */
+function journalOf(...paths: string[]) {
+  const { set, drives } = scriptedSet([], [], [], []);
+  const miss = (slot: number, missed: readonly string[], isAll = false, holder = 0): void => {
+    const changes = missed.map((path) => ({ volume: 'bucket', path }));
+    drives[holder]!.missed.push({ slot, count: changes.length, isAll, changes });
+  };
+  if (paths.length > 0) miss(1, paths);
+  const log = { ...silentLog, info: vi.fn(), warn: vi.fn() };
+  const heal = vi.fn<JournalOptions['heal']>((_, confirm) => confirm([item('healed')], new Set()));
+  const healWholeDrive = vi.fn<JournalOptions['healWholeDrive']>(() => Promise.resolve());
+  const problems = new DriveProblems(silentLog);
+  const deployment = { pools: [{ sets: [set] }] } as unknown as Deployment;
+  const queue = new HealQueue(1);
+  const journal = new Journal({ deployment, queue, locker: new LocalLocker(), log, problems, heal, healWholeDrive });
+  const stop = new AbortController();
+  /** Resolves to the entries that are left. */
+  const round = async (): Promise<string[]> => {
+    await journal.round(stop.signal);
+    return drives[0]!.missed.flatMap(({ slot, changes }) => changes.map(({ path }) => `${slot}:${path}`));
+  };
+  return { set, drives, miss, log, heal, healWholeDrive, problems, queue, journal, stop, round };
+}
+
+const keys = (count: number): string[] => Array.from({ length: count }, (_, index) => `k${index}`);
+
+it.each([
+  [['ok', 'healed', 'dangling', 'quarantined'], true],
+  [['failed missing ok'], true],
+  [[], true],
+  [['ok', 'failed missing missing'], false],
+  [['failed ok ok'], false],
+  [['skipped'], false],
+  [['healable'], false],
+])('after the outcomes %j, removes the entry: %s', async (outcomes, isRemoved) => {
+  const { heal, round, log } = journalOf('a');
+  heal.mockImplementation((_, confirm) => confirm(outcomes.map(item), new Set()));
+  expect(await round()).toEqual(isRemoved ? [] : ['1:a']);
+  expect(log.info.mock.calls.map(([, fields]) => fields as unknown)).toMatchObject(isRemoved ? [{ changes: 1 }] : []);
+});
+
+it('heals an object once for all local drives that are back, and keeps the entries of the others', async () => {
+  const { drives, miss, heal, round } = journalOf('a');
+  for (const slot of [0, 2, 3]) miss(slot, ['a']);
+  drives[2]!.state = 'offline';
+  drives[3]!.isLocal = false;
+  heal.mockImplementation((_, confirm) => confirm([item('healed')], new Set([0])));
+  expect(await round()).toEqual(['0:a', '2:a', '3:a']);
+  expect(heal.mock.calls.map(([{ slots }]) => slots)).toEqual([new Set([0, 1])]);
+  await round();
+  expect(drives.map((drive) => isBehind(drive as never))).toEqual([true, false, true, true]);
+});
+
+it('takes an object for deleted only while a majority of the drives is online', async () => {
+  const { drives, heal, round } = journalOf('deleted', 'kept');
+  heal.mockImplementation(({ path }, confirm) => confirm(path === 'kept' ? [item('ok')] : [], new Set()));
+  drives[2]!.state = drives[3]!.state = 'offline';
+  expect(await round()).toEqual(['1:deleted']);
+  drives[2]!.state = 'online';
+  expect(await round()).toEqual([]);
+});
+
+it('retries a failed entry ever less often, and at once when a drive returns or the entry is new', async () => {
+  const { drives, miss, heal, round, log } = journalOf('a');
+  const attempts = async (rounds: number): Promise<string> => {
+    let text = '';
+    while (text.length < rounds) {
+      heal.mockClear();
+      await round();
+      text += heal.mock.calls.filter(([{ path }]) => path === 'a').length;
+    }
+    return text;
+  };
+  heal.mockRejectedValue(new StorageError('timed-out', ''));
+  drives[3]!.state = 'offline';
+  expect(await attempts(5)).toBe('11010');
+  expect(log.warn).toHaveBeenCalledTimes(3);
+  drives[3]!.state = 'online';
+  expect(await attempts(4)).toBe('1101');
+  drives[0]!.missed = [];
+  miss(1, ['b']);
+  await round();
+  miss(1, ['a']);
+  expect(await attempts(3)).toBe('110');
+  heal.mockImplementation((_, confirm) => confirm([], new Set()));
+  expect(await attempts(1)).toBe('1');
+  miss(1, ['a']);
+  heal.mockRejectedValue(new StorageError('timed-out', ''));
+  expect(await attempts(3)).toBe('110');
+});
+
+it('heals more than one batch in a round, and reaches the entries behind a batch of failures', async () => {
+  expect(await journalOf(...keys(1001)).round()).toEqual([]);
+  const { heal, round } = journalOf(...keys(1000), 'last');
+  heal.mockImplementation(({ path }, confirm) => confirm([item(path === 'last' ? 'ok' : 'skipped')], new Set()));
+  expect(await round()).toContain('1:last');
+  expect(await round()).not.toContain('1:last');
+});
+
+it('stops at the signal and at shutdown without a warning, and does not hide a bug', async () => {
+  const { heal, round, stop, queue, log } = journalOf(...keys(20));
+  heal.mockRejectedValueOnce(new TypeError('bug'));
+  await expect(round()).rejects.toThrow('bug');
+  heal.mockImplementation((_, confirm) => (stop.abort(), confirm([], new Set())));
+  expect((await round()).length).toBeGreaterThan(8);
+  queue.close();
+  const closed = journalOf('a');
+  closed.queue.close();
+  expect(await closed.round()).toEqual(['1:a']);
+  expect([log.warn.mock.calls, closed.log.warn.mock.calls]).toEqual([[], []]);
+});
+
+it('schedules a rebuild before it clears a journal that overflowed on any drive', async () => {
+  const { set, miss, heal, healWholeDrive, round } = journalOf();
+  miss(1, ['a'], true);
+  miss(1, ['a'], false, 2);
+  healWholeDrive.mockRejectedValueOnce(new StorageError('drive-full', 'full'));
+  await expect(round()).rejects.toThrow('full');
+  expect(await round()).toEqual([]);
+  expect([healWholeDrive.mock.calls, heal.mock.calls]).toEqual([
+    [
+      [set, 1],
+      [set, 1],
+    ],
+    [],
+  ]);
+});
+
+it("reports the longest journal on this server's drives, and the remaining time during a round", async () => {
+  const { drives, miss, heal, journal, round } = journalOf(...keys(12));
+  miss(1, ['a'], false, 2);
+  miss(1, keys(20), true, 3);
+  drives[3]!.isLocal = false;
+  expect(await journal.status()).toMatchObject([
+    { remainingMs: undefined, drives: [{ slot: 1, endpoint: 'd1', missed: 12, isWholeDrive: false }] },
+  ]);
+  drives[3]!.missed = drives[2]!.missed = [];
+  const estimates: string[] = [];
+  const estimate = async (): Promise<unknown> => estimates.push(typeof (await journal.status())[0]!.remainingMs);
+  heal.mockImplementation((_, confirm) => estimate().then(() => confirm([], new Set())));
+  await round().then(estimate);
+  expect([estimates[0], estimates[11], estimates[12]]).toEqual(['undefined', 'number', 'undefined']);
+});
+
+it('runs twenty quick rounds after it has healed a write', async () => {
+  const { journal, miss, round } = journalOf();
+  const pauses: number[] = [];
+  for (let index = 0; index < 22; index++) {
+    if (index === 1) miss(1, ['a']);
+    await round();
+    pauses.push(journal.pauseMs);
+  }
+  expect(pauses).toEqual([5000, ...Array<number>(20).fill(500), 5000]);
+});
+
+describe('a missed change of a bucket', () => {
+  const [gone, faulty] = ['volume-not-found', 'drive-faulty'] as const;
+  const DELETED = 'deleteVolume force, remove buckets/bucket';
+
+  it.each([
+    [[undefined, undefined, gone], {}, 'makeVolume', true],
+    [[undefined, undefined, gone], { makeVolume: 'volume-exists' }, 'makeVolume', true],
+    [[undefined, undefined, gone], { makeVolume: faulty }, 'makeVolume', false],
+    [[undefined, gone, gone], {}, DELETED, true],
+    [[undefined, gone, gone], { deleteVolume: gone }, DELETED, true],
+    [[undefined, gone, gone], { deleteVolume: faulty }, 'deleteVolume force', false],
+    [[undefined, gone, faulty], {}, '', false],
+  ] as const)('follows half of the other drives: %j, %j', async (others, failures, changes, isDone) => {
+    const { drives, round } = journalOf('');
+    others.forEach((code, index) => (drives[index && index + 1]!.failures['statVolume'] = code ? [code] : []));
+    for (const [method, code] of Object.entries(failures)) drives[1]!.failures[method] = [code];
+    expect([await round(), drives[1]!.changes]).toEqual([isDone ? [] : ['1:'], changes]);
+  });
+
+  it('is not a deletion if a drive without the bucket is being rebuilt', async () => {
+    const { set, drives, round } = journalOf('');
+    drives[2]!.failures['statVolume'] = [gone];
+    drives[3]!.failures['statVolume'] = [gone];
+    set.setHealing(set.drives[3]!, true);
+    expect([await round(), drives[1]!.changes]).toEqual([['1:'], '']);
+  });
+
+  it('comes after its objects, and a denial is reported as a problem of the drive', async () => {
+    const { set, drives, heal, problems, round } = journalOf('', 'a');
+    drives[1]!.failures['makeVolume'] = ['file-access-denied'];
+    heal.mockImplementation(() => drives[1]!.settle());
+    await round();
+    expect([drives[1]!.changes, problems.of(set.drives[1]!)?.kind]).toEqual(['settle, makeVolume', 'denied']);
+  });
+});

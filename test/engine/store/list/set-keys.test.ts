@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+
+import type { Drive, WalkOptions } from '../../../../src/engine/drive/index.js';
+import { keysOfSet } from '../../../../src/engine/store/list/set-keys.js';
+
+it('lists the keys of sixteen remote drives without a Node.js warning about leaked abort listeners', async () => {
+  const warnings: string[] = [];
+  const listen = (warning: Error): void => void warnings.push(warning.message);
+  process.on('warning', listen);
+  const { signal } = new AbortController();
+  const drive = {
+    state: 'online',
+    async *walk(_volume: string, options: WalkOptions) {
+      options.signal?.addEventListener('abort', () => {});
+      yield await Promise.resolve([]);
+    },
+  };
+  const drives = Array.from({ length: 16 }, () => drive as unknown as Drive);
+  const set = {
+    poolIndex: 0,
+    setIndex: 0,
+    size: 16,
+    defaultParity: 4,
+    reducedParity: 2,
+    drives,
+    isHealing: () => false,
+    setHealing: () => {},
+  };
+  for await (const { key } of keysOfSet(set, 'bucket', { prefix: '', from: '', signal })) expect.unreachable(key);
+  await new Promise(setImmediate);
+  process.off('warning', listen);
+  expect(warnings).toEqual([]);
+});

@@ -1,0 +1,140 @@
+/** A deployment of two pools on real drives, with sizes that a test can set. */
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import type { Deployment } from '../../../../src/engine/cluster/index.js';
+import type { Drive } from '../../../../src/engine/drive/index.js';
+import type { JobStatus } from '../../../../src/engine/jobs/index.js';
+import { exportVersion, type ObjectInfo, type PoolMoves, type Store } from '../../../../src/engine/store/index.js';
+import { FaultyDrive } from '../../../support/doubles/faulty-drive.js';
+import { FreshDeployment, poolOf, storeOver } from '../../../support/drives/deployment.js';
+import { body, finalizeWithMd5, md5 } from '../../../support/drives/test-set.js';
+
+export const BUCKET = 'bucket';
+export const ALL = { prefix: '', delimiter: '', after: '', limit: 1000 };
+export const GIB = 2 ** 30;
+export const WAIT = { timeout: 60_000, interval: 20 };
+
+export class TwoPools implements AsyncDisposable {
+  readonly #fresh = [new FreshDeployment(4), new FreshDeployment(4)];
+  /** By pool: the size of each drive. */
+  readonly space = [0, 1].map(() => ({ totalBytes: 100 * GIB, freeBytes: 50 * GIB }));
+  readonly faulty = this.#fresh.map(({ drives }, pool) =>
+    drives.map((drive) => {
+      const faulty = new FaultyDrive(drive);
+      faulty.info = async () => ({ ...(await drive.info()), ...this.space[pool] });
+      return faulty;
+    }),
+  );
+  readonly deployment: Deployment;
+  readonly store: Store;
+  readonly #stores: Store[] = [];
+
+  /** @param setCounts how many sets the four drives of each pool form */
+  constructor(private readonly setCounts: readonly number[] = [2, 1]) {
+    this.deployment = this.#deploymentOf(this.faulty);
+    this.store = this.#open(this.deployment);
+    this.store.jobs.open();
+  }
+
+  /** A store that knows only this pool. */
+  only(index: number): Store {
+    const pool = this.deployment.pools[index]!;
+    const sets = pool.sets.map((set) => ({ ...set, poolIndex: 0 }));
+    return this.#open({ ...this.deployment, pools: [{ ...pool, index: 0, sets }] });
+  }
+
+  /** The deployment without injected faults. */
+  get undisturbed(): Deployment {
+    return this.#deploymentOf(this.#fresh.map(({ drives }) => drives));
+  }
+
+  paths(pool: number): readonly string[] {
+    return this.#fresh[pool]!.paths;
+  }
+
+  /** The objects and uploads that any drive of a pool has, apart from its pool list. */
+  contents(pool: number): string[] {
+    const names = this.paths(pool).flatMap((path) => readdirSync(path, { recursive: true, encoding: 'utf8' }));
+    const kept = names.filter((name) => /\/(xl\.meta|part\.\d+)$/.test(name) && !/pool\.bin|\/tmp\//.test(name));
+    return [...new Set(kept)].sort();
+  }
+
+  has(pool: number, key: string): boolean {
+    return this.paths(pool).some((path) => existsSync(join(path, BUCKET, key, 'xl.meta')));
+  }
+
+  moves(): Promise<PoolMoves> {
+    return this.store.pools.moves();
+  }
+
+  /** Waits for the newest job to end. */
+  async ended(): Promise<JobStatus> {
+    await expect.poll(async () => (await this.store.jobs.list())[0]?.endedMs, WAIT).toBeDefined();
+    await this.store.idle();
+    return (await this.store.jobs.list())[0]!;
+  }
+
+  async decommission(pool: number): Promise<JobStatus> {
+    await (await this.moves()).startDecommission([pool], 'root');
+    return this.ended();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const drive of this.faulty.flat()) drive.behave();
+    await this.store.jobs.close();
+    for (const store of this.#stores) await store.idle();
+    for (const fresh of this.#fresh) await fresh[Symbol.asyncDispose]();
+  }
+
+  #open(deployment: Deployment): Store {
+    const store = storeOver({ deployment });
+    this.#stores.push(store);
+    return store;
+  }
+
+  #deploymentOf(drives: readonly (readonly Drive[])[]): Deployment {
+    const { id } = this.#fresh[0]!.deployment;
+    const pools = drives.map((all, index) => {
+      const sets = this.setCounts[index] === 2 ? [all.slice(0, 2), all.slice(2)] : [all];
+      return { ...poolOf(sets, id, index), commandLine: `/pool${index}` };
+    });
+    return { id, pools };
+  }
+}
+
+export function put(
+  store: Store,
+  key: string,
+  bytes: Uint8Array,
+  options: Partial<Parameters<Store['put']>[3]> = {},
+): Promise<ObjectInfo> {
+  return store.put(BUCKET, key, body(bytes), { metaUser: new Map(), finalize: finalizeWithMd5, ...options });
+}
+
+export async function read(store: Store, key: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of (await store.open(BUCKET, key, {})).read()) chunks.push(Buffer.from(chunk));
+  return Buffer.concat(chunks);
+}
+
+/** Every version with its metadata and the digest of its bytes, apart from how it is laid out on the drives. */
+export async function snapshot(store: Store): Promise<object[]> {
+  const described: object[] = [];
+  for (const version of (await store.listVersions(BUCKET, ALL)).versions) {
+    const { key, versionId, modTimeNs, isLatest, kind } = version;
+    const internal = [...version.metaSys].filter(([name]) => !name.endsWith('inline-data'));
+    const metaSys = Object.fromEntries(internal.map(([name, value]) => [name, Buffer.from(value).toString()]));
+    const common = { key, versionId, modTimeNs, isLatest, kind, metaSys };
+    if (version.kind !== 'object') described.push(common);
+    else {
+      const chunks: Buffer[] = [];
+      const length = 'x-minio-internal-transition-tier' in metaSys ? 0 : version.size;
+      for await (const chunk of exportVersion(store, BUCKET, version).read({ start: 0, length }))
+        chunks.push(Buffer.from(chunk));
+      const { size, metaUser, parts } = version;
+      described.push({ ...common, size, metaUser, parts, digest: md5(Buffer.concat(chunks)) });
+    }
+  }
+  return described;
+}

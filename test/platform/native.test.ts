@@ -1,9 +1,0 @@
-/** `npm run test:platform` runs this on Windows and macOS. MTS_EXECUTABLE names an executable to test instead. */
-import { describe } from 'vitest';
-import { MTS_COMMAND } from '../e2e/server-process.js';
-import { Host } from './host.js';
-import { testPlatform } from './scenario.js';
-
-describe(`on ${process.platform}`, { tags: ['soak'] }, () =>
-  testPlatform(new Host({ platform: process.platform, mts: MTS_COMMAND, node: process.execPath })),
-);

@@ -1,6 +1,0 @@
-/** Without the setup of the other suites, which needs Linux. */
-import { defineConfig } from 'vitest/config';
-
-export default defineConfig({
-  test: { include: ['test/platform/*.test.ts'], tags: [{ name: 'soak' }], testTimeout: 360_000, hookTimeout: 360_000 },
-});

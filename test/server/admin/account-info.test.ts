@@ -1,0 +1,30 @@
+/** Account information under concurrent changes. */
+import { expect, it } from 'vitest';
+
+import { accountInfo } from '../../../src/server/admin/calls/account-info.js';
+import type { AdminRequest, AdminContext } from '../../../src/server/admin/context.js';
+import { StorageError } from '../../../src/shared/base/index.js';
+import { Directory } from '../../../src/server/iam/index.js';
+import { OWNER } from '../../../src/server/s3/access/permission.js';
+
+/** Two buckets, the second of which cannot be read. */
+const roomWhere = (fault: StorageError): AdminContext =>
+  ({
+    changes: { directory: () => Promise.resolve(new Directory()) },
+    nodes: { reports: () => Promise.resolve([]) },
+    healing: { usage: () => ({ buckets: new Map() }) },
+    deployment: { pools: [], parity: 0 },
+    store: {
+      listBuckets: () => Promise.resolve(['kept', 'gone'].map((name) => ({ name, createdMs: 0 }))),
+      bucketSettings: (name: string) =>
+        name === 'gone' ? Promise.reject(fault) : Promise.resolve({ versioning: 'off', documents: new Map() }),
+    },
+  }) as unknown as AdminContext;
+const request = { query: new Map(), who: { user: 'root', isRoot: true }, permission: OWNER } as unknown as AdminRequest;
+
+it('omits a bucket that is deleted concurrently, but not one that is unreadable', async () => {
+  const gone = new StorageError('bucket-not-found', 'The bucket gone does not exist');
+  expect(await accountInfo(roomWhere(gone), request)).toMatchObject({ json: { Buckets: [{ name: 'kept' }] } });
+  const away = new StorageError('read-quorum', 'Too few drives answer');
+  await expect(accountInfo(roomWhere(away), request)).rejects.toBe(away);
+});

@@ -1,0 +1,37 @@
+/** The folder of a target's undelivered events. */
+import { readdirSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+
+import { EventQueue, type QueueRecord } from '../../../src/server/events/event-queue.js';
+import { temporaryFolder } from '../../support/servers/server-process.js';
+
+const event = (record: string): QueueRecord => ({ path: 'bucket/key', record });
+const open = (folder: string): Promise<EventQueue<QueueRecord>> =>
+  EventQueue.open(folder, 100, event, (error) => expect.fail(String(error)));
+
+async function allOf(queue: EventQueue<QueueRecord>): Promise<(string | undefined)[]> {
+  const records = [];
+  for (let next = queue.take(); next !== undefined; next = queue.take()) records.push((await queue.read(next))?.record);
+  return records;
+}
+
+it('keeps all events and their order over restarts, though the clock was set back meanwhile', async () => {
+  using folder = temporaryFolder('queue');
+  const path = folder.toString();
+  const reported = ['put', 'changed', 'deleted', 'put again'];
+  for (const [turn, record] of reported.entries())
+    expect(await (await open(path)).add(event(record), 1_800_000_000_000 - turn * 1000)).toBe(true);
+  expect(await allOf(await open(path))).toEqual(reported);
+});
+
+it('continues a queue that MinIO left', async () => {
+  using folder = temporaryFolder('queue');
+  const path = folder.toString();
+  const left = join(path, 'b3ea4ddf-5be9-4a1a-b52d-6cd1d1d3a5d9.event');
+  writeFileSync(left, 'put');
+  utimesSync(left, 1_800_000_000, 1_800_000_000);
+  await (await open(path)).add(event('deleted'), 1_700_000_000_000);
+  expect(readdirSync(path)).toHaveLength(2);
+  expect(await allOf(await open(path))).toEqual(['put', 'deleted']);
+});

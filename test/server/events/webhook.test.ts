@@ -1,0 +1,114 @@
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, it, onTestFinished } from 'vitest';
+
+import { RejectedError } from '../../../src/server/events/receiver.js';
+import { openWebhook } from '../../../src/server/events/targets/webhook.js';
+import { describeEventTarget } from '../../support/contracts/event-target.js';
+import { WebhookReceiver } from '../../support/services/webhook-receiver.js';
+
+describeEventTarget('webhook', () => WebhookReceiver.start());
+
+type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
+
+/** `requests` holds the method, path, authorization and body of each request. */
+async function connect(handle: Handler, { user = '', token = '', isTokenVerbatim = false } = {}) {
+  const requests: string[] = [];
+  const server = createServer((request, response) => {
+    void text(request).then((body) => {
+      requests.push([request.method, request.url, request.headers.authorization, body].filter(Boolean).join(' '));
+      handle(request, response);
+      response.end();
+    });
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const endpoint = `http://${user}127.0.0.1:${(server.address() as AddressInfo).port}/in`;
+  const values: Record<string, string> = { endpoint, auth_token: token };
+  const receiver = await openWebhook({ text: (key) => values[key] ?? '' }, [], { isTokenVerbatim });
+  onTestFinished(async () => {
+    await receiver.close();
+    server.close();
+  });
+  return { requests, send: () => receiver.send('{}') };
+}
+
+it.each([
+  [{ user: 'app:p%40ss%@' }, `Basic ${btoa('app:p@ss%')}`],
+  [{ user: 'app:secret@', token: 'abc' }, 'Bearer abc'],
+  [{ token: 'Splunk abc' }, 'Splunk abc'],
+  [{ token: 'abc', isTokenVerbatim: true }, 'abc'],
+])('sends nothing but the event, authenticated by %j', async (options, authorization) => {
+  const { requests, send } = await connect(() => undefined, options);
+  await send();
+  expect(requests).toEqual([`POST /in ${authorization} {}`]);
+});
+
+it('switches to a bearer token if an audit webhook requires one', async () => {
+  const { requests, send } = await connect(
+    ({ headers }, response) => response.writeHead(headers.authorization === 'Bearer abc' ? 200 : 401),
+    { token: 'abc', isTokenVerbatim: true },
+  );
+  await send();
+  await send();
+  expect(requests).toEqual(['POST /in abc {}', 'POST /in Bearer abc {}', 'POST /in Bearer abc {}']);
+});
+
+it.each([301, 302, 307, 308])('posts the event again after a %i redirect', async (status) => {
+  const redirect: Handler = ({ url }, response) => url === '/in' && response.writeHead(status, { location: '/in/' });
+  const { requests, send } = await connect(redirect, { token: 'abc' });
+  await send();
+  expect(requests).toEqual(['POST /in Bearer abc {}', 'POST /in/ Bearer abc {}']);
+});
+
+it.each([302, 303])('accepts a %i redirect to a result page', async (status) => {
+  const { requests, send } = await connect(({ url, method }, response) =>
+    url === '/in'
+      ? response.writeHead(status, { location: '/done' })
+      : response.writeHead(method === 'GET' ? 200 : 405),
+  );
+  await send();
+  expect(requests.at(-1)).toBe('GET /done');
+});
+
+it('does not send credentials to another host', async () => {
+  const { requests, send } = await connect(
+    ({ url, socket }, response) =>
+      url === '/in' && response.writeHead(307, { location: `http://localhost:${socket.localPort}/other` }),
+    { token: 'abc' },
+  );
+  await send();
+  expect(requests).toEqual(['POST /in Bearer abc {}', 'POST /other {}']);
+});
+
+it('reports a redirect loop', async () => {
+  const { send } = await connect((_, response) => response.writeHead(307, { location: '/in' }));
+  await expect(send()).rejects.toThrow(/redirects more than 10 times/);
+});
+
+it.each<[string, Handler]>([
+  ['a redirect loop', (_, response) => response.writeHead(307, { location: '/in' })],
+  ['a response that is not HTTP', ({ socket }) => socket.end('oops\r\n\r\n')],
+])('treats %s as a failure that one event can cause', async (_, handle) => {
+  const { send } = await connect(handle);
+  await expect(send()).rejects.toMatchObject({ name: 'RejectedError', isAmbiguous: true });
+});
+
+it('classifies failures', async () => {
+  let status = 0;
+  const { send } = await connect((request, response) =>
+    status === 0 ? request.socket.destroy() : response.writeHead(status),
+  );
+  const classes: Record<string, number[]> = {};
+  for (status of [0, 304, 400, 401, 403, 404, 413, 422, 429, 500, 502, 503]) {
+    const error = await send().catch((failure: unknown) => failure);
+    const name = error instanceof RejectedError ? (error.isAmbiguous ? 'ambiguous' : 'rejected') : 'outage';
+    expect(error).toBeInstanceOf(Error);
+    (classes[name] ??= []).push(status);
+  }
+  expect(classes).toEqual({
+    rejected: [400, 413, 422],
+    ambiguous: [0, 403, 404, 500],
+    outage: [304, 401, 429, 502, 503],
+  });
+});

@@ -1,0 +1,336 @@
+/** Two servers on the same drives, each with what it knows in memory. */
+import { describe, expect, it } from 'vitest';
+
+import { silentLog } from '../../../src/shared/base/index.js';
+import {
+  addAccessKey,
+  adoptRoot,
+  attachPolicies,
+  Authority,
+  Changes,
+  detachPolicies,
+  exportIdentities,
+  Identities,
+  Grantor,
+  importIdentities,
+  joinGroup,
+  leaveGroup,
+  putPolicy,
+  putUser,
+  readArchiveFile,
+  removePolicy,
+  removeUser,
+  setGroupStatus,
+  setUserStatus,
+  updateAccessKey,
+  type ArchiveKind,
+  type Draft,
+  type IdentityArchive,
+  type IamDocuments,
+} from '../../../src/server/iam/index.js';
+import { NO_SOURCES } from '../../support/doubles/no-sources.js';
+
+const NOW = Date.parse('2026-06-01T00:00:00Z');
+const ROOT = { accessKey: 'root', secretKey: 'root-secret' };
+const clock = { now: () => NOW };
+const READS = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: '*' }] };
+const FOR_EVER = { groups: [], claims: {} };
+
+async function validated(files: object): Promise<IdentityArchive> {
+  const parts = Object.entries(files).map(([kind, entries]) =>
+    readArchiveFile(kind as ArchiveKind, JSON.stringify(entries)),
+  );
+  return (await Promise.all(parts)).reduce((archive, part) => ({ ...archive, ...part }), {});
+}
+
+interface Server {
+  readonly identities: Identities;
+  readonly authority: Authority;
+  readonly change: <T>(work: (draft: Draft) => Promise<T>) => Promise<T>;
+}
+
+/** Drives that take a moment for everything, and servers that share them. */
+function openServers(count: number): { readonly drives: Map<string, Uint8Array>; readonly servers: readonly Server[] } {
+  const drives = new Map<string, Uint8Array>();
+  let busy: Promise<unknown> = Promise.resolve();
+  const moment = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const documents: IamDocuments = {
+    async *list(folder) {
+      await moment();
+      for (const [path, bytes] of drives)
+        if (path.startsWith(folder)) yield { path, tag: Buffer.from(bytes).toString() };
+    },
+    read: (path) => moment().then(() => drives.get(path)),
+    write: (path, bytes) => moment().then(() => void drives.set(path, bytes)),
+    remove: (path) => moment().then(() => void drives.delete(path)),
+  };
+  const all = Array.from({ length: count }, () => new Identities(documents, silentLog));
+  const servers = all.map((identities): Server => {
+    const changes = new Changes({
+      identities,
+      documents,
+      root: ROOT.accessKey,
+      clock,
+      refresh: async () => void (await identities.refresh()),
+      exclusively: <T>(work: () => Promise<T>) => {
+        const done = busy.then(work);
+        busy = done.catch(() => undefined);
+        return done;
+      },
+      announce: async (paths) => {
+        await Promise.all(all.filter((other) => other !== identities).map((other) => other.learn(paths)));
+      },
+    });
+    const authority = new Authority(ROOT, identities, clock, () => NO_SOURCES);
+    return { identities, authority, change: (work) => changes.make(work) };
+  });
+  return { drives, servers };
+}
+
+const importAs = ({ authority, change }: Server, archive: Parameters<typeof validated>[0]) =>
+  change(async (draft) => {
+    const root = new Grantor(authority, draft, authority.requester(ROOT.accessKey, ''), () => true);
+    return importIdentities(draft, await validated(archive), root);
+  });
+
+const mayRead = ({ authority }: Server, accessKey: string): boolean => {
+  const who = authority.requester(accessKey, '');
+  return (
+    authority.decide(who, { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined }) ===
+    'allowed'
+  );
+};
+
+describe('a change of identities', () => {
+  it('takes effect on every server once it is acknowledged', async () => {
+    const { servers } = openServers(3);
+    const [first, second, third] = servers as [Server, Server, Server];
+    await first.change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    await second.change((draft) => putPolicy(draft, 'reads', READS));
+    await third.change((draft) => attachPolicies(draft, { user: 'alice' }, ['reads']));
+    const { accessKey } = await first.change((draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice' }));
+    for (const server of servers) {
+      expect([mayRead(server, 'alice'), mayRead(server, accessKey)]).toEqual([true, true]);
+    }
+
+    await second.change((draft) => detachPolicies(draft, { user: 'alice' }, ['reads']));
+    for (const server of servers) expect(mayRead(server, accessKey)).toBe(false);
+    await third.change((draft) => setUserStatus(draft, 'alice', false));
+    for (const { authority } of servers) expect(() => authority.secretOf('alice')).toThrow('disabled');
+    await first.change((draft) => removeUser(draft, 'alice'));
+    for (const { authority } of servers)
+      expect([authority.secretOf('alice'), authority.secretOf(accessKey)]).toEqual([undefined, undefined]);
+  });
+
+  it('does not overwrite concurrent changes', async () => {
+    const { servers } = openServers(2);
+    const names = Array.from({ length: 30 }, (_, index) => `user${index}`);
+    await Promise.all(
+      names.map((name, index) =>
+        servers[index % 2]!.change(async (draft) => {
+          await putUser(draft, name, { secretKey: 'long-enough', isEnabled: true });
+          await joinGroup(draft, 'all', [name]);
+        }),
+      ),
+    );
+    for (const { identities } of servers)
+      expect([...identities.directory().groups.get('all')!.members].sort()).toEqual([...names].sort());
+  });
+
+  it('that a server was not notified of is found by its next refresh', async () => {
+    const { drives, servers } = openServers(2);
+    const [first, second] = servers as [Server, Server];
+    await second.identities.load();
+    await first.change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    drives.set('groups/staff/members.json', Buffer.from('{"members":["alice"]}'));
+    expect(await second.identities.refresh()).toContain('groups/staff/members.json');
+    expect(second.identities.directory().groupsOf('alice')).toEqual(['staff']);
+    drives.delete('users/alice/identity.json');
+    expect(second.authority.secretOf('alice')).toBe('alice-secret');
+    expect(await second.identities.refresh()).toEqual(['users/alice/identity.json']);
+    expect(second.authority.secretOf('alice')).toBeUndefined();
+  });
+
+  it('is refused with a hint if it would leave dangling references', async () => {
+    const { drives, servers } = openServers(1);
+    const { change } = servers[0]!;
+    await change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    await change((draft) => putPolicy(draft, 'reads', READS));
+    await change((draft) => attachPolicies(draft, { user: 'alice' }, ['reads']));
+    await change((draft) => joinGroup(draft, 'staff', ['alice']));
+    await change((draft) =>
+      addAccessKey(draft, { ...FOR_EVER, user: 'alice', accessKey: 'app', secretKey: 'app-secret' }),
+    );
+    const before = new Map(drives);
+
+    const refusals: readonly [why: string, work: (draft: Draft) => Promise<unknown>][] = [
+      ['attached to alice; detach it first', (draft) => removePolicy(draft, 'reads')],
+      ['still has a member', (draft) => leaveGroup(draft, 'staff', [])],
+      ['user does not exist: "nobody"', (draft) => joinGroup(draft, 'staff', ['nobody'])],
+      ['policy does not exist: "none"', (draft) => attachPolicies(draft, { user: 'alice' }, ['none'])],
+      ['already attached', (draft) => attachPolicies(draft, { user: 'alice' }, ['reads'])],
+      ['app is already an access key', (draft) => putUser(draft, 'app', { secretKey: 'long-enough', isEnabled: true })],
+      [
+        'already exists',
+        (draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice', accessKey: 'app', secretKey: 'app-secret' }),
+      ],
+      ['root user', (draft) => putUser(draft, 'root', { secretKey: 'long-enough', isEnabled: true })],
+      ['root user', (draft) => removeUser(draft, 'root')],
+      ['secret key must have 8', (draft) => putUser(draft, 'bob', { secretKey: 'short', isEnabled: true })],
+      [
+        'not a valid user name',
+        (draft) => putUser(draft, '../groups/x', { secretKey: 'long-enough', isEnabled: true }),
+      ],
+      ['must not contain "=" or ","', (draft) => putUser(draft, 'a=b', { secretKey: 'long-enough', isEnabled: true })],
+      ['must not contain "=" or ","', (draft) => joinGroup(draft, 'readers,writers', ['alice'])],
+      [
+        'must not contain ","',
+        (draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice', accessKey: 'a,b', secretKey: 'app-secret' }),
+      ],
+      ['at least one statement', (draft) => putPolicy(draft, 'nothing', { ...READS, Statement: [] })],
+      [
+        'Statement[0].Action: unknown action "s3:Fly"',
+        (draft) =>
+          putPolicy(draft, 'flies', { ...READS, Statement: [{ Effect: 'Allow', Action: 's3:Fly', Resource: '*' }] }),
+      ],
+      ['between 15 minutes and 365 days', (draft) => updateAccessKey(draft, 'app', { expires: { ms: NOW + 1000 } })],
+    ];
+    for (const [why, work] of refusals) await expect(change(work), why).rejects.toThrow(why);
+    expect(drives).toEqual(before);
+  });
+
+  it('removes a policy that only OpenID and certificate logins recorded, but not one of an LDAP user', async () => {
+    const { change, authority, identities } = openServers(1).servers[0]!;
+    await change((draft) => putPolicy(draft, 'reads', READS));
+    for (const user of ['n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg', 'tls:reads', 'tls:role=reads'])
+      await authority.issueExternal(
+        { ...FOR_EVER, user, policies: ['reads'] },
+        { seconds: '', policy: '', revokeType: '' },
+      );
+    const externalUser = 'uid=bob,dc=example';
+    await change((draft) => attachPolicies(draft, { externalUser }, ['reads']));
+    await expect(change((draft) => removePolicy(draft, 'reads'))).rejects.toThrow(
+      `attached to ${externalUser}; detach`,
+    );
+    await change((draft) => detachPolicies(draft, { externalUser }, ['reads']));
+    await change((draft) => removePolicy(draft, 'reads'));
+    expect(identities.directory().policy('reads')).toBeUndefined();
+  });
+
+  it('stores attached policies in a canonical order', async () => {
+    const { servers } = openServers(1);
+    const { change, identities } = servers[0]!;
+    await change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    for (const name of ['writeonly', 'readonly'])
+      await change((draft) => attachPolicies(draft, { user: 'alice' }, [name]));
+    expect(identities.directory().userAttachments.get('alice')?.policies).toEqual(['readonly', 'writeonly']);
+  });
+
+  it('accepts the names that MinIO accepts', async () => {
+    const { servers } = openServers(1);
+    const { change, authority } = servers[0]!;
+    await change((draft) => putUser(draft, '名前', { secretKey: 'long-enough', isEnabled: true }));
+    for (const accessKey of ['team/app+1', 'app=1'])
+      await change((draft) => addAccessKey(draft, { ...FOR_EVER, user: '名前', accessKey, secretKey: 'app-secret' }));
+    expect(['名前', 'team/app+1', 'app=1'].map((key) => authority.secretOf(key))).toEqual([
+      'long-enough',
+      'app-secret',
+      'app-secret',
+    ]);
+  });
+
+  it('transfers the access keys of a previous root name to the root user', async () => {
+    const { servers } = openServers(1);
+    const server = servers[0]!;
+    // Made by a server whose root user was called so.
+    await server.change((draft) =>
+      addAccessKey(draft, { ...FOR_EVER, user: 'boss', accessKey: 'app', secretKey: 'app-secret' }),
+    );
+    expect(mayRead(server, 'app')).toBe(false);
+    expect(await server.change((draft) => adoptRoot(draft, 'boss'))).toBe(1);
+    expect(mayRead(server, 'app')).toBe(true);
+    expect(await server.change((draft) => adoptRoot(draft, 'boss'))).toBe(0);
+  });
+
+  it('does not give the root user the access keys of another user', async () => {
+    const { drives, servers } = openServers(1);
+    const { change } = servers[0]!;
+    await change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    await change((draft) => addAccessKey(draft, { ...FOR_EVER, user: 'alice' }));
+    const external = { 'uid=bob,dc=example': { ldapUser: 'uid=bob,dc=example' }, 'tls:app': { iss: 'Example CA' } };
+    for (const [user, claims] of Object.entries(external))
+      await change((draft) => addAccessKey(draft, { user, groups: [], claims }));
+    const before = new Map(drives);
+    for (const user of ['alice', ...Object.keys(external)])
+      await expect(change((draft) => adoptRoot(draft, user))).rejects.toMatchObject({ code: 'identity-refused' });
+    expect(drives).toEqual(before);
+  });
+
+  it('imports the identities of another deployment, and reports those that it could not', async () => {
+    const [there, here] = [openServers(1).servers[0]!, openServers(1).servers[0]!];
+    await there.change((draft) => putUser(draft, 'alice', { secretKey: 'alice-secret', isEnabled: true }));
+    await there.change((draft) => putUser(draft, 'bob', { secretKey: 'bob-secret', isEnabled: false }));
+    await there.change((draft) => putPolicy(draft, 'reads', READS));
+    await there.change((draft) => joinGroup(draft, 'staff', ['alice']));
+    await there.change((draft) => attachPolicies(draft, { group: 'staff' }, ['reads']));
+    const key = { ...FOR_EVER, user: 'alice', accessKey: 'app', secretKey: 'app-secret' };
+    await there.change((draft) => addAccessKey(draft, key));
+    const archive = exportIdentities(there.identities.directory());
+
+    for (const time of ['first', 'again']) {
+      const imported = await importAs(here, archive);
+      expect(
+        imported.filter(({ outcome }) => outcome !== 'added'),
+        time,
+      ).toEqual([]);
+    }
+    expect(mayRead(here, 'app')).toBe(true);
+    expect(() => here.authority.secretOf('bob')).toThrow('disabled');
+
+    const faulty = { users: { root: { secretKey: 'long-enough' } }, groups: { staff: { members: ['nobody'] } } };
+    const refused = await importAs(here, faulty);
+    expect(refused.map(({ name, outcome }) => [name, (outcome as { failure: string }).failure])).toEqual([
+      ['root', expect.stringContaining('root user')],
+      ['staff', expect.stringContaining('user does not exist: "nobody"')],
+    ]);
+  });
+
+  it('imports the policies of disabled groups and of LDAP groups', async () => {
+    const [there, here] = [openServers(1).servers[0]!, openServers(1).servers[0]!];
+    const ofLdap = 'cn=staff,dc=example,dc=com';
+    await there.change((draft) => joinGroup(draft, 'away', []));
+    await there.change((draft) => attachPolicies(draft, { group: 'away' }, ['readonly']));
+    await there.change((draft) => setGroupStatus(draft, 'away', false));
+    await there.change((draft) => attachPolicies(draft, { externalGroup: ofLdap }, ['readonly']));
+    const archive = exportIdentities(there.identities.directory());
+    for (const time of ['first', 'again']) {
+      const imported = await importAs(here, archive);
+      expect(
+        imported.filter(({ kind, outcome }) => kind === 'group_mappings' && outcome !== 'added'),
+        time,
+      ).toEqual([]);
+    }
+    const { groups, groupAttachments } = here.identities.directory();
+    expect([groups.get('away')?.isEnabled, groupAttachments.get('away')?.policies]).toEqual([false, ['readonly']]);
+    expect(groupAttachments.get(ofLdap)?.policies).toEqual(['readonly']);
+    const unknown = { group_mappings: { nobody: { policy: 'readonly' } } };
+    expect(await importAs(here, unknown)).toMatchObject([
+      { outcome: { failure: expect.stringContaining('group does not exist: "nobody"') as string } },
+    ]);
+  });
+
+  it('restricts an access key, and restores the full permissions of its user', async () => {
+    const { servers } = openServers(1);
+    const server = servers[0]!;
+    const { change } = server;
+    const nothing = { Version: '2012-10-17', Statement: [{ Effect: 'Deny', Action: 's3:*', Resource: '*' }] };
+    await change((draft) =>
+      addAccessKey(draft, { ...FOR_EVER, user: 'root', accessKey: 'app', secretKey: 'app-secret', policy: nothing }),
+    );
+    expect(mayRead(server, 'app')).toBe(false);
+    await change((draft) => updateAccessKey(draft, 'app', { secretKey: 'other-secret' }));
+    expect([mayRead(server, 'app'), server.authority.secretOf('app')]).toEqual([false, 'other-secret']);
+    await change((draft) => updateAccessKey(draft, 'app', { policy: {} }));
+    expect(mayRead(server, 'app')).toBe(true);
+  });
+});

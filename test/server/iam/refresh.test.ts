@@ -1,0 +1,79 @@
+/** Changes whose announcement a node missed, or could not read. */
+import { beforeEach, expect, it, vi } from 'vitest';
+
+import { silentLog } from '../../../src/shared/base/index.js';
+import { Identities } from '../../../src/server/iam/index.js';
+import { FailingDocuments } from '../../support/doubles/failing-documents.js';
+
+const ALICE = 'users/alice/identity.json';
+const alice = (status: string): Record<string, unknown> => ({
+  version: 1,
+  credentials: { accessKey: 'alice', secretKey: 'alice-secret', status },
+});
+
+let documents: FailingDocuments;
+let identities: Identities;
+
+beforeEach(async () => {
+  documents = new FailingDocuments();
+  identities = new Identities(documents, silentLog);
+  await identities.load();
+});
+
+it('loads a change that an earlier, failed refresh had already listed', async () => {
+  documents.stored.set(ALICE, JSON.stringify(alice('on')));
+  await identities.refresh();
+  documents.stored.set(ALICE, JSON.stringify(alice('off')));
+  documents.failing.add('sts/');
+  await expect(identities.refresh()).rejects.toThrow('too few drives');
+  documents.failing.clear();
+  expect(await identities.refresh()).toEqual([ALICE]);
+  expect(identities.directory().account('alice')?.isEnabled).toBe(false);
+  expect(await identities.refresh()).toEqual([]);
+});
+
+it('does not finish a refresh before a change that another refresh is still reading is loaded', async () => {
+  documents.stored.set(ALICE, JSON.stringify(alice('on')));
+  const read = documents.read.bind(documents);
+  let second: Promise<boolean> | undefined;
+  vi.spyOn(documents, 'read').mockImplementationOnce(async (path) => {
+    second = identities.refresh().then(() => identities.directory().users.has('alice'));
+    // More turns of the event loop than a listing takes.
+    for (let turn = 0; turn < 50; turn++) await read(path);
+    return read(path);
+  });
+  await identities.refresh();
+  expect(await second).toBe(true);
+});
+
+it.each<[string, () => Promise<unknown>]>([
+  ['an announcement', () => identities.learn([ALICE])],
+  ['a lookup', () => identities.look('alice')],
+  ['its own write', () => identities.keep(ALICE, alice('on'))],
+])('detects the deletion of an account that it loaded through %s', async (_, load) => {
+  documents.stored.set(ALICE, JSON.stringify(alice('on')));
+  await load();
+  expect(identities.lacks('alice')).toBe(false);
+  documents.stored.delete(ALICE);
+  expect(await identities.refresh()).toEqual([ALICE]);
+  expect(identities.lacks('alice')).toBe(true);
+  expect(await identities.refresh()).toEqual([]);
+});
+
+it('retries an announced deletion until it can be read', async () => {
+  const path = 'policydb/users/alice.json';
+  documents.stored.set(path, JSON.stringify({ version: 1, policy: 'readwrite' }));
+  await identities.refresh();
+  documents.stored.delete(path);
+  documents.failing.add(path);
+  await identities.learn([path]);
+  await identities.refresh();
+  documents.failing.clear();
+  expect(await identities.refresh()).toEqual([path]);
+  expect(identities.directory().attachedTo('alice', [])).toEqual([]);
+});
+
+it('does not track access keys that were looked up and do not exist', async () => {
+  expect(await identities.look('mistyped')).toBe(false);
+  expect(await identities.refresh()).toEqual([]);
+});

@@ -1,0 +1,30 @@
+import { describe, expect, it } from 'vitest';
+
+import { normalName, readableName } from '../../../../src/server/iam/index.js';
+import { isWithin } from '../../../../src/server/iam/sources/distinguished-name.js';
+
+describe('distinguished names', () => {
+  it.each([
+    ['UID=ada, OU=People ,dc=Example', 'uid=ada,ou=People,dc=Example'],
+    ['cn=zoë', String.raw`cn=zo\c3\ab`],
+    [String.raw`cn=a\2cb\+c`, String.raw`cn=a\,b\+c`],
+    [String.raw`cn=\ a\ ,dc=x`, String.raw`cn=\ a\ ,dc=x`],
+    ['sn=b+CN=a;dc=x', 'cn=a+sn=b,dc=x'],
+    ['cn=a=b', 'cn=a=b'],
+    ['ada', undefined],
+    ['', undefined],
+    ['cn=a,', undefined],
+    ['=a', undefined],
+    ['cn=a\\', undefined],
+  ])('are normalized: %j', (name, kept) => {
+    expect(normalName(name)).toBe(kept);
+    if (kept !== undefined) expect(normalName(kept), 'that stays').toBe(kept);
+  });
+
+  it('are displayed readably, and matched to their subtree', () => {
+    expect(readableName(String.raw`cn=zo\c3\ab`)).toBe('cn=zoë');
+    expect(isWithin('uid=ada,OU=people,dc=x', 'ou=People, dc=x')).toBe(true);
+    expect(isWithin(String.raw`uid=ada\,ou=people,dc=x`, 'ou=people,dc=x')).toBe(false);
+    expect(isWithin('dc=x', 'ou=people,dc=x')).toBe(false);
+  });
+});

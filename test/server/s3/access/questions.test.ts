@@ -1,0 +1,215 @@
+/** Which actions replicas, simulations, the console and admin calls ask about, and what they conclude. */
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { CallAuthorization } from '../../../../src/server/admin/authorization.js';
+import { StorageError, type StorageErrorCode } from '../../../../src/shared/base/index.js';
+import { withLock, type ReplicaUpdate } from '../../../../src/shared/bucket/index.js';
+import type { Decision } from '../../../../src/server/iam/index.js';
+import { sampleKeys, usableFolders } from '../../../../src/server/s3/access/folders.js';
+import { refuseDenied, refuseVersionDeletion } from '../../../../src/server/s3/access/permission.js';
+import { authorizedUpdate, authorizeOrigin } from '../../../../src/server/s3/access/replica.js';
+import { hideLock } from '../../../../src/server/s3/access/seen-lock.js';
+import { evaluateQuestion, type S3Question } from '../../../../src/server/s3/access/simulation.js';
+import { TAGGING_KEY } from '../../../../src/server/s3/parameters/metadata.js';
+import type { ObjectInfo, Origin } from '../../../../src/engine/store/index.js';
+import { permissionOf } from './requests.js';
+
+const denying = (action: string) => ({ bucket: 'b', key: 'k', permission: permissionOf({ [action]: 'denied' }) });
+const outcome = (promise: Promise<unknown>): Promise<unknown> =>
+  promise.catch((error: Error) => error.message.replace(/.*would /, ''));
+
+describe('a replica', () => {
+  it.each<[string, Partial<Origin> | undefined, StorageErrorCode | 'exists', string | undefined, string?]>([
+    ['DeleteObject', undefined, 'exists', undefined],
+    ['DeleteObject', {}, 'exists', undefined],
+    ['PutObject', { versionId: '1' }, 'exists', undefined],
+    ['DeleteObject', { versionId: '1' }, 'exists', 'replace the version 1.'],
+    ['DeleteObjectVersion', { versionId: '1' }, 'delete-marker', 'replace the version 1.'],
+    ['ReplicateDelete', { versionId: 'null' }, 'exists', 'replace the version null.'],
+    ['DeleteObject', { versionId: 'null' }, 'exists', undefined, 'Suspended'],
+    ['DeleteObject', { versionId: '1' }, 'exists', 'replace the version 1.', 'Suspended'],
+    ['DeleteObject', { versionId: '1' }, 'version-not-found', undefined],
+    ['DeleteObject', { versionId: '1' }, 'read-quorum', 'read-quorum'],
+    ['ReplicateTags', { isReplica: true }, 'exists', 'store tags.'],
+    ['ReplicateTags', {}, 'exists', undefined],
+  ])(
+    'with %s denied and the origin %j, where its version is %s: %s',
+    async (action, origin, found, expected, status) => {
+      const versioning = `<VersioningConfiguration><Status>${status ?? 'Enabled'}</Status></VersioningConfiguration>`;
+      const store = {
+        stat: () => (found === 'exists' ? Promise.resolve() : Promise.reject(new StorageError(found, found))),
+        bucketSettings: () => ({
+          versioning: (status ?? 'Enabled').toLowerCase(),
+          documents: new Map([['VersioningConfigXML', Buffer.from(versioning)]]),
+        }),
+      };
+      const tagged = new Map([[TAGGING_KEY, 'a=1']]);
+      expect(await outcome(authorizeOrigin({ store } as never, denying(action), origin as Origin, tagged))).toBe(
+        expected,
+      );
+    },
+  );
+
+  const retention = { mode: 'GOVERNANCE', untilMs: 0 } as const;
+  const current = (lock = {}): ObjectInfo =>
+    ({ versionId: '1', metaUser: withLock(new Map([[TAGGING_KEY, 'a=1&b=2']]), lock) }) as unknown as ObjectInfo;
+  const ONTO_ITSELF = 'copy a version onto itself.';
+
+  it.each<[string, Partial<ReplicaUpdate>, string | object]>([
+    ['ReplicateObject', {}, ONTO_ITSELF],
+    ['PutObjectRetention', { lock: { retention } }, ONTO_ITSELF],
+    ['PutObjectLegalHold', { lock: { legalHold: 'OFF' } }, ONTO_ITSELF],
+    ['PutObjectLegalHold', {}, {}],
+    ['ReplicateTags', {}, {}],
+    ['DeleteObjectTagging', { tags: 'a=2' }, { tags: 'a=2' }],
+    ['DeleteObjectTagging', { tags: '' }, 'change its tags.'],
+    ['PutObjectTagging', { tags: 'a=2' }, 'change its tags.'],
+    ['PutObjectTagging', { tags: 'b=2&a=1' }, {}],
+  ])('with %s denied, changes %j: %j', async (action, update, expected) => {
+    const result = authorizedUpdate(denying(action), current(), { lock: {}, ...update } as ReplicaUpdate);
+    expect(await outcome(result)).toEqual(typeof expected === 'string' ? expected : { lock: {}, ...expected });
+  });
+
+  it.each([
+    [{ retention }, { retention: undefined }, { retention: 'none' }],
+    [{}, { retention: undefined }, {}],
+    [{ retention }, { legalHold: 'ON' }, { legalHold: 'ON' }],
+  ])('shows conditions the change from %j by %j as %j', async (before, lock, details) => {
+    const request = denying('');
+    await authorizedUpdate(request, current(before), { lock } as ReplicaUpdate);
+    expect(request.permission.asked[0]![3]).toEqual({ versionId: '1', tags: [], ...details });
+  });
+});
+
+it('refuses the deletion of a version only if that is denied', async () => {
+  await expect(refuseVersionDeletion(denying('DeleteObjectVersion').permission, 'b', 'k', '1')).rejects.toThrow();
+  await expect(refuseVersionDeletion(permissionOf({}), 'b', 'k', '1')).resolves.toBeUndefined();
+});
+
+it('refuses an admin call with the effect of an action only if that is denied explicitly', async () => {
+  await expect(refuseDenied(denying('PutObject').permission, 'PutObject', 'b', 'k')).rejects.toThrow(
+    'denies s3:PutObject on b/k',
+  );
+  await expect(refuseDenied(permissionOf({}), 'PutObject', 'b', 'k')).resolves.toBeUndefined();
+});
+
+it('shows only the lock headers that the requester may get', async () => {
+  const headers = { 'x-amz-object-lock-mode': 'GOVERNANCE', 'x-amz-object-lock-legal-hold': 'ON', etag: 'e' };
+  await hideLock(permissionOf({ GetObjectLegalHold: 'allowed' }), headers);
+  expect(Object.keys(headers)).toEqual(['x-amz-object-lock-legal-hold', 'etag']);
+});
+
+it.each<[string, Partial<S3Question>, Record<string, Decision>, string]>([
+  ['DeleteObject', {}, { DeleteObject: 'allowed', DeleteObjectVersion: 'denied' }, 'allowed DeleteObject'],
+  ['DeleteObjectVersion', {}, { DeleteObject: 'allowed' }, 'allowed DeleteObject DeleteObjectVersion'],
+  [
+    'DeleteObject',
+    { versionId: '1' },
+    { DeleteObject: 'allowed', DeleteObjectVersion: 'denied' },
+    'denied DeleteObject DeleteObjectVersion',
+  ],
+  ['GetObjectVersion', {}, { GetObject: 'allowed' }, 'allowed GetObject'],
+  ['GetObjectAttributes', {}, { GetObjectAttributes: 'allowed' }, 'open GetObjectAttributes GetObject'],
+  ['GetObjectVersionAttributes', {}, {}, 'open GetObjectVersionAttributes'],
+  ['GetObjectAcl', {}, { 'GetBucketPolicy b/': 'allowed' }, 'allowed GetBucketPolicy'],
+  [
+    'ListAllMyBuckets',
+    {},
+    { 'ListBucket two/': 'allowed' },
+    'allowed ListAllMyBuckets ListBucket GetBucketLocation ListBucket',
+  ],
+])('simulates %s with %j under %j', async (action, more, decisions, expected) => {
+  const permission = permissionOf(decisions);
+  const question = { action: `s3:${action}`, bucket: 'b', key: 'k', ...more };
+  const { decision } = await evaluateQuestion(permission, question, () => Promise.resolve(['one', 'two']));
+  expect([decision, ...permission.asked.map(([name]) => name)].join(' ')).toBe(expected);
+});
+
+it('suggests the keys and folders of a bucket that policies name and permit', async () => {
+  const paths = [
+    'b/in/*.jpg',
+    'b/in/',
+    'b/in/read/*',
+    'b/in/write/*',
+    'b/in/closed/*',
+    'b/out/*.png',
+    'c/in/*.gif',
+    'b',
+  ];
+  expect(sampleKeys(paths, 'b', 'in/')).toEqual(['in/new-name', 'in/new-name.jpg']);
+  const permission = permissionOf({
+    PutObject: 'allowed',
+    'PutObject b/in/read/new-name': 'open',
+    'PutObject b/in/closed/new-name': 'open',
+  });
+  const may: typeof permission.may = async (...question) =>
+    question[3]?.given?.get('prefix')?.[0] === 'in/read/' || permission.may(...question);
+  const folders = [];
+  for await (const folder of usableFolders({ ...permission, may }, paths, 'b', 'in/')) folders.push(folder);
+  expect(folders).toEqual([
+    { folder: 'in/read/', mayWrite: false },
+    { folder: 'in/write/', mayWrite: true },
+  ]);
+});
+
+describe('an admin call', () => {
+  function callOf(decisions: Record<string, Decision>, resource?: string) {
+    const signed = {
+      who: { user: 'ada' },
+      refresh: vi.fn(),
+      mayManageOwnKeys: (action: string) => action === 'admin:Own',
+      evaluate: vi.fn((action: string, _wanted: object) => ({
+        decision: decisions[action.slice('admin:'.length)] ?? 'open',
+      })),
+    };
+    return { signed, call: new CallAuthorization(signed as never, 'admin', resource) };
+  }
+  const refusalOf = (work: () => void): string => {
+    try {
+      work();
+      return 'allowed';
+    } catch (error) {
+      return /admin:\w+|The call/.exec(JSON.stringify([error, (error as Error).message]))?.[0] ?? String(error);
+    }
+  };
+
+  it.each<[string[], boolean, string]>([
+    [['Open', 'Allowed'], false, 'allowed'],
+    [['Open', 'Denied'], false, 'admin:Denied'],
+    [['Open'], false, 'admin:Open'],
+    [[], false, 'The call'],
+    [['Open'], true, 'allowed'],
+    [['Allowed', 'Denied'], true, 'admin:Denied'],
+  ])('that demands one of %j (or only no Deny: %s) ends as %s', (actions, unlessDenied, expected) => {
+    const { call, signed } = callOf({ Allowed: 'allowed', Denied: 'denied' }, 'bucket');
+    expect(refusalOf(() => call.demand(actions, unlessDenied ? { unlessDenied } : undefined))).toBe(expected);
+    for (const [, wanted] of signed.evaluate.mock.calls) expect(wanted).toEqual({ bucket: 'bucket' });
+  });
+
+  it("needs a permission for another user's keys, and for its own only if it may not manage them", () => {
+    const { call } = callOf({});
+    const demands = [
+      ['ada', 'Own'],
+      ['bob', 'Own'],
+      ['ada', 'Other'],
+    ] as const;
+    const results = demands.map(([user, action]) => refusalOf(() => call.demandForKeysOf(user, action)));
+    expect(results).toEqual(['allowed', 'admin:Own', 'admin:Other']);
+  });
+
+  it('notices a revocation within a second, until it stops watching', () => {
+    const decisions: Record<string, Decision> = { Heal: 'allowed' };
+    const { call, signed } = callOf(decisions);
+    call.demand(['Heal']);
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const onRevoked = vi.fn();
+    const stop = call.watch(onRevoked);
+    vi.advanceTimersByTime(1000);
+    decisions['Heal'] = 'open';
+    vi.advanceTimersByTime(1000);
+    stop();
+    vi.advanceTimersByTime(1000);
+    expect([signed.refresh.mock.calls.length, onRevoked.mock.calls.length]).toEqual([2, 1]);
+  });
+});

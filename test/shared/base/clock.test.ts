@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest';
+
+import { SystemClock } from '../../../src/shared/base/index.js';
+
+class SetClock extends SystemClock {
+  wallMs = 1_000_000_000_000;
+
+  override now(): number {
+    return this.wallMs;
+  }
+}
+
+it('gives mod times that increase through a small step back, and follow a correction', () => {
+  const clock = new SetClock();
+  const first = clock.nextModTimeNs();
+  clock.wallMs -= 500;
+  expect(clock.nextModTimeNs()).toBe(first + 1n);
+  clock.wallMs += 3_600_000;
+  clock.nextModTimeNs();
+  clock.wallMs -= 3_590_000;
+  expect(clock.nextModTimeNs()).toBe(BigInt(clock.wallMs) * 1_000_000n);
+});

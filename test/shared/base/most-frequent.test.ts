@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest';
+
+import { mostFrequent } from '../../../src/shared/base/index.js';
+
+it('returns the first of the most frequent values', () => {
+  expect(mostFrequent([2, 1, 3, 1, 3])).toBe(1);
+  expect(mostFrequent([])).toBeUndefined();
+});
+
+it('treats values with equal keys as equal', () => {
+  const votes = [
+    { set: 1, object: 'a' },
+    { set: 2, object: 'b' },
+    { set: 2, object: 'c' },
+  ];
+  expect(mostFrequent(votes, ({ set }) => set)).toBe(votes[1]);
+});

@@ -1,0 +1,41 @@
+import fc from 'fast-check';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { scheduleAligned } from '../../../src/shared/base/index.js';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+it('aligned polls meet, once per interval, whenever they start and however long they take', () => {
+  const poll = fc.record({ startMs: fc.nat(1999), workMs: fc.integer({ min: 10, max: 1900 }) });
+  fc.assert(
+    fc.property(fc.array(poll, { minLength: 2 }), (polls) => {
+      const calls: number[] = [];
+      const pauses: number[] = [];
+      for (const { startMs, workMs } of polls) {
+        const plan = (): void => {
+          const plannedMs = performance.now();
+          scheduleAligned(() => {
+            calls.push(performance.now());
+            pauses.push(performance.now() - plannedMs);
+            setTimeout(plan, workMs);
+          }, 2000);
+        };
+        setTimeout(plan, startMs);
+      }
+      vi.advanceTimersByTime(6000);
+      calls.length = 0;
+      vi.advanceTimersByTime(10_000);
+      vi.clearAllTimers();
+      expect([calls.length, new Set(calls).size]).toEqual([5 * polls.length, 5]);
+      expect(Math.max(...pauses)).toBeLessThanOrEqual(2000);
+    }),
+  );
+});
+
+it('an aligned poll whose timer fired early is repeated after one interval', () => {
+  vi.advanceTimersByTime(1999);
+  const times: number[] = [];
+  scheduleAligned(() => times.push(performance.now()), 2000);
+  vi.runAllTimers();
+  expect(times).toEqual([3999]);
+});

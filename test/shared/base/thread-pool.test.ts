@@ -1,0 +1,61 @@
+import { once } from 'node:events';
+import { Worker } from 'node:worker_threads';
+import { expect, it, onTestFinished } from 'vitest';
+import { ThreadClient, ThreadPool } from '../../../src/shared/base/index.js';
+
+/** Responds with its thread ID, or throws. */
+const SCRIPT = `
+  const { parentPort, threadId } = require('node:worker_threads');
+  parentPort.on('message', (request) => {
+    if (request === 'throw') throw new Error('requested');
+    parentPort.postMessage(threadId);
+  });`;
+
+function openPool(threadCountMax: number, idleMs = 3_600_000, firstIdleMs = idleMs) {
+  const workers: Worker[] = [];
+  const start = (): Worker => workers[workers.push(new Worker(SCRIPT, { eval: true })) - 1]!;
+  const pool = new ThreadPool(
+    { name: 'test', threadCountMax, idleMs, firstIdleMs, start },
+    (thread) => new ThreadClient<string, number>(thread),
+  );
+  onTestFinished(() => pool.terminate());
+  return { workers, request: (request = 'id') => pool.pick().request(request) };
+}
+
+it('reuses an idle thread, and spreads concurrent jobs over at most the given number', async () => {
+  const { workers, request } = openPool(2);
+  expect(await request()).toBe(await request());
+  const ids = await Promise.all([request(), request(), request(), request()]);
+  expect(ids).toEqual([...workers, ...workers].map(({ threadId }) => threadId));
+});
+
+it('fails the jobs of a thread that throws, and replaces the thread', async () => {
+  const { workers, request } = openPool(1);
+  const results = await Promise.allSettled([request('throw'), request('throw')]);
+  expect(results).toMatchObject(Array(2).fill({ reason: { message: 'a test thread failed' } }));
+  expect(await request()).toBe(workers[1]!.threadId);
+});
+
+it('stops an idle thread, and starts another for the next job', async () => {
+  const { workers, request } = openPool(1, 1);
+  await request();
+  await once(workers[0]!, 'exit');
+  await request();
+  expect(workers).toHaveLength(2);
+});
+
+it('keeps the first thread after the others have stopped', async () => {
+  const { workers, request } = openPool(3, 1, 3_600_000);
+  const responses = [request(), request(), request()];
+  await Promise.all([...responses, ...workers.slice(1).map((worker) => once(worker, 'exit'))]);
+  const again = [request(), request()];
+  await Promise.all([...again, once(workers.at(-1)!, 'exit')]);
+  expect(await again[0]).toBe(await responses[0]);
+  expect(workers).toHaveLength(4);
+});
+
+it('stops the first thread after its own idle time', async () => {
+  const { workers, request } = openPool(2, 3_600_000, 1);
+  const [, second] = await Promise.all([request(), request(), once(workers[0]!, 'exit')]);
+  expect(await request()).toBe(second);
+});

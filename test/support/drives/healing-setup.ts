@@ -1,0 +1,63 @@
+/** Healing over a test set's drives, with timers that run faster. */
+import { StorageError } from '../../../src/shared/base/index.js';
+import { Activity } from '../../../src/engine/store/activity.js';
+import { DamageNotices } from '../../../src/engine/store/heal/damage-notices.js';
+import { StoreHealing } from '../../../src/engine/store/heal/healing.js';
+import type { Schedule } from '../../../src/shared/base/index.js';
+import { isBucketName } from '../../../src/engine/store/buckets/bucket-name.js';
+import type { HealItem } from '../../../src/engine/store/heal/types.js';
+import type { TestSet } from './test-set.js';
+
+const FASTER = 50;
+
+/** Every pause takes a fiftieth of its time. */
+export const fastPause: Schedule = (callback, delayMs) => {
+  const timer = setTimeout(callback, delayMs / FASTER);
+  return () => clearTimeout(timer);
+};
+
+/** Healing whose notices the test set's operations reach. */
+export function healingOf(testSet: TestSet): StoreHealing {
+  const listBuckets = async (): Promise<{ name: string; createdMs: number }[]> => {
+    const volumes = await testSet.drives.find((_, slot) => testSet.faulty[slot]!.state === 'online')!.listVolumes();
+    return volumes.filter(({ name }) => isBucketName(name));
+  };
+  const objects = {
+    read: () => Promise.reject(new StorageError('object-not-found', 'nothing is kept')),
+    readDated: () => Promise.resolve(undefined),
+    write: () => Promise.resolve(),
+    remove: () => Promise.resolve(),
+  };
+  const notices = new DamageNotices();
+  testSet.context = { ...testSet.context, notices };
+  return new StoreHealing({
+    context: testSet.context,
+    notices,
+    listBuckets,
+    schedule: fastPause,
+    objects,
+    activity: new Activity(testSet.context.clock),
+  });
+}
+
+/** What a deep look at everything would mend. */
+export async function wanting(healing: StoreHealing): Promise<HealItem[]> {
+  const items: HealItem[] = [];
+  for await (const item of healing.heal({}, { recursive: true, isDryRun: true, scan: 'deep', remove: false }))
+    if (item.outcome !== 'ok') items.push(item);
+  return items;
+}
+
+/** Notes of missed changes on all drives, or of one drive only: on a busy machine others may have been late as well. */
+export async function journalEntries(testSet: TestSet, slot?: number): Promise<number> {
+  const lists = await Promise.all(testSet.drives.map((drive) => drive.listMissed(1000)));
+  return lists.flat().reduce((sum, missed) => sum + (slot === undefined || missed.slot === slot ? missed.count : 0), 0);
+}
+
+export async function until(condition: () => Promise<boolean> | boolean, limitMs = 10_000): Promise<void> {
+  const endMs = performance.now() + limitMs;
+  while (!(await condition())) {
+    if (performance.now() > endMs) throw new Error(`not within ${limitMs} ms: ${condition.toString()}`);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+}

@@ -1,0 +1,71 @@
+import { lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { Session, type SshOptions } from '../../../src/cli/operations/index.js';
+import { prepareRebuild, type RebuildPlan } from '../../../src/cli/offline/index.js';
+
+/** Of all erasure generations, 4 to 16 drives in one set, in several, in two pools. */
+export const FIXTURES = [
+  '2017-xl4',
+  '2017-xl6',
+  '2017-xl16',
+  '2018-xl4',
+  '2018-xl8-sets',
+  '2020-xl4',
+  '2020-sets',
+  '2021-xl4',
+  '2025-xl4',
+  '2025-xl16',
+  '2025-sets',
+  '2025-pools',
+];
+
+/** For ways on which a format.json comes: which one it is matters little to them. */
+export const tagsOf = (name: string): { readonly tags: string[] } => ({ tags: name === '2017-xl4' ? [] : ['soak'] });
+
+export interface RebuildRequest {
+  readonly drives: readonly string[];
+  readonly from: readonly string[];
+  readonly slots?: readonly string[];
+  readonly layout?: readonly string[];
+  readonly host?: string;
+  readonly ssh?: Partial<SshOptions>;
+  readonly credentials?: { readonly accessKey: string; readonly secretKey: string };
+}
+
+/** `prepareRebuild` as the command calls it, without anything of this machine's own configuration. */
+export async function prepare({
+  slots = [],
+  layout = [],
+  ssh = {},
+  credentials = { accessKey: 'minioadmin', secretKey: 'minioadmin' },
+  ...options
+}: RebuildRequest): Promise<RebuildPlan> {
+  const session = new Session({ configDir: '/nonexistent' });
+  try {
+    return await prepareRebuild({
+      ...options,
+      slots,
+      layout,
+      environment: {},
+      access: { session, credentials, ssh: { timeoutMs: 5000, ...ssh } },
+    });
+  } finally {
+    session.close();
+  }
+}
+
+export const formatFile = (drive: string): string => join(drive, '.minio.sys', 'format.json');
+
+/** Names, sizes, times and contents of everything below: what must be the same where nothing was written. */
+export function treeOf(path: string): string {
+  const digest = createHash('sha256');
+  const visit = (at: string): void => {
+    const { mtimeNs, size, mode } = lstatSync(at, { bigint: true });
+    digest.update(`${at} ${mtimeNs} ${size} ${mode}\n`);
+    if (!lstatSync(at).isDirectory()) digest.update(readFileSync(at));
+    else for (const name of readdirSync(at).sort()) visit(join(at, name));
+  };
+  visit(path);
+  return digest.digest('hex');
+}

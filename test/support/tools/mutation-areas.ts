@@ -1,0 +1,66 @@
+/** The code that deletes data or grants access, and the tests that must notice its mutants. */
+
+export const STAGES = ['quick', 'slow', 'processes'] as const;
+
+/** Each stage lists prefixes of paths below test/, the most relevant first. Only `processes` mutates the bundles too. */
+interface Area extends Partial<Record<(typeof STAGES)[number], string>> {
+  readonly sources: RegExp;
+}
+
+export const AREAS: Readonly<Record<string, Area>> = {
+  policy: {
+    sources: /^src\/server\/iam\/policy\//,
+    quick:
+      'server/iam/policy/conditions server/iam/policy/stored server/iam/policy/decisions server/iam/policy/narrowings server/iam/policy/containment',
+    slow: 'server/iam/policy/ server/iam/grantor cli/doctor/differences server/s3/authorization-context server/s3/access.test server/s3/handlers/public-access server/admin/delegation',
+  },
+  'object-lock': {
+    sources:
+      /^src\/(?:shared\/bucket\/(?:legal-hold|object-lock|retention|version-lock)|engine\/store\/write\/set-lock)/,
+    quick: 'shared/bucket/object-lock',
+    slow: 'shared/bucket/strict-documents server/s3/handlers/object-lock engine/store/object-lock engine/store/record-order server/s3/handlers/replica server/sites/precedence',
+  },
+  lifecycle: {
+    sources: /^src\/(?:shared\/bucket\/(?:expiry|lifecycle|lifecycle-check)\.|engine\/store\/scan\/bucket-expiry)/,
+    quick: 'shared/bucket/expiry shared/bucket/lifecycle shared/bucket/strict-documents',
+    slow: 'engine/store/scan/bucket-expiry engine/store/scan/current-state server/s3/handlers/lifecycle engine/store/model/',
+  },
+  quorum: {
+    sources: /^src\/engine\/store\/(?:quorum|record-order|read\/(?:read-version|merge-versions))/,
+    quick: 'engine/store/quorum engine/store/read/read-version engine/store/read/merge-versions',
+    slow: 'engine/store/record-order engine/store/read/during-commit engine/store/same-version engine/store/failures engine/store/successive-outages',
+    processes: 'simulation/',
+  },
+  authorization: {
+    sources: /^src\/(?:server\/s3\/access\/|server\/admin\/authorization)/,
+    quick: 'server/s3/access/',
+    slow: 'server/s3/authorization-context server/s3/access.test server/s3/handlers/replica server/admin/delegation server/main/authorization-guard server/main/revocation server/main/authorization-paths server/main/access-model',
+    processes: 'server/admin/permissions',
+  },
+  commit: {
+    sources: /^src\/engine\/store\/write\/(?:transaction|recovery|interrupted|revisions|only-copy|delete|remove-from)/,
+    quick: 'engine/store/write/transaction engine/store/write/interrupted engine/store/write/delete',
+    slow: 'engine/store/write/ engine/store/record-order engine/store/contract engine/store/failures engine/store/concurrency engine/store/successive-outages',
+    processes: 'simulation/',
+  },
+  heal: {
+    sources:
+      /^src\/engine\/store\/heal\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
+    quick:
+      'engine/store/heal/object-state engine/store/heal/journal-rounds engine/store/heal/drive-rebuild engine/store/heal/heal-outcomes',
+    slow: 'engine/store/heal/heal-object engine/store/heal/journal engine/store/heal/drive-heal engine/store/heal/',
+    processes: 'simulation/',
+  },
+  transfer: {
+    sources: /^src\/cli\/operations\/(?:transfer|mirror)\//,
+    quick:
+      'cli/operations/transfer/building-blocks cli/operations/transfer/objects cli/operations/transfer/downloads cli/operations/transfer/uploads cli/operations/transfer/selection cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/watch.test',
+    slow: 'cli/operations/transfer/ cli/operations/mirror/',
+    processes: 'commands/cp commands/rm commands/mirror commands/verified-removal commands/safe-backups e2e/transfers/',
+  },
+  sites: {
+    sources: /^src\/server\/sites\/(?:buckets|identities)\//,
+    quick: 'server/sites/decisions/ server/sites/precedence',
+    slow: 'server/sites/',
+  },
+};
