@@ -3,11 +3,12 @@
 import { ListBucketsCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { TestCluster, until, type TestNode } from '../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../support/cluster/harness.js';
 import { get, makeBucket, put, remove } from '../support/cluster/s3.js';
 import { runSchedule } from '../support/cluster/schedule.js';
 import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 import { MINIO, lookAtObjects } from './servers.js';
+import { until } from '../support/wait.js';
 
 const SCHEDULES = [401, 402, 403, 404, 405, 406];
 const OBJECTS = 1500;
@@ -20,7 +21,6 @@ const keyOf = (index: number): string => `${index % 40}/${index}`;
 async function persist<T>(cluster: TestCluster, number: number, work: (node: TestNode) => Promise<T>): Promise<T> {
   return (
     await until(
-      'a node takes it',
       async () => {
         const running = cluster.nodes.filter(({ isRunning }) => isRunning);
         return work(running[number % running.length]!).then(
@@ -28,8 +28,8 @@ async function persist<T>(cluster: TestCluster, number: number, work: (node: Tes
           () => undefined,
         );
       },
-      60_000,
-      () => cluster.output,
+      'a node takes it',
+      { limitMs: 60_000, details: () => cluster.output },
     )
   ).value;
 }
@@ -66,12 +66,9 @@ it(
     const [m1, m2, m3] = cluster.nodes as [TestNode, TestNode, TestNode];
     const healthy = async (): Promise<void> => {
       for (const node of cluster.nodes)
-        await until(
-          `node ${node.machine} calls the cluster healthy`,
-          () => node.isHealthy(),
-          120_000,
-          () => cluster.output,
-        );
+        await until(() => node.isHealthy(), `node ${node.machine} calls the cluster healthy`, {
+          details: () => cluster.output,
+        });
     };
     const misfortunes = [
       async () => {
@@ -106,7 +103,7 @@ it(
     };
     const writers = Promise.all([write(), write(), write()]);
     for (const [index, strike] of misfortunes.entries()) {
-      await until('more is written', () => written >= (OBJECTS * index) / misfortunes.length, 120_000);
+      await until(() => written >= (OBJECTS * index) / misfortunes.length, 'more is written');
       await strike();
       await healthy();
     }
@@ -119,14 +116,10 @@ it(
     for (const node of cluster.nodes) node.launch({ minio: MINIO });
     for (const node of cluster.nodes) await node.seesOthers(120_000);
     // For some seconds its heals call drives offline that it reads and writes already.
-    const items = await until(
-      'MinIO looks at all drives',
-      () => {
-        const found = lookAtObjects(m2, { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
-        return found.every(({ before }) => before.drives.every(({ state }) => state !== 'offline')) && found;
-      },
-      120_000,
-    );
+    const items = await until(() => {
+      const found = lookAtObjects(m2, { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
+      return found.every(({ before }) => before.drives.every(({ state }) => state !== 'offline')) && found;
+    }, 'MinIO looks at all drives');
     expect(items.filter(({ before: { color } }) => color !== 'green')).toEqual([]);
     expect(items.length).toBeGreaterThan(versions.length / 2);
     expect(await versionsOf(m3)).toEqual(versions);

@@ -1,9 +1,10 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
 import { request, type RawResponse } from '../support/clients/requester.js';
 import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { MINIO } from './servers.js';
+import { WAIT_MS } from '../support/wait.js';
 
 const send = ({ port }: ServerProcess, method: string, target: string, more = {}): Promise<RawResponse> =>
   request(port, { method, target, accessKey: ACCESS_KEY, secretKey: SECRET_KEY, timeMs: Date.now(), ...more });

@@ -1,7 +1,8 @@
 // @module-tag long
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ended, Harness, sha256, until } from '../support/clients/cp-harness.js';
+import { ended, Harness, sha256 } from '../support/clients/cp-harness.js';
+import { until } from '../support/wait.js';
 
 const MIB = 1024 * 1024;
 const SMALL_PARTS = { MC_UPLOAD_MULTIPART_SIZE: '5MiB', MC_UPLOAD_MULTIPART_THREADS: '2' };

@@ -3,10 +3,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
 import { reservePort } from '../support/ports.js';
 import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
+import { WAIT_MS } from '../support/wait.js';
 
 const folder = temporaryFolder('event-commands');
 let web: WebhookReceiver;

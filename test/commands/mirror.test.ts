@@ -1,7 +1,8 @@
 // @module-tag long
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ended, Harness, until } from '../support/clients/cp-harness.js';
+import { ended, Harness } from '../support/clients/cp-harness.js';
+import { until } from '../support/wait.js';
 
 describe('mirror', () => {
   let h: Harness;

@@ -3,11 +3,12 @@
 /** The progress display in tmux, and `--stats`. A proxy holds requests, so that each state lasts until it is seen. */
 import { closeSync, openSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { ended, Harness, until } from '../support/clients/cp-harness.js';
+import { ended, Harness } from '../support/clients/cp-harness.js';
 import { MTS } from '../support/servers/server-process.js';
 import { Terminal } from '../support/clients/terminal.js';
 import { errorResponse } from '../support/transfers/faults/moments.js';
 import { Proxy, type Rule } from '../support/transfers/proxy.js';
+import { until } from '../support/wait.js';
 
 let h: Harness;
 let proxy: Proxy;

@@ -6,7 +6,8 @@ import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { errorResponse } from '../support/transfers/faults/moments.js';
 import { Proxy, type Rule } from '../support/transfers/proxy.js';
-import { ended, Harness, until, type Ended } from '../support/clients/cp-harness.js';
+import { ended, Harness, type Ended } from '../support/clients/cp-harness.js';
+import { until } from '../support/wait.js';
 
 let h: Harness;
 let proxy: Proxy;

@@ -11,7 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { one, two } from '../support/fixtures/test-certificates.js';
 import { ONE_PROCESS_IN_CI } from '../support/soak.js';
-import { WAIT_MS } from '../support/servers/server-process.js';
+import { WAIT_MS } from '../support/wait.js';
 
 const BIN = join(import.meta.dirname, '../../bin');
 const KEYS = { MINIO_ROOT_USER: 'test-operator', MINIO_ROOT_PASSWORD: 'test-operator-secret' };

@@ -1,9 +1,9 @@
 // @module-tag long
 import { expect, it, vi } from 'vitest';
 
-import { WAIT_MS } from '../support/servers/server-process.js';
 import { AccessServer, keysOf, policyOf, ROOT } from '../support/servers/access-fixture.js';
 import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';
+import { WAIT_MS } from '../support/wait.js';
 
 const OFFICE = {
   Effect: 'Allow',

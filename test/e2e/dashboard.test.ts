@@ -4,10 +4,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ONE_PROCESS_IN_CI } from '../support/soak.js';
-import { TestCluster, until } from '../support/cluster/harness.js';
+import { TestCluster } from '../support/cluster/harness.js';
 import { head, makeBucket, put } from '../support/cluster/s3.js';
 import { ACCESS_KEY, MTS, SECRET_KEY } from '../support/servers/server-process.js';
 import { Terminal } from '../support/clients/terminal.js';
+import { until } from '../support/wait.js';
 
 const OBJECTS = 200;
 const PANELS = [
@@ -130,7 +131,7 @@ describe('the dashboard', () => {
     });
     await terminal.shows(/6 drives online/);
     terminal[Symbol.dispose]();
-    expect(await until('the dashboard ends', () => existsSync(status) && readFileSync(status, 'utf8').trim())).toBe(
+    expect(await until(() => existsSync(status) && readFileSync(status, 'utf8').trim(), 'the dashboard ends')).toBe(
       '129',
     );
   });

@@ -2,7 +2,6 @@
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { decodeHealingTracker } from '../../src/shared/format/index.js';
 import { ACCESS_KEY, MTS, SECRET_KEY } from '../support/servers/server-process.js';
@@ -29,13 +28,5 @@ export function isHealed(drive: string): boolean {
     return decodeHealingTracker(readFileSync(join(drive, '.minio.sys/buckets/.healing.bin'))).isFinished;
   } catch {
     return false;
-  }
-}
-
-export async function until(condition: () => boolean, limitMs: number, what: string): Promise<void> {
-  const endMs = Date.now() + limitMs;
-  while (!condition()) {
-    if (Date.now() > endMs) throw new Error(`not within ${limitMs} ms: ${what}`);
-    await sleep(50);
   }
 }

@@ -4,9 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';
 import { expectEverything, writeTimes } from '../support/fixtures/served.js';
-import { isHealed, until } from './drive-states.js';
+import { isHealed } from './drive-states.js';
 import { serve } from '../support/servers/serve-fixture.js';
-import { temporaryFolder, WAIT_MS } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/servers/server-process.js';
+import { until } from '../support/wait.js';
 
 interface Shape {
   readonly name: string;
@@ -84,11 +85,7 @@ for (const { name, first = [], next = [] } of SHAPES)
         {
           await using served = await serve(fixture);
           await expectUploads(served.s3, fixture);
-          await until(
-            () => first.every((number) => isHealed(fixture.drives[number - 1]!)),
-            WAIT_MS,
-            'the drives are healed',
-          );
+          await until(() => first.every((number) => isHealed(fixture.drives[number - 1]!)), 'the drives are healed');
         }
         for (const number of next) emptyDrive(fixture.drives[number - 1]!);
         await using served = await serve(fixture);

@@ -7,8 +7,9 @@ import { describe, expect, it } from 'vitest';
 
 import { filesBelow } from '../support/drives/damage.js';
 import { content } from '../support/drives/test-set.js';
-import { isHealed, until } from './drive-states.js';
+import { isHealed } from './drive-states.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { until } from '../support/wait.js';
 
 const BUCKET = 'healing-test';
 const SLOT = 1;
@@ -55,7 +56,7 @@ describe('a server that is killed repeatedly', () => {
       await server.end('SIGKILL');
     }
     await server.start();
-    await until(() => isHealed(drives[SLOT]!), 30_000, 'the drive is healed');
+    await until(() => isHealed(drives[SLOT]!), 'the drive is healed');
     await server.end();
     const after = lasting(drives[SLOT]!);
     expect([...after.keys()]).toEqual([...before.keys()]);
@@ -74,7 +75,7 @@ describe('a server that is killed repeatedly', () => {
     const format = join(drives[SLOT]!, '.minio.sys/format.json');
     const identity = readFileSync(format);
     writeFileSync(format, '{}');
-    await until(() => /d2 went offline/.test(server.output), 30_000, 'the drive is left out');
+    await until(() => /d2 went offline/.test(server.output), 'the drive is left out');
     await put(s3, 'overwritten', 400_000);
     await put(s3, 'new', 2000);
     await s3.send(new DeleteObjectCommand({ Bucket: BUCKET, Key: 'deleted' }));
@@ -89,12 +90,11 @@ describe('a server that is killed repeatedly', () => {
     const own = (): string[] => readdirSync(join(drives[SLOT]!, BUCKET)).sort();
     await until(
       () => JSON.stringify(own()) === JSON.stringify(others()),
-      30_000,
       'the drive has the same objects as the others',
     );
     expect(own()).toEqual(['kept', 'new', 'newer', 'overwritten']);
     const missed = join(drives[0]!, '.minio.sys/mts/missed', String(SLOT));
-    await until(() => readdirSync(missed).length === 0, 30_000, 'nothing is noted any more');
+    await until(() => readdirSync(missed).length === 0, 'nothing is noted any more');
     await server.end();
     const names = (drive: string): string[] => [...lasting(drive).keys()].filter((name) => name.startsWith(BUCKET));
     expect(names(drives[SLOT]!)).toEqual(names(drives[0]!));

@@ -34,8 +34,8 @@ import {
   temporaryFolder,
   workersOf,
   writesPartFile,
-  WAIT_MS,
 } from '../support/servers/server-process.js';
+import { WAIT_MS } from '../support/wait.js';
 
 const WORKERS = 3;
 const BUCKET = 'test1';

@@ -8,7 +8,7 @@ import type { ClientRequest } from 'node:http';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
-import { TestCluster, until } from '../support/cluster/harness.js';
+import { TestCluster } from '../support/cluster/harness.js';
 import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf } from '../support/servers/server-process.js';
 import { Cli, DEADLINE_MS } from '../support/transfers/cli.js';
 import { Random } from '../support/transfers/random.js';
@@ -16,6 +16,7 @@ import { bodyOf } from '../support/transfers/s3.js';
 import { IS_SOAK } from '../support/soak.js';
 import { BUCKET, Client, presigned, responseTo, signature } from './client.js';
 import { MIB, UPLOADS } from './uploads.js';
+import { until } from '../support/wait.js';
 
 const SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const POLL = { timeout: DEADLINE_MS };
@@ -90,7 +91,7 @@ describe.each(DEPLOYMENTS)(`seed ${SEED}, %s`, (name, { nodes, workers, isTls, t
     for (const node of cluster.nodes) {
       await node.ready();
       if (nodes > 1) await node.seesOthers();
-      await until('the request workers have started', () => workersOf(node).length === workers);
+      await until(() => workersOf(node).length === workers, 'the request workers have started');
     }
     clients = cluster.nodes.map(({ url }) => new Client(url));
     await clients[0]!.send('PUT', '');

@@ -8,10 +8,11 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { SystemClock } from '../../../src/shared/base/index.js';
 import { ListedLocker, LocalLocker } from '../../../src/engine/cluster/index.js';
 import { readZip } from '../../../src/shared/encoding/index.js';
-import { TestCluster, until } from '../../support/cluster/harness.js';
+import { TestCluster } from '../../support/cluster/harness.js';
 import { makeBucket, put } from '../../support/cluster/s3.js';
 import { SECRET_KEY } from '../../support/servers/server-process.js';
 import { mtsOn, START_MS, WAIT } from '../../support/clients/run-doctor.js';
+import { until } from '../../support/wait.js';
 
 let cluster: TestCluster;
 const mts = (...words: string[]) => mtsOn(cluster.node(1), [...words, 'srv']);
@@ -24,7 +25,9 @@ beforeAll(async () => {
     MINIO_LOGGER_WEBHOOK_ENDPOINT_env: 'http://user:url-password@127.0.0.1:1/log-token',
   };
   cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env, startLimitMs: START_MS });
-  await Promise.all(cluster.nodes.map((node) => until('the cluster is healthy', () => node.isHealthy(), WAIT.timeout)));
+  await Promise.all(
+    cluster.nodes.map((node) => until(() => node.isHealthy(), 'the cluster is healthy', { limitMs: WAIT.timeout })),
+  );
   await makeBucket(cluster.node(1), 'test1');
 });
 afterAll(() => cluster[Symbol.asyncDispose]());

@@ -5,8 +5,8 @@ import { S3 } from '../../../src/shared/client/index.js';
 import { assess } from '../../../src/cli/doctor/migration/assess.js';
 import { serverInventory } from '../../../src/cli/doctor/migration/from-server.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../../support/servers/access-fixture.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { findingsOf } from '../../support/clients/run-doctor.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const allow = (Action: string, ...names: string[]): object => ({
   Effect: 'Allow',

@@ -21,10 +21,11 @@ import {
 } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, WAIT_MS } from '../../support/servers/server-process.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
 import { scaled } from '../../support/soak.js';
 import { Balancer } from '../../support/cluster/balancer.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
+import { until } from '../../support/wait.js';
 
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 const DOWNLOAD = join(import.meta.dirname, '../clients/boto3-download.py');
@@ -94,7 +95,10 @@ describe('three nodes behind nginx', () => {
       () => true,
     );
     const reaches = (share: number): Promise<unknown> =>
-      Promise.race([isOver, until(`${share} of the work is done`, () => done() >= share, LIMIT_MS, clues)]);
+      Promise.race([
+        isOver,
+        until(() => done() >= share, `${share} of the work is done`, { limitMs: LIMIT_MS, details: clues }),
+      ]);
     await reaches(0.1);
     await node.kill();
     await reaches(0.33);
@@ -104,13 +108,12 @@ describe('three nodes behind nginx', () => {
     const before = balancer.passed.length;
     const address = `${node.host}:${cluster.port}`;
     await until(
-      'the balancer passes requests on to the node again',
       async () => {
         await fetch(`${balancer.url}/minio/health/live`);
         return balancer.passed.slice(before).some(({ nodes, status }) => status === 200 && nodes.at(-1) === address);
       },
-      WAIT_MS,
-      clues,
+      'the balancer passes requests on to the node again',
+      { details: clues },
     );
   }
 
@@ -130,12 +133,10 @@ describe('three nodes behind nginx', () => {
             : [`${drive} lacks parts of large`]),
         ]),
       );
-    await until(
-      'the node that was killed has what it missed',
-      () => wanting().length === 0,
-      LIMIT_MS / 2,
-      () => `${wanting().slice(0, 10).join('\n')}\n${clues()}`,
-    );
+    await until(() => wanting().length === 0, 'the node that was killed has what it missed', {
+      limitMs: LIMIT_MS / 2,
+      details: () => `${wanting().slice(0, 10).join('\n')}\n${clues()}`,
+    });
   }
 
   it('preserves signed requests and stored data: unusual keys, metadata names, text, streams and errors', async () => {
@@ -279,11 +280,11 @@ describe('three nodes behind nginx', () => {
         try {
           for (const node of cluster.nodes.slice(0, scaled(1, 3))) {
             const before = rounds;
-            await until('there is load', () => rounds > before + 10, WAIT_MS, clues);
+            await until(() => rounds > before + 10, 'there is load', { details: clues });
             expect(await node.stop()).toBe(0);
-            await until('the others go on', () => rounds > before + 50, WAIT_MS, clues);
+            await until(() => rounds > before + 50, 'the others go on', { details: clues });
             await node.start();
-            await until('the cluster is healthy', () => node.isHealthy(), WAIT_MS, clues);
+            await until(() => node.isHealthy(), 'the cluster is healthy', { details: clues });
           }
         } finally {
           isOver = true;

@@ -24,16 +24,11 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import {
-  ACCESS_KEY,
-  MTS,
-  SECRET_KEY,
-  WITHOUT_ROOT_FILE_ACCESS,
-  WAIT_MS,
-} from '../../support/servers/server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, WITHOUT_ROOT_FILE_ACCESS } from '../../support/servers/server-process.js';
 import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
-import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
 import { LARGE, get, head, keys, makeBucket, put, remove } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 const PARITY = 4;
 const SMALL = Buffer.from('kept inside the metadata');
@@ -174,12 +169,9 @@ describe('an object that is damaged on as many drives as the parity', () => {
     const isMended = (key: string): boolean => !mended(key).includes(false);
     for (const { name, key, healedBy } of names) {
       if (healedBy === undefined)
-        await until(
-          `${name} is mended`,
-          () => isMended(key),
-          WAIT_MS,
-          () => `${String(mended(key))}\n${cluster.output}`,
-        );
+        await until(() => isMended(key), `${name} is mended`, {
+          details: () => `${String(mended(key))}\n${cluster.output}`,
+        });
     }
     const said = await deepHeal();
     for (const { name, key, healedBy } of names) {
@@ -217,10 +209,9 @@ describe('an object that is damaged on more drives than the parity', () => {
       writeFileSync(path, Buffer.from(before[0]!.get(path.slice(damaged[0]!.length))!, 'latin1'));
       expect((await get(node(3), key)).equals(LARGE)).toBe(true);
       await until(
-        'it is mended everywhere',
         () => folders(key).every((folder, slot) => sameContent(contentOf(folder), before[slot]!)),
-        WAIT_MS,
-        () => cluster.output,
+        'it is mended everywhere',
+        { details: () => cluster.output },
       );
     },
   );
@@ -235,12 +226,9 @@ describe('an object that is damaged on more drives than the parity', () => {
     for (const folder of folders('removed').slice(9)) expect(contentOf(folder).size).toBe(2);
     for (const { back } of taken.slice(0, 5)) back();
     expect((await get(node(2), 'removed')).equals(LARGE)).toBe(true);
-    await until(
-      'it is mended everywhere',
-      () => folders('removed').every((folder) => contentOf(folder).size === 2),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => folders('removed').every((folder) => contentOf(folder).size === 2), 'it is mended everywhere', {
+      details: () => cluster.output,
+    });
   });
 
   it('D2, D3: is refused, never reported missing, while a deciding node is offline; deletions in that time persist', async () => {
@@ -255,27 +243,22 @@ describe('an object that is damaged on more drives than the parity', () => {
     }
     for (const folder of folders('with-others').slice(2)) expect(contentOf(folder).size).toBe(2);
     await node(4).start();
-    await until(
-      'it is read again',
-      async () => (await outcomeOf(get(node(4), 'with-others'))).value?.equals(LARGE),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(async () => (await outcomeOf(get(node(4), 'with-others'))).value?.equals(LARGE), 'it is read again', {
+      details: () => cluster.output,
+    });
     for (const one of cluster.nodes) {
       expect((await outcomeOf(get(one, 'deleted'))).status).toBe(404);
       expect(await keys(one)).not.toContain('deleted');
     }
     await until(
-      'the machine that was away has removed it',
       () => folders('deleted').every((folder) => !existsSync(folder)),
-      WAIT_MS,
-      () => cluster.output,
+      'the machine that was away has removed it',
+      { details: () => cluster.output },
     );
     await until(
-      'the lost folders are back',
       () => folders('with-others').every((folder) => contentOf(folder).size === 2),
-      WAIT_MS,
-      () => cluster.output,
+      'the lost folders are back',
+      { details: () => cluster.output },
     );
     expect(taken).toHaveLength(2);
   });
@@ -311,15 +294,14 @@ describe('a drive in an unexpected state', () => {
     drives.forEach((drive) => writeFileSync(format(2, drive), wrong[drive - 1]!));
     for (const drive of drives) {
       await until(
-        `both sides say why they do without drive ${drive}`,
         () =>
           [2, 3].every((machine, index) =>
             new RegExp(`m2/e${drive} went offline: .*(corrupted format.json|expected drive)`).test(
               node(machine).output.slice(lines[index]),
             ),
           ),
-        WAIT_MS,
-        () => cluster.output,
+        `both sides say why they do without drive ${drive}`,
+        { details: () => cluster.output },
       );
     }
     const before = drives.map((drive) => contentOf(node(2).drive(drive)));
@@ -331,11 +313,10 @@ describe('a drive in an unexpected state', () => {
     }
     drives.forEach((drive) => writeFileSync(format(2, drive), right[drive - 1]!));
     await until(
-      'the drives have what they missed',
       () =>
         drives.every((drive) => [1, 2, 3, 4].every((machine) => node(2).has(drive, `test1/format-${machine}/xl.meta`))),
-      WAIT_MS,
-      () => cluster.output,
+      'the drives have what they missed',
+      { details: () => cluster.output },
     );
   });
 
@@ -345,23 +326,15 @@ describe('a drive in an unexpected state', () => {
     rmSync(format(3, 1));
     for (const one of cluster.nodes) await put(one, `without-format-${one.machine}`, LARGE);
     for (const one of cluster.nodes) expect((await get(one, 'before-removal')).equals(LARGE)).toBe(true);
-    await until(
-      'the drive has its identity again',
-      () => existsSync(format(3, 1)),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => existsSync(format(3, 1)), 'the drive has its identity again', { details: () => cluster.output });
     expect(JSON.parse(readFileSync(format(3, 1), 'utf8'))).toEqual(JSON.parse(right));
     const missing = (): string[] =>
       ['before-removal', ...cluster.nodes.map(({ machine }) => `without-format-${machine}`)].filter(
         (key) => !node(3).has(1, `test1/${key}/xl.meta`),
       );
-    await until(
-      'the drive has what it missed',
-      () => missing().length === 0,
-      WAIT_MS,
-      () => `${missing().join()}\n${cluster.output}`,
-    );
+    await until(() => missing().length === 0, 'the drive has what it missed', {
+      details: () => `${missing().join()}\n${cluster.output}`,
+    });
   });
 
   it('one whose directory is inaccessible is skipped, and healed once it is accessible', async () => {
@@ -375,20 +348,18 @@ describe('a drive in an unexpected state', () => {
       for (const one of cluster.nodes) await put(one, `closed-${one.machine}`, LARGE);
       for (const one of cluster.nodes) expect((await get(one, 'closed-4')).equals(LARGE)).toBe(true);
       await until(
-        'it is said',
         () =>
           /m4\/e1 went offline: .*the file mode denies access; run: chmod -R u\+rwX /.test(node(4).output.slice(lines)),
-        WAIT_MS,
-        () => cluster.output,
+        'it is said',
+        { details: () => cluster.output },
       );
     } finally {
       chmodSync(drive, 0o755);
     }
     await until(
-      'the drive has what it missed',
       () => cluster.nodes.every(({ machine }) => node(4).has(1, `test1/closed-${machine}/xl.meta`)),
-      WAIT_MS,
-      () => cluster.output,
+      'the drive has what it missed',
+      { details: () => cluster.output },
     );
   });
 
@@ -415,10 +386,9 @@ describe('a drive in an unexpected state', () => {
     ]);
     right.forEach((bytes, index) => writeFileSync(format(1, index + 1), bytes));
     await until(
-      'the drives have what they missed',
       () => [1, 2].every((drive) => node(1).has(drive, 'test1/started/xl.meta')),
-      WAIT_MS,
-      () => cluster.output,
+      'the drives have what they missed',
+      { details: () => cluster.output },
     );
   });
 
@@ -433,14 +403,13 @@ describe('a drive in an unexpected state', () => {
     for (const round of ['swapped', 'back']) {
       swap();
       await until(
-        'every drive takes part',
         async () => {
           await put(node(2), round, LARGE);
           expect((await get(node(3), round)).equals(LARGE)).toBe(true);
           return folders(round).every((folder) => contentOf(folder).size === 2);
         },
-        WAIT_MS,
-        () => cluster.output,
+        'every drive takes part',
+        { details: () => cluster.output },
       );
       // What was written before anybody looked again lies on the wrong drive, and is not taken for what it is not.
       for (const reader of cluster.nodes) expect((await get(reader, 'swapped')).equals(LARGE)).toBe(true);

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove, text } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 let cluster: TestCluster;
 let m1: TestNode;
@@ -65,12 +65,7 @@ describe('a cluster of three machines with two drives each', () => {
     for (const node of cluster.nodes) await put(node, `renamed-${node.machine}`, LARGE);
     for (const node of cluster.nodes)
       for (const other of cluster.nodes) expect((await get(node, `renamed-${other.machine}`)).equals(LARGE)).toBe(true);
-    await until(
-      'the folder is there again',
-      () => isFormatted(m1.drive(1)),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => isFormatted(m1.drive(1)), 'the folder is there again', { details: () => cluster.output });
     expect(idOf(m1.drive(1))).toBe(id);
     expect(readdirSync(renamed).sort()).toEqual(before);
     expect(existsSync(join(renamed, 'test2'))).toBe(false);
@@ -88,12 +83,7 @@ describe('a cluster of three machines with two drives each', () => {
     await makeBucket(m2, 'test3');
     await makeBucket(m1, 'test4');
     for (const node of cluster.nodes) await put(node, `removed-${node.machine}`, LARGE);
-    await until(
-      'the folder is there again',
-      () => isFormatted(m1.drive(1)),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => isFormatted(m1.drive(1)), 'the folder is there again', { details: () => cluster.output });
   });
 
   const OBJECTS = [
@@ -116,13 +106,8 @@ describe('a cluster of three machines with two drives each', () => {
       await m1.stop();
       m1.wipe(1);
       await m1.start();
-      await until(
-        'the drive is formatted again',
-        () => isFormatted(m1.drive(1)),
-        WAIT_MS,
-        () => cluster.output,
-      );
-      await until('all six drives count', async () => (await m1.health('cluster')) === 200);
+      await until(() => isFormatted(m1.drive(1)), 'the drive is formatted again', { details: () => cluster.output });
+      await until(async () => (await m1.health('cluster')) === 200, 'all six drives count');
       await m1.waitForOutput(/drives? online/);
       for (const node of cluster.nodes) expect(await keys(node)).toEqual(OBJECTS);
     },
@@ -151,21 +136,17 @@ describe('a cluster of three machines with two drives each', () => {
     m1.wipe(1);
     m1.wipe(2);
     await m1.start();
-    await until(
-      'both drives are formatted again',
-      () => m1.drives.every(isFormatted),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => m1.drives.every(isFormatted), 'both drives are formatted again', {
+      details: () => cluster.output,
+    });
     expect((await get(m1, 'both-removed')).equals(LARGE)).toBe(true);
   });
 
   it('7: accepts buckets and objects without a failure while a node is stopped', { tags: ['soak'] }, async () => {
     await until(
-      'the first machine is healed',
       () => [1, 2].every((drive) => [...OBJECTS, 'both-removed'].every((key) => m1.has(drive, `test1/${key}/xl.meta`))),
-      WAIT_MS,
-      () => cluster.output,
+      'the first machine is healed',
+      { details: () => cluster.output },
     );
     await m2.stop();
     await makeBucket(m3, 'test5');
@@ -186,10 +167,9 @@ describe('a cluster of three machines with two drives each', () => {
       const before = m1.drives.map(formatOf);
       // Until then the second machine is no help to the first: what was written without it would be on the third alone.
       await until(
-        'the second machine has what it missed',
         () => !cluster.nodes.flatMap(({ drives }) => drives).some(hasNotes),
-        WAIT_MS,
-        () => cluster.output,
+        'the second machine has what it missed',
+        { details: () => cluster.output },
       );
       await m1.kill();
       for (const drive of [1, 2]) m1.empty(drive);
@@ -201,12 +181,7 @@ describe('a cluster of three machines with two drives each', () => {
         [m2, m3],
         [m3, m2],
       ] as const) {
-        await until(
-          'all drives are healed',
-          () => other.isHealthy(),
-          WAIT_MS,
-          () => cluster.output,
-        );
+        await until(() => other.isHealthy(), 'all drives are healed', { details: () => cluster.output });
         for (const drive of [1, 2])
           expect(everything.filter((key) => !m1.has(drive, `test1/${key}/xl.meta`))).toEqual([]);
         await stopped.stop();

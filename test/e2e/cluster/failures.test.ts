@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../../support/servers/server-process.js';
-import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
+import { ACCESS_KEY, MTS, SECRET_KEY } from '../../support/servers/server-process.js';
+import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
 import {
   LARGE,
   beginUpload,
@@ -27,6 +27,7 @@ import {
   text,
   unfinishedPut,
 } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 let cluster: TestCluster;
 const node = (machine: number): TestNode => cluster.node(machine);
@@ -83,12 +84,9 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await node(1).health('cluster/read')).toBe(503);
     expect(await node(1).health('live')).toBe(200);
     await node(2).start();
-    await until(
-      'a write succeeds',
-      async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200,
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(async () => (await outcomeOf(put(node(1), 'after', 'x'))).status === 200, 'a write succeeds', {
+      details: () => cluster.output,
+    });
     expect((await get(node(1), 'kept')).equals(LARGE)).toBe(true);
     expect(await text(node(2), 'small')).toBe('hello');
   });
@@ -109,7 +107,7 @@ describe('a cluster of three machines with two drives each', () => {
             if ((await outcomeOf(put(node(2), key, LARGE.subarray(0, 300_000)))).status === 200) acknowledged.push(key);
           }
         })();
-        await until('writes are acknowledged', () => acknowledged.length > 10);
+        await until(() => acknowledged.length > 10, 'writes are acknowledged');
         await node(2).kill();
         isOver = true;
         await writing;
@@ -133,12 +131,7 @@ describe('a cluster of three machines with two drives each', () => {
           acknowledged[key] = round;
       }
     });
-    await until(
-      'all have written',
-      () => acknowledged.every((round) => round > 2),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => acknowledged.every((round) => round > 2), 'all have written', { details: () => cluster.output });
     await Promise.all(cluster.nodes.map((one) => one.kill()));
     isOver = true;
     await Promise.all(writers);
@@ -197,17 +190,15 @@ describe('a cluster of three machines with two drives each', () => {
       const upload = unfinishedPut(node(2), 'cut');
       const before = new Set([...tmpOf(node(1)), ...tmpOf(node(3))]);
       const written = (): string[] => [...tmpOf(node(1)), ...tmpOf(node(3))].filter((name) => !before.has(name));
-      await until('parts are being written', () => written().length > 0);
+      await until(() => written().length > 0, 'parts are being written');
       await node(2).kill();
       await upload;
       expect((await get(node(1), 'cut')).equals(LARGE)).toBe(true);
       // What was cut off while it was staged is recovered a minute later; see the tests of recovery.
-      await until(
-        'the other nodes have dropped the parts',
-        () => written().length === 0,
-        45_000,
-        () => JSON.stringify(written()),
-      );
+      await until(() => written().length === 0, 'the other nodes have dropped the parts', {
+        limitMs: 45_000,
+        details: () => JSON.stringify(written()),
+      });
     },
   );
 
@@ -222,19 +213,15 @@ describe('a cluster of three machines with two drives each', () => {
       expect(write.status, write.code).toBe(200);
     }
     await until(
-      'it counts as gone',
       async () =>
         (await node(1).health('cluster')) === 200 && (await outcomeOf(put(node(2), 'quick', 'x'))).status === 200,
-      WAIT_MS,
-      () => cluster.output,
+      'it counts as gone',
+      { details: () => cluster.output },
     );
     node(3).thaw();
-    await until(
-      'it is back',
-      async () => (await outcomeOf(get(node(3), 'hung-4'))).value?.equals(LARGE),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(async () => (await outcomeOf(get(node(3), 'hung-4'))).value?.equals(LARGE), 'it is back', {
+      details: () => cluster.output,
+    });
   });
 
   it('L2: the lock of a writer that was killed is released', { tags: ['soak'] }, async () => {
@@ -245,7 +232,7 @@ describe('a cluster of three machines with two drives each', () => {
     const writers = Array.from({ length: 8 }, async () => {
       for (; !isOver; answered++) await outcomeOf(put(node(2), 'locked', LARGE.subarray(0, 200_000)));
     });
-    await until('each of them has written', () => answered > 8);
+    await until(() => answered > 8, 'each of them has written');
     await node(2).kill();
     isOver = true;
     const next = await outcomeOf(put(node(1), 'locked', 'new'));
@@ -305,18 +292,12 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
       else expect(outcome.status, outcome.code).toBe(503);
     }
     await Promise.all([node(3).start(), node(4).start()]);
-    await until(
-      'node 1 reads it',
-      async () => (await outcomeOf(text(node(1), 'without-1'))).value === 'hello',
-      WAIT_MS,
-      () => cluster.output,
-    );
-    await until(
-      'drive 1 has it too',
-      () => existsSync(join(node(1).drive(1), 'test1', 'large-without-1', 'xl.meta')),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(async () => (await outcomeOf(text(node(1), 'without-1'))).value === 'hello', 'node 1 reads it', {
+      details: () => cluster.output,
+    });
+    await until(() => existsSync(join(node(1).drive(1), 'test1', 'large-without-1', 'xl.meta')), 'drive 1 has it too', {
+      details: () => cluster.output,
+    });
   });
 
   it('K2, K3: finishes a write when one node is killed, and heals it on return; with two down, reads continue and writes are refused', async () => {
@@ -327,10 +308,9 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
     expect((await writing).status).toBe(200);
     await node(4).start();
     await until(
-      'the node that was killed has it too',
       () => existsSync(join(node(4).drive(1), 'test1', 'k2', 'xl.meta')),
-      WAIT_MS,
-      () => cluster.output,
+      'the node that was killed has it too',
+      { details: () => cluster.output },
     );
     await Promise.all([node(3).kill(), node(4).kill()]);
     expect((await get(node(1), 'k3')).equals(LARGE)).toBe(true);
@@ -361,10 +341,10 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
         (await keys(one)).filter((key) => key.startsWith('bulk-'));
       const deletion = outcomeOf(removeAll(node(2), names));
       await until(
-        'it has begun',
         () =>
           readdirSync(join(node(1).drive(1), 'test1')).filter((name) => name.startsWith('bulk-')).length < names.length,
-        10_000,
+        'it has begun',
+        { limitMs: 10_000 },
       );
       await node(2).kill();
       await deletion;
@@ -391,7 +371,6 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
       await node(2).kill();
       const { status } = await completion;
       await until(
-        'it is there or completed again',
         async () => {
           const found = await outcomeOf(head(node(1), key));
           if (found.status === 200) return true;
@@ -399,8 +378,8 @@ describe('a cluster of four machines with one drive each', { tags: ['soak'] }, (
           expect(status, 'an acknowledged completion is there').not.toBe(200);
           return (await outcomeOf(upload.complete(node(1)))).status === 200;
         },
-        WAIT_MS,
-        () => cluster.output,
+        'it is there or completed again',
+        { details: () => cluster.output },
       );
       const bytes = await get(node(3), key);
       expect([bytes.length, bytes[0], bytes.at(-1)]).toEqual([5 * 1024 * 1024 + 1000, 1, 2]);

@@ -6,7 +6,8 @@ import { expect, it } from 'vitest';
 import { Identities } from '../../../src/shared/client/identities/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
-import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
+import { until } from '../../support/wait.js';
 
 /** More than a node has workers: each request comes on a connection of its own, and none may be left out. */
 const REQUESTS = 8;
@@ -32,7 +33,7 @@ it(
   async () => {
     await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
     for (const node of cluster.nodes)
-      await until('all nodes can write', async () => (await node.health('cluster')) === 200);
+      await until(async () => (await node.health('cluster')) === 200, 'all nodes can write');
     const connections = cluster.nodes.map(
       ({ url }) =>
         new S3({ name: 'x', url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY, api: 's3v4', path: 'on', source: '' }),

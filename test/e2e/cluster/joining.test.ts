@@ -5,9 +5,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket, put, text } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 let cluster: TestCluster;
 const node = (machine: number): TestNode => cluster.node(machine);
@@ -69,7 +69,7 @@ describe('an incompatible node', () => {
 
   it('joins once it is compatible', async () => {
     await node(3).start();
-    await until('it reads', async () => (await text(node(3), 'meanwhile').catch(() => '')) === 'y');
+    await until(async () => (await text(node(3), 'meanwhile').catch(() => '')) === 'y', 'it reads');
   });
 });
 
@@ -79,7 +79,7 @@ describe('a cluster started with other drives than its format has', () => {
     const more = [1, 2].map((machine) => `http://${node(machine).host}:${cluster.port}${cluster.root}/m${machine}/e3`);
     for (const one of cluster.nodes) one.launch({ args: [...cluster.args, ...more] });
     for (const one of cluster.nodes) await one.waitForOutput(/belongs to a pool of 6 drives, but .* specifies 8/);
-    for (const one of cluster.nodes) await until('it has ended', () => !one.isRunning);
+    for (const one of cluster.nodes) await until(() => !one.isRunning, 'it has ended');
   });
 });
 
@@ -94,12 +94,9 @@ describe('a node without its peers', () => {
         .output.slice(before)
         .split('\n')
         .filter((line) => line.includes('waiting for the other nodes'));
-    await until(
-      'it says for whom it waits',
-      () => said().some((line) => names.every((name) => line.includes(name))),
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(() => said().some((line) => names.every((name) => line.includes(name))), 'it says for whom it waits', {
+      details: () => cluster.output,
+    });
     expect(await node(1).health('live')).toBe(200);
     expect(await node(1).health('cluster')).toBe(503);
     expect(await node(1).stop()).toBe(0);

@@ -15,10 +15,10 @@ import {
   temporaryFolder,
   workersOf,
   writesPartFile,
-  WAIT_MS,
 } from '../../support/servers/server-process.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 /** Simulates four cores. While `marker` exists, the process seems to have one to itself, however busy the host is. */
 const fourCores = (marker: string): string => `import os from 'node:os';
@@ -66,7 +66,7 @@ it('starts workers under load and retires them afterwards without failing a requ
     },
   });
   const { nodes } = cluster;
-  for (const node of nodes) await until('both nodes can write', async () => (await node.health('cluster')) === 200);
+  for (const node of nodes) await until(async () => (await node.health('cluster')) === 200, 'both nodes can write');
   await makeBucket(nodes[0]!, 'test1');
   expect(nodes.flatMap(workersOf)).toEqual([]);
   const clues = (): string => cluster.output;
@@ -84,9 +84,10 @@ it('starts workers under load and retires them afterwards without failing a requ
     for (const pid of nodes.flatMap(workersOf).filter(writesPartFile)) writers.add(pid);
     return writers.size === 4;
   };
-  await Promise.race([Promise.all(load), until('every worker writes shards', haveAllWritten, WAIT_MS, clues)]).finally(
-    () => (isOver = true),
-  );
+  await Promise.race([
+    Promise.all(load),
+    until(haveAllWritten, 'every worker writes shards', { details: clues }),
+  ]).finally(() => (isOver = true));
   await Promise.all(load);
   rmSync(marker);
   for (const client of clients) client.destroy();
@@ -97,7 +98,7 @@ it('starts workers under load and retires them afterwards without failing a requ
     await sleep(1500);
     return nodes.flatMap(workersOf).length === 0;
   };
-  await until('all workers have exited', areRetired, WAIT_MS, clues);
+  await until(areRetired, 'all workers have exited', { details: clues });
   await areRetired();
   expect(cluster.output).not.toMatch(/request worker \d exited/);
 });

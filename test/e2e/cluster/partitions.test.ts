@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
-import { TestCluster, outcomeOf, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 const isRoot = process.getuid?.() === 0;
 if (!isRoot) console.warn('partitions between machines are tested as root only');
@@ -40,12 +40,9 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     ]);
     expect(alone.status, alone.code).toBe(503);
     expect(among.status, among.code).toBe(200);
-    await until(
-      'the cut is known',
-      async () => (await node(1).health('cluster/read')) === 503,
-      WAIT_MS,
-      () => cluster.output,
-    );
+    await until(async () => (await node(1).health('cluster/read')) === 503, 'the cut is known', {
+      details: () => cluster.output,
+    });
     for (const request of [
       () => get(node(1), 'before'),
       () => put(node(1), 'p1', 'x'),
@@ -62,10 +59,9 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     }
     cluster.hosts.reconnect();
     await until(
-      'the machine that was cut off reads what it missed',
       async () => (await outcomeOf(get(node(1), 'p1'))).value?.equals(LARGE),
-      WAIT_MS,
-      () => cluster.output,
+      'the machine that was cut off reads what it missed',
+      { details: () => cluster.output },
     );
   });
 

@@ -20,8 +20,9 @@ import { expect, it } from 'vitest';
 
 import { scaled } from '../../support/soak.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, workersOf, writesPartFile } from '../../support/servers/server-process.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { get, makeBucket } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 const DATA_SHARDS = 4;
 const MIB = 1024 * 1024;
@@ -88,12 +89,13 @@ it('a write has a spare shard when it is acknowledged, although a worker of anot
     const s3 = clientOf(entry);
     for (const [name, write] of Object.entries(WRITES)) {
       // Until a worker has its own connection, its shards pass through the main processes.
-      await until(`the shards of ${name} go to a worker`, async () => {
+      await until(async () => {
         const [key, bytes, body] = [`key-${count++}`, randomBytes(sentBytes + restBytes), new PassThrough()];
         const written = write(s3, key, body, bytes.length);
         body.write(bytes.subarray(0, sentBytes));
-        const writer = await until('the other node writes shards', () =>
-          [victim.pid, ...workersOf(victim)].find(writesPartFile),
+        const writer = await until(
+          () => [victim.pid, ...workersOf(victim)].find(writesPartFile),
+          'the other node writes shards',
         );
         if (writer !== victim.pid) process.kill(writer, 'SIGKILL');
         body.end(bytes.subarray(sentBytes));
@@ -101,7 +103,7 @@ it('a write has a spare shard when it is acknowledged, although a worker of anot
         expect(drives.filter((drive) => hasShard(drive, key)).length, name).toBeGreaterThan(DATA_SHARDS);
         expect((await get(victim, key)).equals(bytes)).toBe(true);
         return writer !== victim.pid;
-      });
+      }, `the shards of ${name} go to a worker`);
     }
   }
 });
@@ -117,7 +119,7 @@ it('a node cannot be stopped while an upload that began without another node nee
     const [bytes, body] = [randomBytes(4 * MIB), new PassThrough()];
     const written = write(clientOf(entry), key, body, bytes.length);
     body.write(bytes.subarray(0, 3 * MIB));
-    await until('a worker writes shards', () => workersOf(entry).some(writesPartFile));
+    await until(() => workersOf(entry).some(writesPartFile), 'a worker writes shards');
     await restarted.start();
     // A node finishes its own uploads before it stops, and this one does not need the restarted node.
     for (const node of [entry, restarted]) await node.seesOthers();

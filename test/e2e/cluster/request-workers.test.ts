@@ -17,8 +17,9 @@ import { expect, it } from 'vitest';
 
 import { ACCESS_KEY, SECRET_KEY, stagedOn, workersOf, writesPartFile } from '../../support/servers/server-process.js';
 import { IS_SOAK } from '../../support/soak.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket, unfinishedPut } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 /** Connects anew for every request, so that all workers get some. */
 function clientOf({ url }: TestNode): S3Client {
@@ -44,7 +45,7 @@ for (const isTls of IS_SOAK ? [false, true] : [true]) {
       env: { MTS_REQUEST_WORKERS: '2' },
     });
     for (const node of cluster.nodes)
-      await until('both nodes can write', async () => (await node.health('cluster')) === 200);
+      await until(async () => (await node.health('cluster')) === 200, 'both nodes can write');
     const clients = cluster.nodes.map(clientOf);
     const [one, other] = clients as [S3Client, S3Client];
     await one.send(new CreateBucketCommand({ Bucket: 'photos' }));
@@ -69,7 +70,7 @@ for (const isTls of IS_SOAK ? [false, true] : [true]) {
     await cluster.node(2).stop();
     await cluster.node(2).start();
     for (const node of cluster.nodes)
-      await until('both nodes can write again', async () => (await node.health('cluster')) === 200);
+      await until(async () => (await node.health('cluster')) === 200, 'both nodes can write again');
     expect(cluster.output).not.toContain('HTTP 307');
   });
 }
@@ -81,20 +82,21 @@ async function killWorkerMidUpload(cluster: TestCluster): Promise<void> {
   await makeBucket(sender, 'test1');
   // Until a worker has its own connection, its shards pass through the main processes.
   await until(
-    'a worker of the other node writes the shards',
     async () => {
-      await until('no staged data is left', () => stagedOn(drives).length === 0);
+      await until(() => stagedOn(drives).length === 0, 'no staged data is left');
       const upload = unfinishedPut(sender, 'cut');
-      const writer = await until('a worker writes shards', () => workersOf(sender).find(writesPartFile));
-      const remote = await until('the other node writes shards', () =>
-        [receiver.pid, ...workersOf(receiver)].find(writesPartFile),
+      const writer = await until(() => workersOf(sender).find(writesPartFile), 'a worker writes shards');
+      const remote = await until(
+        () => [receiver.pid, ...workersOf(receiver)].find(writesPartFile),
+        'the other node writes shards',
       );
       process.kill(writer, 'SIGKILL');
       await upload;
       if (remote === receiver.pid) await sender.waitForOutput(/request worker \d is serving again/);
       return remote !== receiver.pid;
     },
-    100_000,
+    'a worker of the other node writes the shards',
+    { limitMs: 100_000 },
   );
-  await until('no staged data is left', () => stagedOn(drives).length === 0);
+  await until(() => stagedOn(drives).length === 0, 'no staged data is left');
 }

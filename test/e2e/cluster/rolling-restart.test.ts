@@ -20,8 +20,8 @@ import {
 import { expect, it } from 'vitest';
 
 import { scaled } from '../../support/soak.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
-import { TestCluster, until } from '../../support/cluster/harness.js';
+import { TestCluster } from '../../support/cluster/harness.js';
+import { until, WAIT_MS } from '../../support/wait.js';
 
 const Bucket = 'locked';
 const ROUNDS = scaled(1, 10);
@@ -129,7 +129,7 @@ async function restartUnderLoad(nodes: number, drivesPerNode: number, workers: n
   ).toEqual([]);
   for (const node of cluster.nodes)
     expect(node.output.match(/restarting at an operator's request/g)).toHaveLength(ROUNDS);
-  await until('the cluster is healthy', () => cluster.node(1).isHealthy());
+  await until(() => cluster.node(1).isHealthy(), 'the cluster is healthy');
   for (const client of clients) {
     expect(client.requests).toBeGreaterThan(ROUNDS);
     await client.checkAll();

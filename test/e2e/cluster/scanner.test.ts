@@ -7,8 +7,9 @@ import { Admin, JobsClient, type JobDetails } from '../../../src/shared/client/a
 import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
 import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
-import { TestCluster, until } from '../../support/cluster/harness.js';
+import { TestCluster } from '../../support/cluster/harness.js';
 import { makeBucket, put } from '../../support/cluster/s3.js';
+import { until } from '../../support/wait.js';
 
 const OBJECTS = 600;
 /** Keys below `.minio.sys` that a scan also visits, at most. */
@@ -42,13 +43,12 @@ it('shares a scan between nodes, and continues it after kill -9', { timeout: 300
   const jobs = new JobsClient(s3);
   const scan = (what: string, isSo: (job: JobDetails) => boolean): Promise<JobDetails> =>
     until(
-      what,
       async () => {
         const job = await jobs.status('scanner').catch(() => undefined);
         return job !== undefined && isSo(job) && job;
       },
-      120_000,
-      () => cluster.output,
+      what,
+      { details: () => cluster.output },
     );
 
   await restart([1, 2, 3], { MINIO_SCANNER_CYCLE: '1h' });

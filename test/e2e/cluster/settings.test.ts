@@ -5,7 +5,8 @@ import { expect, it } from 'vitest';
 import { Configuration } from '../../../src/shared/client/configuration/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
-import { TestCluster, until, type TestNode } from '../../support/cluster/harness.js';
+import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
+import { until } from '../../support/wait.js';
 
 /** More than a node has workers: each request comes on a connection of its own. */
 const REQUESTS = 8;
@@ -25,7 +26,7 @@ async function originsOf({ url }: TestNode, origin: string): Promise<(string | u
 it('a setting takes effect on all nodes immediately', { tags: ['long'] }, async () => {
   await using cluster = await TestCluster.start({ nodes: 2, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
   for (const node of cluster.nodes)
-    await until('both nodes can write', async () => (await node.health('cluster')) === 200);
+    await until(async () => (await node.health('cluster')) === 200, 'both nodes can write');
   const [url = ''] = cluster.nodes.map((node) => node.url);
   const s3 = new S3({
     name: 'x',

@@ -17,7 +17,7 @@ import {
 import type { Peer } from '../../../src/shared/net/index.js';
 import { change, putOf, putWithParts, readPart, textOf } from '../../support/contracts/drive-samples.js';
 import { listeningNode, connectionTo, stateOf, type TestNode } from '../../support/servers/peers.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const ID = '2f3b7a52-3a3c-4d0e-9d52-1f6f1f0c7a11';
 const WAIT = { timeout: WAIT_MS, interval: 10 };

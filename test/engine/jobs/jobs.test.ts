@@ -7,8 +7,9 @@ import type { StoreContext } from '../../../src/engine/store/context.js';
 import { createStore, walkSet, type Store } from '../../../src/engine/store/index.js';
 import { FaultyDrive } from '../../support/doubles/faulty-drive.js';
 import { poolOf } from '../../support/drives/deployment.js';
-import { fastPause, until } from '../../support/drives/healing-setup.js';
+import { fastPause } from '../../support/drives/healing-setup.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
+import { until } from '../../support/wait.js';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `key-${String(i).padStart(2, '0')}`);
 const REQUEST = { kind: 'test', params: { bucket: BUCKET }, description: 'all keys' };
@@ -58,7 +59,7 @@ async function setUp() {
 }
 
 async function ended({ jobs }: Store, id: string): Promise<JobStatus> {
-  await until(async () => (await jobs.status(id)).endedMs !== undefined, 30_000);
+  await until(async () => (await jobs.status(id)).endedMs !== undefined);
   return jobs.status(id);
 }
 
@@ -137,7 +138,7 @@ it("continues the task of a dead node at its checkpoint, on a node that has none
   const { id } = await first.jobs.start(REQUEST);
   await until(() => seen.visited.includes('key-06'));
   const second = node({ deployment: { id: deploymentId, pools: [poolOf([remote], deploymentId, 0)] } });
-  await until(async () => (await second.jobs.status(id)).tasks[0]?.key === 'key-05', 30_000);
+  await until(async () => (await second.jobs.status(id)).tasks[0]?.key === 'key-05');
   seen.blockAt = '';
   locker.die();
   expect(await ended(second, id)).toMatchObject({ state: 'completed', done: { objects: 12 } });

@@ -1,9 +1,9 @@
 import { describe, expect, it, vi } from 'vitest';
 import { isStorageError } from '../../../src/shared/base/index.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { poolOf } from '../../support/drives/deployment.js';
 import { TestSet, BUCKET, content, contextOver, leftovers } from '../../support/drives/test-set.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 describe('concurrent requests for one key', () => {
   it('see only complete objects, never an older one after a newer one, and the last writer wins', async () => {

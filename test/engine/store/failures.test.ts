@@ -12,7 +12,6 @@ import { agreedVersions } from '../../../src/engine/store/read/merge-versions.js
 import { putObject } from '../../../src/engine/store/write/put.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
 import { FaultyDrive, type FaultyCall } from '../../support/doubles/faulty-drive.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { poolOf } from '../../support/drives/deployment.js';
 import {
   BUCKET,
@@ -23,6 +22,7 @@ import {
   finalizeWithMd5,
   leftovers,
 } from '../../support/drives/test-set.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const OLD = content(700_000, 1);
 const NEW = content(1_300_000, 2);

@@ -11,8 +11,8 @@ import type { Store } from '../../../src/engine/store/index.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { scaled } from '../../support/soak.js';
 import { FreshDeployment, poolOf, storeOver } from '../../support/drives/deployment.js';
-import { until } from '../../support/drives/healing-setup.js';
 import { body, content, finalizeWithMd5 } from '../../support/drives/test-set.js';
+import { until } from '../../support/wait.js';
 
 type Shortage = 'bytes' | 'inodes';
 

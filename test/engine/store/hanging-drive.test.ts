@@ -7,9 +7,9 @@ import { Latency } from '../../../src/engine/store/read/latency.js';
 import { raceShards } from '../../../src/engine/store/read/shard-race.js';
 import { FaultyDrive } from '../../support/doubles/faulty-drive.js';
 import { IS_SOAK } from '../../support/soak.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { FreshDeployment, storeOver } from '../../support/drives/deployment.js';
 import { body, content, finalizeWithMd5 } from '../../support/drives/test-set.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const PUT = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 } as const;
 

@@ -7,9 +7,9 @@ import type { JobKind } from '../../../src/engine/jobs/index.js';
 import { createStore, type Store } from '../../../src/engine/store/index.js';
 import { systemObjects } from '../../../src/engine/store/system-objects.js';
 import { TierJournal } from '../../../src/engine/store/tier/journal.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
-import { fastPause, until } from '../../support/drives/healing-setup.js';
+import { fastPause } from '../../support/drives/healing-setup.js';
 import { TestSet, content } from '../../support/drives/test-set.js';
+import { until, WAIT_MS } from '../../support/wait.js';
 
 type Damage = (document: string) => string;
 
@@ -32,7 +32,7 @@ async function setUp() {
     stateSchema: (v) => v.number(),
     async run(task) {
       task.state = ++job.runs;
-      await until(() => !job.isBlocked || task.signal.aborted, 60_000);
+      await until(() => !job.isBlocked || task.signal.aborted);
     },
   };
   const stop = async (): Promise<void> => {
@@ -70,13 +70,13 @@ async function setUp() {
   const interruptedJob = async (): Promise<{ readonly id: string; readonly folder: string }> => {
     job.isBlocked = true;
     const { id } = await start().jobs.start(REQUEST);
-    await until(() => job.runs === 1, 30_000);
+    await until(() => job.runs === 1);
     await stop();
     job.isBlocked = false;
     const { jobs } = JSON.parse(await read('mts/jobs/index.json')) as { jobs: [{ run: string }] };
     return { id, folder: `mts/jobs/${jobs[0].run}` };
   };
-  const isLogged = (text: string): Promise<void> => until(() => logged.some((line) => line.includes(text)), 30_000);
+  const isLogged = (text: string): Promise<true> => until(() => logged.some((line) => line.includes(text)));
   return { testSet, job, start, stop, damage, interruptedJob, isLogged };
 }
 
@@ -115,7 +115,7 @@ describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
     await testSet.put('key', content(10));
     const first = start().healing;
     first.start();
-    await until(() => first.scanner().cycle > 0, 30_000);
+    await until(() => first.scanner().cycle > 0);
     await stop();
     const repair = await damage('mts/scanner.json', change);
     const { healing } = start();
@@ -124,7 +124,7 @@ describe.each(DAMAGE)('a document that is %s', (_, change, message) => {
     expect((await healing.scannerJob())?.error).toContain(`mts/scanner.json ${message}`);
     expect(healing.usage().buckets.get('bucket')).toMatchObject({ objects: 1 });
     await repair();
-    await until(() => healing.scanner().cycle > first.scanner().cycle, 30_000);
+    await until(() => healing.scanner().cycle > first.scanner().cycle);
   });
 
   it('is not acted on in the tier journal', async () => {

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { JobsClient } from '../../../src/shared/client/admin/index.js';
 import { Identities } from '../../../src/shared/client/identities/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
-import { until } from '../../support/drives/healing-setup.js';
 import { openAdmin, type AdminFixture } from '../../support/servers/admin-server.js';
+import { until } from '../../support/wait.js';
 
 let fixture: AdminFixture;
 const clients: S3[] = [];
@@ -16,7 +16,7 @@ const connect = ({ accessKey, secretKey }: { accessKey: string; secretKey: strin
 beforeAll(async () => {
   fixture = await openAdmin(4);
   const jobs = new JobsClient(connect(fixture.server));
-  await until(async () => (await jobs.list())[0]?.state === 'completed', 30_000);
+  await until(async () => (await jobs.list())[0]?.state === 'completed');
 });
 afterAll(async () => {
   for (const s3 of clients) s3.transport.close();

@@ -6,8 +6,8 @@ import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { jsonObjects } from '../../../src/shared/client/admin/json-stream.js';
 import type { LogLine, TraceLine } from '../../../src/shared/client/admin/types.js';
 import { S3 } from '../../../src/shared/client/s3.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { openAdmin, type AdminFixture } from '../../support/servers/admin-server.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 let fixture: AdminFixture;
 let s3: S3;

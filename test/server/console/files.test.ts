@@ -8,10 +8,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { IS_SOAK } from '../../support/soak.js';
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { barriers, firstLoadMs, logIn, openBrowser, openConsole, PHONE } from '../../support/clients/browser.js';
 import { keys, mouse, type InputMethod } from '../../support/clients/input-methods.js';
 import { ROOT, Visitor } from '../../support/clients/visitor.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 let server: RunningServer;
 let browser: Browser;

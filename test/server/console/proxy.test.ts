@@ -8,13 +8,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer } from '../../../src/server/main/index.js';
 import { publicUrls } from '../../../src/server/main/settings/index.js';
-import { ServerProcess, temporaryFolder, WAIT_MS } from '../../support/servers/server-process.js';
+import { ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
 import { OpenIdProvider } from '../../support/services/openid-provider.js';
 import { reservePort } from '../../support/ports.js';
 import { ONE_PROCESS_IN_CI, scaled } from '../../support/soak.js';
 import { openBrowser } from '../../support/clients/browser.js';
 import { Nginx } from '../../support/services/nginx.js';
 import { Visitor } from '../../support/clients/visitor.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const SHIPPED = readFileSync(join(import.meta.dirname, '../../../deploy/nginx-tls.conf'), 'utf8');
 const TLS = 'ssl_certificate /etc/nginx/tls/public.crt; ssl_certificate_key /etc/nginx/tls/private.key;';

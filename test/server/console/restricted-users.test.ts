@@ -3,13 +3,13 @@
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { WAIT_MS } from '../../support/servers/server-process.js';
 import { TYPICAL_POLICIES } from '../../support/models/policy/typical.js';
 import { LdapServer } from '../../support/services/ldap-server.js';
 import { AccessServer, keysOf, policyOf, ROOT } from '../../support/servers/access-fixture.js';
 import { IS_SOAK } from '../../support/soak.js';
 import { barriers, logIn, openBrowser, openConsole } from '../../support/clients/browser.js';
 import { ROOT as CONSOLE, Visitor } from '../../support/clients/visitor.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const ADA = keysOf('ada');
 const FOLDERS = ['ada', 'shared'];

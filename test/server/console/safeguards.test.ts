@@ -6,10 +6,11 @@ import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
-import { temporaryFolder, WAIT_MS } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/servers/server-process.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from '../../support/clients/browser.js';
 import { keys } from '../../support/clients/input-methods.js';
 import { ROOT, Visitor } from '../../support/clients/visitor.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 let server: RunningServer;
 let browser: Browser;

@@ -6,7 +6,7 @@ import { CreateBucketCommand, ListObjectsV2Command, PutObjectCommand } from '@aw
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { patterned, readTree, writeTree } from '../../support/clients/tree.js';
-import { TestCluster, until } from '../../support/cluster/harness.js';
+import { TestCluster } from '../../support/cluster/harness.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, writesPartFile } from '../../support/servers/server-process.js';
 import { reservePort } from '../../support/ports.js';
 import { keysOf, policyOf } from '../../support/servers/access-fixture.js';
@@ -14,6 +14,7 @@ import { scaled } from '../../support/soak.js';
 import { Visitor } from '../../support/clients/visitor.js';
 import { MIB, Session } from '../../support/servers/sftp-fixture.js';
 import { generateKey, OpenSsh, runClient, type Outcome } from '../../support/clients/openssh.js';
+import { until } from '../../support/wait.js';
 
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 const ADA = keysOf('ada');
@@ -135,16 +136,16 @@ it('paramiko copies a tree through temporary names', async () => {
     'denied',
   );
   expectCopy('paramiko');
-  await until('the cut upload is discarded', () => !writesPartFile(cluster.node(1).pid));
+  await until(() => !writesPartFile(cluster.node(1).pid), 'the cut upload is discarded');
   expect(await countOf('paramiko/cut')).toBe(0);
 });
 
 it('a killed client leaves no object', async () => {
   writeFileSync(local('large'), patterned(64 * MIB, 1));
   const running = first.sftp([`put ${local('large')} ${HOME}/large`], '-l16000');
-  await until('the upload reaches a drive', () => writesPartFile(cluster.node(1).pid));
+  await until(() => writesPartFile(cluster.node(1).pid), 'the upload reaches a drive');
   running.child.kill('SIGKILL');
-  await until('the upload is discarded', () => !writesPartFile(cluster.node(1).pid));
+  await until(() => !writesPartFile(cluster.node(1).pid), 'the upload is discarded');
   expect(await countOf('large')).toBe(0);
 });
 
@@ -154,8 +155,9 @@ it('lists a directory of more than one page', async () => {
   const names = Array.from({ length: 1051 }, (_, index) => `file ${index}`).sort();
   // Copying the metadata on the drives is much faster than uploading.
   const homes = [1, 2].flatMap((machine) => cluster.node(machine).drives.map((drive) => join(drive, HOME)));
-  await until('every drive has the file', () =>
-    [1, 2].every((machine) => [1, 2].every((drive) => cluster.node(machine).has(drive, `${HOME}/one/xl.meta`))),
+  await until(
+    () => [1, 2].every((machine) => [1, 2].every((drive) => cluster.node(machine).has(drive, `${HOME}/one/xl.meta`))),
+    'every drive has the file',
   );
   for (const home of homes)
     for (const name of names) {

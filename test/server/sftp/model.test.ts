@@ -6,11 +6,12 @@ import type { Stats } from 'ssh2';
 import { expect, it } from 'vitest';
 
 import { patterned } from '../../support/clients/tree.js';
-import { stagedOn, WAIT_MS } from '../../support/servers/server-process.js';
+import { stagedOn } from '../../support/servers/server-process.js';
 import { generator } from '../../support/fuzzing.js';
 import { ROOT } from '../../support/servers/access-fixture.js';
 import { scaled } from '../../support/soak.js';
 import { MIB, Session, startSftp, statusOf } from '../../support/servers/sftp-fixture.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: scaled(2, 100) }, (_, index) => FIRST_SEED + index);

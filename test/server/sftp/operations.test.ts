@@ -10,10 +10,11 @@ import { HeadObjectCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3
 import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { patterned } from '../../support/clients/tree.js';
-import { MTS, stagedOn, WAIT_MS } from '../../support/servers/server-process.js';
+import { MTS, stagedOn } from '../../support/servers/server-process.js';
 import { policyOf, ROOT } from '../../support/servers/access-fixture.js';
 import { MIB, Session, startSftp, statusOf, testFolder } from '../../support/servers/sftp-fixture.js';
 import { runClient } from '../../support/clients/openssh.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 const PATIENT = { timeout: WAIT_MS };
 const KMS = { MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString('base64')}` };

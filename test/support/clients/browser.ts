@@ -5,9 +5,9 @@ import axe from 'axe-core';
 import { chromium, type Browser, type BrowserContext, type CDPSession, type Page } from 'playwright-core';
 import { expect } from 'vitest';
 
-import { WAIT_MS } from '../servers/server-process.js';
 import { mouse } from './input-methods.js';
 import { ROOT } from './visitor.js';
+import { WAIT_MS } from '../wait.js';
 
 interface Keys {
   readonly url: string;

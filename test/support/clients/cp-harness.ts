@@ -6,9 +6,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
+import { until } from '../wait.js';
 
 const MTS = join(import.meta.dirname, '../../../bin/run.js');
 
@@ -133,15 +133,6 @@ export async function ended(child: ChildProcess): Promise<Ended> {
     .filter((line) => line.startsWith('{'))
     .map((line) => JSON.parse(line) as Record<string, unknown>);
   return { code, ...texts, objects };
-}
-
-/** Polls: what another process writes to disk cannot be awaited. Fails after 30 s. */
-export async function until(claim: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const endMs = Date.now() + 30_000;
-  while (!(await claim())) {
-    if (Date.now() > endMs) throw new Error(`waited in vain for ${what}`);
-    await sleep(20);
-  }
 }
 
 export const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

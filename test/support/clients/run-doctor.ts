@@ -7,7 +7,8 @@ import { S3 } from '../../../src/shared/client/index.js';
 import { examine, type ExamineOptions } from '../../../src/cli/doctor/examine.js';
 import type { FeatureUse, Finding } from '../../../src/cli/doctor/index.js';
 import { runMts, type Ended } from './mts.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, WAIT_MS } from '../servers/server-process.js';
+import { ACCESS_KEY, MTS, SECRET_KEY } from '../servers/server-process.js';
+import { WAIT_MS } from '../wait.js';
 
 export const WAIT = { timeout: WAIT_MS, interval: 500 };
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { WAIT_MS } from '../servers/server-process.js';
+import { WAIT_MS } from '../wait.js';
 
 let count = 0;
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { reservePort } from '../ports.js';
-import { until } from './harness.js';
+import { until } from '../wait.js';
 
 const SHIPPED = join(import.meta.dirname, '../../../deploy/nginx.conf');
 /** In /usr/sbin, which is not on every user's path. */
@@ -90,10 +90,9 @@ export class Balancer implements AsyncDisposable {
   async #start(): Promise<void> {
     this.#nginx = spawn(NGINX, this.#words, { stdio: 'ignore' });
     await until(
-      'the balancer answers',
       async () => (await fetch(`${this.url}/minio/health/live`).catch(() => undefined)) !== undefined,
-      20_000,
-      () => this.errors,
+      'the balancer answers',
+      { limitMs: 20_000, details: () => this.errors },
     );
   }
 }

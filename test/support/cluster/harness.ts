@@ -5,7 +5,6 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { S3Client } from '@aws-sdk/client-s3';
 
 import { one as certificate } from '../fixtures/test-certificates.js';
@@ -15,12 +14,12 @@ import {
   MTS_COMMAND,
   NO_MINIO_CONSOLE,
   SECRET_KEY,
-  WAIT_MS,
   wipe,
   workersOf,
 } from '../servers/server-process.js';
 import { reservePort } from '../ports.js';
 import { LoopbackHosts, NamespaceHosts, type Hosts } from './hosts.js';
+import { until, WAIT_MS } from '../wait.js';
 
 export interface ClusterOptions {
   readonly nodes: number;
@@ -36,22 +35,6 @@ export interface ClusterOptions {
   readonly minio?: string;
   /** Default: `WAIT_MS`. */
   readonly startLimitMs?: number;
-}
-
-/** Waits until something is so; the failure says what did not become so, and what the nodes had to say. */
-export async function until<T>(
-  what: string,
-  isSo: () => Promise<T | undefined | false> | T | undefined | false,
-  limitMs = WAIT_MS,
-  more: () => string = () => '',
-): Promise<T> {
-  const deadline = Date.now() + limitMs;
-  for (;;) {
-    const result = await isSo();
-    if (result !== undefined && result !== false) return result;
-    if (Date.now() > deadline) throw new Error(`within ${limitMs} ms it did not happen that ${what}\n${more()}`);
-    await sleep(50);
-  }
 }
 
 /** The value of a request, or the status and code of its S3 error. */
@@ -243,13 +226,12 @@ export class TestNode {
   /** Serves S3, with as many drives as can be read. */
   async ready(limitMs = WAIT_MS): Promise<void> {
     await until(
-      `node ${this.machine} serves`,
       async () => {
         if (!this.isRunning) throw new Error(`node ${this.machine} ended:\n${this.#output}`);
         return (await this.health('cluster/read')) === 200;
       },
-      limitMs,
-      () => this.cluster.output,
+      `node ${this.machine} serves`,
+      { limitMs, details: () => this.cluster.output },
     );
   }
 
@@ -282,10 +264,9 @@ export class TestNode {
    */
   seesOthers(limitMs = WAIT_MS): Promise<true> {
     return until(
-      `node ${this.machine} sees the others`,
       async () => (await this.health('cluster?maintenance=true')) === 200,
-      limitMs,
-      () => this.cluster.output,
+      `node ${this.machine} sees the others`,
+      { limitMs, details: () => this.cluster.output },
     );
   }
 
@@ -305,10 +286,9 @@ export class TestNode {
   /** Waits for a line in the output of its latest launch, and returns the line. */
   waitForOutput(pattern: RegExp, limitMs = WAIT_MS): Promise<string> {
     return until(
-      `node ${this.machine} says ${String(pattern)}`,
       () => this.#outputSinceLaunch.split('\n').find((line) => pattern.test(line)),
-      limitMs,
-      () => this.cluster.output,
+      `node ${this.machine} says ${String(pattern)}`,
+      { limitMs, details: () => this.cluster.output },
     );
   }
 

@@ -22,9 +22,9 @@ import {
   versionIds,
   walkAll,
 } from './drive-samples.js';
-import { WAIT_MS } from '../servers/server-process.js';
 import { describeRepairs } from './drive-repairs.js';
 import { describeWalks } from './drive-walks.js';
+import { WAIT_MS } from '../wait.js';
 
 /** A drive on an empty root, formatted for nobody; used by one test after the other. */
 interface DriveUnderTest {

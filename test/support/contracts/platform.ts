@@ -8,9 +8,10 @@ import { dirname, join, sep } from 'node:path';
 import { S3 } from '@aws-sdk/client-s3';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, WAIT_MS } from '../servers/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../servers/server-process.js';
 import { reservePort } from '../ports.js';
 import type { Host, Started } from '../release/host.js';
+import { WAIT_MS } from '../wait.js';
 
 type Digests = Record<string, string>;
 

@@ -53,11 +53,3 @@ export async function journalEntries(testSet: TestSet, slot?: number): Promise<n
   const lists = await Promise.all(testSet.drives.map((drive) => drive.listMissed(1000)));
   return lists.flat().reduce((sum, missed) => sum + (slot === undefined || missed.slot === slot ? missed.count : 0), 0);
 }
-
-export async function until(condition: () => Promise<boolean> | boolean, limitMs = 10_000): Promise<void> {
-  const endMs = performance.now() + limitMs;
-  while (!(await condition())) {
-    if (performance.now() > endMs) throw new Error(`not within ${limitMs} ms: ${condition.toString()}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}

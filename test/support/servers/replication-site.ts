@@ -7,7 +7,7 @@ import { replicationDocument, taggingDocument, type ReplicationRule } from '../.
 import { md5Header, readText, S3, type S3Request } from '../../../src/shared/client/index.js';
 import type { ReplicationStatus, TargetStatus } from '../../../src/server/replication/index.js';
 import { sealPayload } from '../../../src/shared/encoding/index.js';
-import { WAIT_MS } from './server-process.js';
+import { WAIT_MS } from '../wait.js';
 
 export const WAIT = { timeout: WAIT_MS, interval: 50 };
 

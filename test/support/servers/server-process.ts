@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { reservePort } from '../ports.js';
+import { WAIT_MS } from '../wait.js';
 
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
@@ -13,8 +14,6 @@ export const MTS = process.env['MTS_TEST_PROGRAM'] ?? join(import.meta.dirname, 
 const executable = process.env['MTS_EXECUTABLE'];
 /** Starts mts: the single executable that MTS_EXECUTABLE names, or else `MTS`. */
 export const MTS_COMMAND: readonly [string, ...string[]] = executable ? [executable] : [process.execPath, MTS];
-/** How long a test waits for an event. It only ends a test that has failed, so it allows for a very busy machine. */
-export const WAIT_MS = 150_000;
 /** A command prefix that subjects root to file permissions. */
 export const WITHOUT_ROOT_FILE_ACCESS: readonly string[] =
   process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override,-dac_read_search'] : [];

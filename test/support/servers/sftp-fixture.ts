@@ -7,8 +7,9 @@ import { promisify } from 'node:util';
 import ssh2, { type Client, type ConnectConfig, type FileEntryWithStats, type SFTPWrapper } from 'ssh2';
 import { onTestFinished } from 'vitest';
 
-import { temporaryFolder, WAIT_MS } from './server-process.js';
+import { temporaryFolder } from './server-process.js';
 import { AccessServer, ROOT, type Keys } from './access-fixture.js';
+import { WAIT_MS } from '../wait.js';
 
 export const MIB = 1024 * 1024;
 const STATUS_NAMES = ['ok', 'eof', 'missing', 'denied', 'failure', 'malformed', '', '', 'unsupported'];

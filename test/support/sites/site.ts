@@ -8,8 +8,9 @@ import { Identities } from '../../../src/shared/client/identities/index.js';
 import { isS3Error, md5Header, readText, S3 } from '../../../src/shared/client/index.js';
 import { ReplicationAdmin } from '../../../src/shared/client/replication/index.js';
 import { sealPayload } from '../../../src/shared/encoding/index.js';
-import { ServerProcess, temporaryFolder, WAIT_MS } from '../servers/server-process.js';
+import { ServerProcess, temporaryFolder } from '../servers/server-process.js';
 import { ONE_PROCESS_IN_CI } from '../soak.js';
+import { WAIT_MS } from '../wait.js';
 
 export const WAIT = { timeout: WAIT_MS, interval: 200 };
 export const BUCKET = 'papers';

@@ -1,7 +1,8 @@
 /** One process of the command line. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
-import { MTS_COMMAND, WAIT_MS } from '../servers/server-process.js';
+import { MTS_COMMAND } from '../servers/server-process.js';
+import { WAIT_MS } from '../wait.js';
 
 /** The time after which a command counts as hanging. */
 export const DEADLINE_MS = Number(process.env['MTS_TEST_WAIT_MS'] ?? WAIT_MS);

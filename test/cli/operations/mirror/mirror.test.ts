@@ -30,7 +30,8 @@ import { DryRun } from '../../../../src/cli/operations/transfer/dry-run.js';
 import { transferContext } from '../../../../src/cli/operations/transfer/index.js';
 import type { Location } from '../../../../src/cli/operations/transfer/location.js';
 import { startServer, type RunningServer } from '../../../../src/server/main/index.js';
-import { MTS, WITHOUT_ROOT_FILE_ACCESS, WAIT_MS } from '../../../support/servers/server-process.js';
+import { MTS, WITHOUT_ROOT_FILE_ACCESS } from '../../../support/servers/server-process.js';
+import { WAIT_MS } from '../../../support/wait.js';
 
 const MIB = 1024 * 1024;
 const HOUR_S = 3600;

@@ -36,6 +36,7 @@ import {
   textOf,
   versionIds,
 } from '../../../support/contracts/drive-samples.js';
+import { WAIT_MS } from '../../../support/wait.js';
 
 describeDrive('LocalDrive', () => {
   const folder = mkdtempSync(join(tmpdir(), 'mts-drive-'));
@@ -57,11 +58,6 @@ function format(root: string, id: string): void {
     join(root, SYSTEM_VOLUME, 'format.json'),
     JSON.stringify({ version: '1', format: 'xl', id: 'd', xl: { version: '3', this: id, sets: [[id]] } }),
   );
-}
-
-/** Calls until the answer is the expected one: the identity is looked at once a second. */
-async function eventually(check: () => Promise<void>): Promise<void> {
-  await vi.waitFor(check, { timeout: 5000, interval: 100 });
 }
 
 describe('LocalDrive', () => {
@@ -123,7 +119,7 @@ describe('LocalDrive', () => {
       expect(drive.state).toBe('offline');
       expect(existsSync(root)).toBe(false);
       renameSync(`${root}-away`, root);
-      await eventually(() => Promise.resolve(expect(drive.state).toBe('online')));
+      await vi.waitFor(() => Promise.resolve(expect(drive.state).toBe('online')), WAIT_MS);
       expect(await versionIds(drive, 'bucket', 'key')).toEqual(['null']);
       await change(drive, 'bucket', 'key', putOf({ modTimeNs: 1n }, 'again'));
     });
@@ -150,7 +146,7 @@ describe('LocalDrive', () => {
         expect(drive.state).toBe('foreign');
       }
       format(root, ID);
-      await eventually(() => refusal(drive.readFile('bucket', 'x'), 'file-not-found'));
+      await vi.waitFor(() => refusal(drive.readFile('bucket', 'x'), 'file-not-found'), WAIT_MS);
       expect(drive.state).toBe('online');
     });
 
@@ -162,7 +158,7 @@ describe('LocalDrive', () => {
       await refusal(drive.createPart(randomUUID(), randomUUID(), 1).write([bytesOf('x')]), 'drive-foreign');
       const back = async (): Promise<void> => {
         format(root, ID);
-        await eventually(() => refusal(drive.readFile('bucket', 'x'), 'file-not-found'));
+        await vi.waitFor(() => refusal(drive.readFile('bucket', 'x'), 'file-not-found'), WAIT_MS);
       };
       await back();
       const [transaction, dataDir] = [randomUUID(), randomUUID()];
@@ -230,9 +226,9 @@ describe('LocalDrive', () => {
       await refusal(late.listVolumes(), 'drive-not-found');
       await refusal(late.makeVolume('bucket'), 'drive-not-found');
       mkdirSync(join(base, 'late'));
-      await eventually(async () => {
+      await vi.waitFor(async () => {
         await late.makeVolume('bucket');
-      });
+      }, WAIT_MS);
       await late.close();
     });
   });
@@ -366,7 +362,7 @@ describe('LocalDrive', () => {
       expect(await Promise.race([ended, sleep(20, 'hung')])).toBe('hung');
       closeSync(openSync(join(root, 'bucket', 'fifo'), 'w'));
       expect(await ended).toBe('ended');
-      await eventually(() => Promise.resolve(expect(slow.state).toBe('online')));
+      await vi.waitFor(() => Promise.resolve(expect(slow.state).toBe('online')), WAIT_MS);
       await refusal(slow.readFile('bucket', 'x'), 'file-not-found');
       await slow.close();
     });

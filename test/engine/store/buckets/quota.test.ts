@@ -3,8 +3,9 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { SystemClock, isStorageError } from '../../../../src/shared/base/index.js';
 import { createStore } from '../../../../src/engine/store/index.js';
-import { fastPause, until } from '../../../support/drives/healing-setup.js';
+import { fastPause } from '../../../support/drives/healing-setup.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
+import { until } from '../../../support/wait.js';
 
 const options = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 };
 const REFUSED = 'quota-exceeded';

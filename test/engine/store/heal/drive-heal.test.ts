@@ -10,7 +10,8 @@ import type { StoreOptions } from '../../../../src/engine/store/store.js';
 import { systemObjects } from '../../../../src/engine/store/system-objects.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 import { filesBelow } from '../../../support/drives/damage.js';
-import { fastPause, journalEntries, until } from '../../../support/drives/healing-setup.js';
+import { fastPause, journalEntries } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 const SLOT = 1;
 

@@ -8,7 +8,8 @@ import type { Drive, DriveInfo } from '../../../../src/engine/drive/index.js';
 import { describeOutOfSpace, capacityOf, describeTooSmall } from '../../../../src/engine/store/heal/drive-capacity.js';
 import { BUCKET, TestSet, content } from '../../../support/drives/test-set.js';
 import { filesBelow } from '../../../support/drives/damage.js';
-import { healingOf, journalEntries, until, wanting } from '../../../support/drives/healing-setup.js';
+import { healingOf, journalEntries, wanting } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 const MiB = 1024 * 1024;
 

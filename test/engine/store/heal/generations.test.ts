@@ -6,7 +6,8 @@ import { silentLog } from '../../../../src/shared/base/index.js';
 import { healWholeDrive } from '../../../../src/engine/store/heal/tracker-file.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
-import { fastPause, until } from '../../../support/drives/healing-setup.js';
+import { fastPause } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 const SLOT = 2;
 

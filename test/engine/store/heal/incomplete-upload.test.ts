@@ -7,7 +7,8 @@ import { putPart } from '../../../../src/engine/store/multipart/put-part.js';
 import { createUpload } from '../../../../src/engine/store/multipart/create.js';
 import type { PartInfo } from '../../../../src/engine/store/types.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
-import { healingOf, journalEntries, until, wanting } from '../../../support/drives/healing-setup.js';
+import { healingOf, journalEntries, wanting } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 const FULL = 5 * 1024 * 1024;
 const WHOLE = Buffer.concat([1, 2, 3, 4].map((number) => content(FULL, number)));

@@ -19,7 +19,8 @@ import { listObjects } from '../../../../src/engine/store/list/list.js';
 import { recover } from '../../../../src/engine/store/write/recovery.js';
 import { updateMetadata } from '../../../../src/engine/store/write/update-metadata.js';
 import { BUCKET, TestSet, content, leftovers } from '../../../support/drives/test-set.js';
-import { healingOf, fastPause, journalEntries, until, wanting } from '../../../support/drives/healing-setup.js';
+import { healingOf, fastPause, journalEntries, wanting } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 /** Objects of every kind, as they are before some drive goes away. */
 async function populate(testSet: TestSet): Promise<void> {

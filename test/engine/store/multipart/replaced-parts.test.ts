@@ -12,8 +12,8 @@ import { listParts } from '../../../../src/engine/store/multipart/list-parts.js'
 import { putPart } from '../../../../src/engine/store/multipart/put-part.js';
 import { encodeInline } from '../../../../src/engine/store/write/inline-shards.js';
 import { ObjectFiles, filesBelow } from '../../../support/drives/damage.js';
-import { until } from '../../../support/drives/healing-setup.js';
 import { BUCKET, TestSet, body, content, md5 } from '../../../support/drives/test-set.js';
+import { until } from '../../../support/wait.js';
 
 const KEY = 'key';
 const SIZE = 30_000;

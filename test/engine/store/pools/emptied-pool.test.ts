@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { until } from '../../../support/drives/healing-setup.js';
 import { body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 import { ALL, BUCKET, TwoPools, put, read } from './two-pools.js';
+import { until } from '../../../support/wait.js';
 
 it.each([0, 1])('nothing depends on the drives of pool %d once it is decommissioned', async (emptied) => {
   await using pools = new TwoPools([1, 1]);
@@ -28,7 +28,7 @@ it.each([0, 1])('nothing depends on the drives of pool %d once it is decommissio
   await store.makeBucket('created', {});
   await store.deleteBucket('deleted', { force: false });
   store.healing.start();
-  await until(() => store.healing.scanner().cycle > 0, 60_000).finally(() => store.healing.close());
+  await until(() => store.healing.scanner().cycle > 0).finally(() => store.healing.close());
   expect(store.healing.usage().buckets.get(BUCKET)).toMatchObject({ objects: 2 });
 
   // The pool returns with the directory of the deleted bucket.

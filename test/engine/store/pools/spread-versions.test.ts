@@ -4,9 +4,9 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { scaled } from '../../../support/soak.js';
-import { until } from '../../../support/drives/healing-setup.js';
 import { content } from '../../../support/drives/test-set.js';
 import { ALL, BUCKET, TwoPools, put } from './two-pools.js';
+import { until } from '../../../support/wait.js';
 
 const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;
 
@@ -45,7 +45,7 @@ it.each(Array.from({ length: scaled(3, 60) }, (_, index) => index + 1))(
     const xml = `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>${rule}</Rule></LifecycleConfiguration>`;
     await store.updateBucket(BUCKET, new Map([['LifecycleConfigXML', Buffer.from(xml)]]));
     store.healing.start();
-    await until(() => store.healing.scanner().cycle > 0, 60_000).finally(() => store.healing.close());
+    await until(() => store.healing.scanner().cycle > 0).finally(() => store.healing.close());
     const { versions } = await store.listVersions(BUCKET, ALL);
     expect(versions.map(({ key, versionId }) => `${key} ${versionId}`).sort()).toEqual(kept.flat().sort());
   },

@@ -5,8 +5,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { acrossCommits } from '../../../../src/engine/store/read/during-commit.js';
 import { statObject } from '../../../../src/engine/store/read/get.js';
 import { deleteObject } from '../../../../src/engine/store/write/delete.js';
-import { until } from '../../../support/drives/healing-setup.js';
 import { BUCKET, TestSet, content, md5 } from '../../../support/drives/test-set.js';
+import { until } from '../../../support/wait.js';
 
 describe('a read of a 12+4 set while only some drives have committed a change', () => {
   let testSet: TestSet;

@@ -3,7 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { SystemClock, type Log } from '../../../../src/shared/base/index.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
-import { fastPause, until } from '../../../support/drives/healing-setup.js';
+import { fastPause } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 const DAY_MS = 24 * 3_600_000;
 

@@ -3,8 +3,9 @@ import { expect, it } from 'vitest';
 
 import { silentLog } from '../../../../src/shared/base/index.js';
 import { createStore, type ScanHook, type Store } from '../../../../src/engine/store/index.js';
-import { fastPause, until } from '../../../support/drives/healing-setup.js';
+import { fastPause } from '../../../support/drives/healing-setup.js';
 import { BUCKET, TestSet, content } from '../../../support/drives/test-set.js';
+import { until } from '../../../support/wait.js';
 
 function scanning(testSet: TestSet, hook: ScanHook): Store {
   const { deployment, locker, clock, random } = testSet.context;
@@ -21,9 +22,11 @@ it('continues an interrupted scan at its checkpoint, and counts every object onc
     await Promise.all(keys.slice(i, i + 23).map((key) => testSet.put(key, content(10))));
   await testSet.idle();
   const first = scanning(testSet, ({ signal }) => ({
-    visit: ({ key }) => (key === 'key-220' ? until(() => signal.aborted, 60_000) : undefined),
+    visit: async ({ key }) => {
+      if (key === 'key-220') await until(() => signal.aborted);
+    },
   }));
-  await until(async () => (await first.healing.scannerJob())?.done.objects === 220, 60_000);
+  await until(async () => (await first.healing.scannerJob())?.done.objects === 220);
   await first.healing.close();
 
   const cycles: string[][] = [];
@@ -32,7 +35,7 @@ it('continues an interrupted scan at its checkpoint, and counts every object onc
     cycles.push(visited);
     return { visit: ({ key }) => void visited.push(key) };
   });
-  await until(() => second.healing.scanner().cycle > 0, 60_000);
+  await until(() => second.healing.scanner().cycle > 0);
   await second.healing.close();
   await second.idle();
   expect(cycles[0]?.sort()).toEqual(keys.slice(220));
@@ -51,7 +54,7 @@ it('reports the key that a hook failed on, and visits it again although nothing 
     .poll(() => store.healing.scannerJob(), { timeout: 30_000, interval: 20 })
     .toMatchObject({ state: 'failed', failures: [{ bucket: BUCKET, key: 'key', reason: 'the tier is offline' }] });
   isOffline = false;
-  await until(async () => (await store.healing.scannerJob())?.state === 'completed', 30_000);
+  await until(async () => (await store.healing.scannerJob())?.state === 'completed');
   await store.healing.close();
   await store.idle();
 });

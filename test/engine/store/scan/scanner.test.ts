@@ -9,7 +9,8 @@ import { deleteObject } from '../../../../src/engine/store/write/delete.js';
 import { createStore, type Store } from '../../../../src/engine/store/index.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5, readAll } from '../../../support/drives/test-set.js';
 import { ObjectFiles } from '../../../support/drives/damage.js';
-import { fastPause, until } from '../../../support/drives/healing-setup.js';
+import { fastPause } from '../../../support/drives/healing-setup.js';
+import { until } from '../../../support/wait.js';
 
 class MovedClock extends SystemClock {
   aheadMs = 0;

@@ -7,7 +7,7 @@ import { recover } from '../../../../src/engine/store/write/recovery.js';
 import { encodeInline } from '../../../../src/engine/store/write/inline-shards.js';
 import type { ObjectInfo } from '../../../../src/engine/store/types.js';
 import { BUCKET, TestSet, content, leftovers } from '../../../support/drives/test-set.js';
-import { WAIT_MS } from '../../../support/servers/server-process.js';
+import { WAIT_MS } from '../../../support/wait.js';
 
 const OLD = content(3000, 1);
 const NEW = content(3500, 2);

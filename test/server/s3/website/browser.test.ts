@@ -13,10 +13,10 @@ import {
   SECRET_KEY,
   ServerProcess,
   temporaryFolder,
-  WAIT_MS,
 } from '../../../support/servers/server-process.js';
 import { reservePort } from '../../../support/ports.js';
 import { confirm, logIn, openBrowser, openConsole } from '../../../support/clients/browser.js';
+import { WAIT_MS } from '../../../support/wait.js';
 
 const MODULES = join(import.meta.dirname, '../../../../node_modules');
 const PYTHON = join(MODULES, '.cache/test-python/bin/python');

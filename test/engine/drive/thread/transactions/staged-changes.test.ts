@@ -19,11 +19,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LocalDrive } from '../../../../../src/engine/drive/index.js';
 import { parseXlMeta, SYSTEM_VOLUME } from '../../../../../src/shared/format/index.js';
 import { bytesOf, change, keysOf, putOf, refusal, textOf } from '../../../../support/contracts/drive-samples.js';
-
-/** Calls until the answer is the expected one: the identity is looked at once a second. */
-async function eventually(check: () => Promise<void>): Promise<void> {
-  await vi.waitFor(check, { timeout: 5000, interval: 100 });
-}
+import { WAIT_MS } from '../../../../support/wait.js';
 
 let base: string;
 let root: string;
@@ -99,7 +95,7 @@ describe('after a crash', () => {
     const dataDir = randomUUID();
     await drive.createPart('live', dataDir, 1).write([bytesOf('still being written')]);
     expect(await drive.listStaged()).toEqual([]);
-    await eventually(() => Promise.resolve(expect(readdirSync(tmp)).toEqual([`live.${dataDir}`])));
+    await vi.waitFor(() => Promise.resolve(expect(readdirSync(tmp)).toEqual([`live.${dataDir}`])), WAIT_MS);
     expect(existsSync('/etc/passwd')).toBe(true);
   });
 
@@ -245,10 +241,10 @@ describe('after a crash', () => {
     drive.attach(own);
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'open'));
     carry(other);
-    await eventually(() => expect(drive.info()).rejects.toMatchObject({ code: 'drive-foreign' }));
+    await vi.waitFor(() => expect(drive.info()).rejects.toMatchObject({ code: 'drive-foreign' }), WAIT_MS);
     await refusal(drive.commit('t1'), 'drive-foreign');
     carry(own);
-    await eventually(async () => void (await drive.info()));
+    await vi.waitFor(async () => void (await drive.info()), WAIT_MS);
     expect(await drive.listStaged({ abandonedMs: 60_000 })).toMatchObject([{ id: 't1', path: 'key', state: 'staged' }]);
   });
 
@@ -259,15 +255,16 @@ describe('after a crash', () => {
     await drive.createPart('closed', randomUUID(), 1).close();
     await drive.createPart('under-way', randomUUID(), 1).close();
     renameSync(root, join(base, 'away'));
-    await eventually(() => expect(drive.settle('another')).rejects.toMatchObject({ code: 'drive-not-found' }));
+    await vi.waitFor(() => expect(drive.settle('another')).rejects.toMatchObject({ code: 'drive-not-found' }), WAIT_MS);
     await written.abort();
     for (const transaction of ['written', 'closed', 'of another life'])
       await expect(drive.settle(transaction)).rejects.toMatchObject({ code: 'drive-not-found' });
     renameSync(join(base, 'away'), root);
-    await eventually(async () => void (await drive.info()));
+    await vi.waitFor(async () => void (await drive.info()), WAIT_MS);
     expect(await drive.listStaged({ abandonedMs: 0 })).toEqual([]);
-    await eventually(() =>
-      Promise.resolve(expect(readdirSync(tmp).map((name) => name.split('.')[0])).toEqual(['under-way'])),
+    await vi.waitFor(
+      () => Promise.resolve(expect(readdirSync(tmp).map((name) => name.split('.')[0])).toEqual(['under-way'])),
+      WAIT_MS,
     );
   });
 
@@ -279,6 +276,6 @@ describe('after a crash', () => {
     writeFileSync(file, readFileSync(file).subarray(0, 20));
     drive = new LocalDrive(root);
     expect(await drive.listStaged()).toEqual([]);
-    await eventually(() => Promise.resolve(expect(existsSync(file)).toBe(false)));
+    await vi.waitFor(() => Promise.resolve(expect(existsSync(file)).toBe(false)), WAIT_MS);
   });
 });
