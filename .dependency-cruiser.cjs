@@ -1,143 +1,67 @@
-// The dependency layers of docs/internals/architecture.md: a module imports only the modules listed for it, through
-// their index.
-// The package's entry point starts the server in a thread, without loading it.
-const embedded = '^src/server/embedded/index\\.ts$';
-const base = ['base', 'platform'];
-const belowStore = [
-  ...base,
-  'health',
-  'hash',
-  'erasure',
-  'net',
-  'xml',
-  'schema',
-  'format',
-  'bucket',
-  'drive',
-  'cluster',
-  'jobs',
-];
-const belowApis = [
-  ...belowStore,
-  'config',
-  'store',
-  'content',
-  'wire',
-  'zip',
-  'iam',
-  'events',
-  'select',
-  'replication',
-];
-const layers = {
-  base: [],
-  platform: ['base'],
-  health: [],
-  hash: base,
-  erasure: base,
-  wire: base,
-  zip: base,
-  inbound: base,
-  outbound: base,
-  net: [...base, 'outbound'],
-  xml: base,
-  schema: base,
-  config: base,
-  format: [...base, 'hash', 'erasure'],
-  bucket: [...base, 'schema', 'xml', 'format'],
-  content: [...base, 'hash', 'erasure', 'wire', 'net', 'format'],
-  iam: [...base, 'wire', 'schema', 'config', 'net', 'format'],
-  events: [...base, 'hash', 'config', 'net', 'bucket'],
-  select: base,
-  drive: [...base, 'hash', 'erasure', 'net', 'format'],
-  cluster: [...base, 'health', 'hash', 'erasure', 'net', 'format', 'drive'],
-  jobs: [...base, 'schema', 'format', 'cluster'],
-  store: belowStore,
-  client: [...base, 'inbound', 'outbound', 'wire', 'zip', 'xml', 'bucket'],
-  operations: [...base, 'health', 'schema', 'hash', 'wire', 'xml', 'bucket', 'config', 'client'],
-  tiers: [...belowStore, 'content', 'store', 'client', 'jobs'],
-  replication: [...belowStore, 'content', 'store', 'client', 'jobs'],
-  s3: [...belowApis, 'inbound'],
-  sites: [...belowApis, 'client', 's3'],
-  batch: [...belowApis, 'client', 's3'],
-  admin: [...belowApis, 'batch', 'tiers', 's3', 'sites'],
-  web: [...belowApis, 's3', 'admin'],
-  sftp: [...base, 'schema', 'net', 'cluster', 'iam', 'client', 's3'],
-  server: [...belowApis, 'inbound', 'batch', 's3', 'sftp', 'sites', 'admin', 'web', 'operations', 'tiers'],
-  view: [...base, 'hash', 'client', 'operations', 'offline', 'doctor'],
-  tui: [...base, 'hash', 'client', 'operations', 'view'],
-  doctor: [...base, 'zip', 'config', 'format', 'content', 'iam', 'client', 'operations', 'server', 'offline'],
-  offline: [...belowApis, 'client', 'operations', 'replication'],
-};
+// The dependency rules of docs/internals/architecture.md. Its table gives the order: a module imports only those above it.
+const { readFileSync } = require('node:fs');
 
-/** The console is built separately for browsers. It shares the code for cluster status and anonymous access. */
+const page = readFileSync(`${__dirname}/docs/internals/architecture.md`, 'utf8');
+const modules = page.match(/(?<=^\| `)(?:shared|engine|server|cli)\/\w+(?=`)/gm);
+
+/** The console's pages are built separately, for browsers. */
 const pages = '^src/server/console/app/';
 
-/** These have no imports, so code that also runs in browsers can use them. */
-const portable = '^src/(client/(admin/(job-)?types|identities/simulation)|base/(error-text|values|wildcard))\\.ts$';
+/** These files also run in browsers, so they are imported without their module's index. */
+const portable =
+  '^src/shared/(health/|(base/(error-text|values|wildcard)|bucket/anonymous|client/(admin/(job-)?types|identities/simulation))\\.ts$)';
 
-const rules = Object.entries(layers).flatMap(([name, allowed]) => [
-  {
-    name: `${name}-imports`,
-    comment: `src/${name} may import only: ${allowed.join(', ') || 'nothing of ours'}`,
-    severity: 'error',
-    from: { path: `^src/${name}/`, pathNot: pages },
-    to: { path: '^src/[^/]+/', pathNot: [name, ...allowed].map((other) => `^src/${other}/`) },
-  },
-  {
-    name: `${name}-index-only`,
-    comment: `other modules import src/${name} through its index`,
-    severity: 'error',
-    from: { path: '^(src|commands)/', pathNot: [`^src/${name}/`, pages] },
-    to: { path: `^src/${name}/`, pathNot: [`^src/${name}/index\\.ts$`, portable, embedded] },
-  },
-]);
+/** The package's entry point starts the server in a thread, without loading it. */
+const embedded = '^src/server/main/embedded/index\\.ts$';
+
+const forbid = (name, from, to) => ({ name, severity: 'error', from, to });
 
 module.exports = {
   forbidden: [
-    ...rules,
-    {
-      name: 'no-cycles',
-      severity: 'error',
-      from: {},
-      to: { circular: true },
-    },
-    {
-      name: 'view-takes-types-of-offline',
-      comment: 'every command loads view, which must not pull in the engine',
-      severity: 'error',
-      from: { path: '^src/cli/framework/' },
-      to: { path: '^src/(offline|doctor)/', dependencyTypesNot: ['type-only'] },
-    },
-    {
-      name: 'pages-take-pure-modules',
-      severity: 'error',
-      from: { path: pages },
-      to: {
-        path: '^src/',
-        pathNot: [
-          pages,
-          '^src/cli/operations/(cluster/(cluster-(state|views)|prometheus)|buckets/anonymous)\\.ts$',
-          portable,
-        ],
-      },
-    },
-    {
-      name: 'commands-import-user-side',
-      severity: 'error',
-      from: { path: '^commands/', pathNot: '^commands/server\\.ts$' },
-      to: { path: '^src/[^/]+/', pathNot: '^src/(base|platform|client|operations|view|tui|offline|doctor)/' },
-    },
-    {
-      name: 'only-the-server-command-starts-a-server',
-      severity: 'error',
-      from: { path: '^commands/server\\.ts$' },
-      to: { path: '^src/[^/]+/', pathNot: '^src/(base|view|server)/' },
-    },
+    forbid('shared-imports-no-other-part', { path: '^src/shared/' }, { path: '^(commands|src/(?!shared/))' }),
+    forbid(
+      'engine-imports-only-shared',
+      { path: '^src/engine/' },
+      { path: '^(commands|src/(server|cli|shared/client))/' },
+    ),
+    forbid('server-imports-no-cli', { path: '^src/server/' }, { path: '^(commands|src/cli)/' }),
+    forbid(
+      'source-is-in-a-listed-module',
+      {},
+      { path: '^src/', pathNot: `^src/(index\\.ts$|(${modules.join('|')})/)` },
+    ),
+    ...modules.map((name, index) =>
+      forbid(
+        `${name}-imports-only-earlier-modules`,
+        { path: `^src/${name}/` },
+        { path: '^(src|commands)/', pathNot: `^src/(${modules.slice(0, index + 1).join('|')})/` },
+      ),
+    ),
+    forbid(
+      'modules-are-imported-through-their-index',
+      { path: '^(src/\\w+/\\w+/|src/index|commands/)' },
+      { path: '^src/', pathNot: ['^$1', '^src/\\w+/\\w+/index\\.ts$', portable, embedded] },
+    ),
+    forbid('no-cycles', {}, { circular: true }),
+    forbid(
+      'commands-start-without-the-engine',
+      { path: '^(commands|src/cli/(operations|framework|dashboard))/', pathNot: '^commands/server\\.ts$' },
+      { path: '^src/(engine|server)/' },
+    ),
+    forbid(
+      'framework-imports-only-types-of-offline-commands',
+      { path: '^src/cli/framework/' },
+      { path: '^src/cli/(offline|doctor)/', dependencyTypesNot: ['type-only'] },
+    ),
+    forbid(
+      'browser-code-imports-only-portable-files',
+      { path: [pages, portable] },
+      { path: '^src/', pathNot: [pages, portable] },
+    ),
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: 'src/[^/]+/assembly' },
+    exclude: { path: 'src/shared/[^/]+/assembly' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: { exportsFields: ['exports'], conditionNames: ['import', 'node', 'default'] },

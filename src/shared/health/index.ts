@@ -1,6 +1,7 @@
 /**
  * health: what each erasure set can still tolerate, and which nodes can be stopped. The probes, metrics, status views
- * and the choice of a pool all use these functions. It does no I/O and imports no other module, so it runs in browsers.
+ * and the choice of a pool all use these functions. `status/` derives the cluster's status from admin API responses.
+ * The module does no I/O and imports only types, so it runs in browsers.
  */
 export * from './facts.js';
 export * from './maintenance.js';

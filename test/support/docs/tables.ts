@@ -2,7 +2,6 @@
  * Generated tables in docs/. Each follows a comment with its name, such as `<!-- s3 errors -->`. The leading cells come
  * from the source; the remaining cells are written in the page and stay with their row.
  */
-import { createRequire } from 'node:module';
 import { posix } from 'node:path';
 
 import { ADMIN_ERRORS } from '../../../src/server/admin/errors.js';
@@ -23,24 +22,7 @@ import { readCommands } from './commands.js';
 
 type Rows = readonly (readonly string[])[];
 
-const { forbidden: importRules } = createRequire(import.meta.url)('../../../.dependency-cruiser.cjs') as {
-  readonly forbidden: readonly { readonly name: string }[];
-};
-
-const MODULES = importRules.flatMap(({ name }) => /^(.*)-imports$/.exec(name)?.[1] ?? []);
-
-/** The groups of docs/internals/architecture.md, each in dependency order. All other modules are shared. */
-const GROUPS = {
-  engine: ['content', 'drive', 'cluster', 'jobs', 'store'],
-  server: ['iam', 'events', 'select', 'tiers', 'replication', 's3', 'sites', 'batch', 'admin', 'web', 'sftp', 'server'],
-  cli: ['offline', 'doctor', 'view', 'tui'],
-};
-
 const TABLES: Readonly<Record<string, () => Rows>> = {
-  'shared modules': () => moduleRows(MODULES.filter((name) => !Object.values(GROUPS).flat().includes(name))),
-  'engine modules': () => moduleRows(GROUPS.engine),
-  'server modules': () => moduleRows(GROUPS.server),
-  'cli modules': () => moduleRows(GROUPS.cli),
   's3 errors': () => errorRows(S3_ERRORS),
   'admin errors': () => errorRows(ADMIN_ERRORS),
   's3 operations': () => operations.map((row) => [code(row.operation), requestOf(row)]),
@@ -91,10 +73,6 @@ function conditionKeyRows(): Rows {
       .join(', '),
     actions,
   ]);
-}
-
-function moduleRows(names: readonly string[]): Rows {
-  return names.filter((name) => MODULES.includes(name)).map((name) => [code(name)]);
 }
 
 function errorRows(errors: Readonly<Record<string, { readonly status: number; readonly message: string }>>): Rows {
