@@ -1,5 +1,5 @@
 'use strict';
-// Loads the scripts in dist/bundles (see packaging/build.ts), which hold all code of mts and of the packages that it uses.
+// Loads the scripts in dist/bundles (see packaging/bundle/write.ts), which hold all code of mts and of the packages that it uses.
 // V8's code caches are written when mts is built or installed and lie beside the code, so they are as trustworthy as the
 // code. Without them, a command is only slower.
 const fs = require('node:fs');

@@ -40,7 +40,7 @@ if (basename(process.cwd()).startsWith('git-clone')) {
   if (env._PACOTE_NO_PREPARE_ === undefined) {
     if (!existsSync('node_modules/esbuild')) npm('ci', '--ignore-scripts', '--include=dev', '--include=optional');
     undoGlobalLink();
-    // An installation needs neither the compiler's output nor a type check, and oclif.manifest.json is committed.
+    // An installation needs no compiled modules, and oclif.manifest.json is committed.
     npm('run', 'build:package');
   }
 } else if (env.npm_config_ignore_scripts !== 'true' && !(env.npm_command === 'exec' && existsSync('dist/bundles'))) {

@@ -166,8 +166,9 @@ const $fileUrl = (file) => require('node:url').pathToFileURL($root + '/' + file)
 }
 
 /**
- * Bundles code of mts. The modules of src/shared/hash compile WebAssembly and load an add-on when they are imported, so unused
- * ones are always left out; `isMinimal` does that for all modules. With `isSync`, the entry cannot have a top-level await.
+ * Bundles code of mts. The modules of src/shared/hash compile WebAssembly and load an add-on when they are imported, so
+ * unused ones are always left out; `isMinimal` does that for all modules. With `isSync`, the entry cannot have a
+ * top-level await.
  */
 export async function bundleProgram(entry: string, { isMinimal = false, isSync = false } = {}): Promise<Bundle> {
   const result = await bundle(entry, {

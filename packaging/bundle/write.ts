@@ -2,33 +2,19 @@
  * Writes dist/bundles, the scripts that an installation runs: one for each kind of process and thread, and one for each
  * package that is loaded on first use. bin/bundles.js loads them. Only tests import the compiler's output in dist/src.
  */
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, rmSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { basename, dirname, posix } from 'node:path';
-import bundles from '../bin/bundles.js';
-import { join } from '../src/shared/platform/paths.js';
-import { requireAllApplied } from './bundle/applied.js';
-import { bundlePackages, bundleProgram, packageFiles, type Bundle, type External } from './bundle/bundler.js';
-import { libraryTypes } from './bundle/library-types.js';
-import { forOldGlibc } from './bundle/old-glibc.js';
-import { binaryComponents, BUNDLED_COMPONENTS, npmComponent, packageOf } from './inventory/components.js';
-import { licenseFile, sbomFile } from './inventory/documents.js';
+import bundles from '../../bin/bundles.js';
+import { binaryComponents, BUNDLED_COMPONENTS, npmComponent, packageOf } from '../inventory/components.js';
+import { licenseFile, sbomFile } from '../inventory/documents.js';
+import { compiledPath, HASHER, isStarted, sourceFiles, WORKER_PROCESS, write, writeBinaries } from '../sources.js';
+import { requireAllApplied } from './applied.js';
+import { bundlePackages, bundleProgram, packageFiles, type Bundle, type External } from './bundler.js';
+import { libraryTypes } from './library-types.js';
 
-const filesIn = (folder: string, ending: string): string[] =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith(ending))
-    .map((file) => join(folder, file.replace(/\.ts$/, '.js')))
-    .sort();
-
-const WORKER_PROCESS = 'src/server/main/workers/worker-process.js';
-
-/** Modules that are started by their path, as a thread or a process. */
-const STARTED = [...filesIn('src', '-thread.ts'), WORKER_PROCESS];
-
-function write(file: string, text: string | Buffer): void {
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, text);
-}
+const SOURCES = sourceFiles();
+const STARTED = SOURCES.filter(isStarted);
 
 const commandsEntry = (names: readonly string[]): string => `
   ${names.map((name) => `import ${name} from './commands/${name}.js';`).join('\n')}
@@ -37,9 +23,9 @@ const commandsEntry = (names: readonly string[]): string => `
   $exports = { run: (name, argv) => runBundled($root, name, commands[name], argv) };`;
 
 function mainEntry(): string {
-  const files = [...filesIn('commands', '.ts'), 'src/cli/framework/unknown-command.js'];
+  const files = [...SOURCES.filter((file) => file.startsWith('commands/')), 'src/cli/framework/unknown-command.ts'];
   return `import * as library from './src/index.js';
-    const modules = { ${files.map((file) => `'dist/${file}': () => import('./${file}')`).join()} };
+    const modules = { ${files.map((file) => `'${compiledPath(file)}': () => import('./${file}')`).join()} };
     const run = async (argv) => (await import('./src/cli/framework/main.js')).main($root, modules, argv);
     $exports = { framework: () => require('@oclif/core'), library, modules, run };`;
 }
@@ -56,7 +42,7 @@ const programs = await settle({
       bundleProgram(commandsEntry(commands), { isMinimal: true }),
     ]),
   ),
-  ...Object.fromEntries(STARTED.map((file) => [basename(file, '.js'), bundleProgram(`import './${file}';`)])),
+  ...Object.fromEntries(STARTED.map((file) => [basename(file, '.ts'), bundleProgram(`import './${file}';`)])),
 });
 
 const uses: Record<string, External[]> = {};
@@ -71,8 +57,7 @@ requireAllApplied();
 rmSync('dist/bundles', { recursive: true, force: true });
 for (const { name, text } of [...programs, ...packages]) write(`dist/bundles/${name}.js`, text);
 for (const file of packageFiles) copyFileSync(file, `dist/bundles/${basename(file)}`);
-const HASHER = 'node_modules/highwayhasher/dist/node/highwayhasher-x86_64-unknown-linux-gnu.node';
-write('dist/bundles/highwayhasher-linux-x64.node', forOldGlibc(readFileSync(HASHER)));
+writeBinaries();
 write('dist/bundles/library.d.ts', libraryTypes());
 bundles.writeCaches();
 
@@ -92,15 +77,11 @@ write('dist/bundles/sbom.cdx.json', sbomFile(components));
 
 // Importing a CommonJS module would first load Node's parser for its exports.
 for (const file of STARTED) {
-  const bin = posix.relative(dirname(`dist/${file}`), 'bin');
+  const bin = posix.relative(dirname(compiledPath(file)), 'bin');
   const preparation = file === WORKER_PROCESS ? `require('${bin}/process.js').prepareWorkerProcess();\n` : '';
   write(
-    `dist/${file}`,
+    compiledPath(file),
     `const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);
-${preparation}await require('${bin}/bundles.js').load('${basename(file, '.js')}');\n`,
+${preparation}await require('${bin}/bundles.js').load('${basename(file, '.ts')}');\n`,
   );
-}
-for (const file of ['src/shared/erasure/kernel.wasm', 'src/shared/hash/md5.wasm']) {
-  mkdirSync(dirname(`dist/${file}`), { recursive: true });
-  copyFileSync(file, `dist/${file}`);
 }

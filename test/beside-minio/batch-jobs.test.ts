@@ -6,7 +6,8 @@ import { CreateBucketCommand, PutBucketVersioningCommand, S3Client } from '@aws-
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { BatchCalls } from '../../src/shared/client/batch/index.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { scaled, ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { clientOf, hostOf, SOON } from '../support/clients/tiers.js';
 import {

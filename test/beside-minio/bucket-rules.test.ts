@@ -16,7 +16,8 @@ import {
   putRetention,
 } from '../../src/cli/operations/object-lock/index.js';
 import { setTags, tagsOf } from '../../src/cli/operations/objects/tags.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 

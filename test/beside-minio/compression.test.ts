@@ -16,7 +16,8 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/server/main/index.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 it('mc reaches the S3 API on the address that also serves the console', async () => {
   using home = temporaryFolder('mc');

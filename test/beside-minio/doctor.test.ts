@@ -6,7 +6,8 @@ import { readZip } from '../../src/shared/encoding/index.js';
 import { runMts } from '../support/clients/mts.js';
 import { doctor, featureRows, findingsOf, lineOf, mtsOn, WAIT } from '../support/clients/run-doctor.js';
 import { TestCluster } from '../support/cluster/harness.js';
-import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ServerProcess } from '../support/servers/server-process.js';
 import { reservePort } from '../support/ports.js';
 import { MINIO } from './servers.js';
 

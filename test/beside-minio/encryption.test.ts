@@ -15,7 +15,8 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { one as certificate } from '../support/fixtures/test-certificates.js';
 import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { KES, startKes } from './kes.js';

@@ -10,7 +10,8 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 import { MariadbServer } from '../support/services/mariadb-server.js';
 import { PostgresServer } from '../support/services/postgres-server.js';
 import { RedisServer } from '../support/services/redis-server.js';

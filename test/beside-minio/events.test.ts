@@ -9,7 +9,8 @@ import {
 } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, type ServerProcess } from '../support/servers/server-process.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
 import { clientOf } from '../support/fixtures/served.js';
 import { startMinio, startMts } from './servers.js';

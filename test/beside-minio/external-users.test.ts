@@ -5,7 +5,8 @@ import { mkdirSync } from 'node:fs';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { LdapServer } from '../support/services/ldap-server.js';
 import { OpenIdProvider } from '../support/services/openid-provider.js';
 import { MINIO } from './servers.js';

@@ -13,7 +13,8 @@ import { expect, it } from 'vitest';
 
 import { Identities } from '../../src/shared/client/identities/index.js';
 import { S3 } from '../../src/shared/client/s3.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, type ServerProcess } from '../support/servers/server-process.js';
 import { startMinio, startMts } from './servers.js';
 
 type Key = readonly [accessKeyId: string, secretAccessKey: string, sessionToken?: string];

@@ -2,7 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { MTS, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { MTS } from '../support/servers/server-process.js';
 import { unpackFixture } from '../support/fixtures/fixture.js';
 import { countVersions, writeTimes } from '../support/fixtures/served.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';

@@ -13,7 +13,8 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import type { PoolInfo, RebalanceInfo } from '../../src/shared/client/index.js';
 import { startServer } from '../../src/server/main/index.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { reservePort } from '../support/ports.js';
 import { MINIO } from './servers.js';
 

@@ -14,7 +14,8 @@ import {
   type StorageClass,
 } from '@aws-sdk/client-s3';
 import { expect, it, vi } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, type ServerProcess } from '../support/servers/server-process.js';
 import type { Fixture, FixtureVersion } from '../support/fixtures/fixture.js';
 import { clientOf, writeTimes } from '../support/fixtures/served.js';
 import { randomOf } from '../support/drives/rescue-harness.js';

@@ -8,7 +8,8 @@ import { promisify } from 'node:util';
 import { S3, type CreateMultipartUploadRequest } from '@aws-sdk/client-s3';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { one as certificate } from '../support/fixtures/test-certificates.js';
 import { IS_SOAK } from '../support/soak.js';
 import { MINIO } from './servers.js';

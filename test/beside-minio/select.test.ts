@@ -4,7 +4,8 @@ import { CreateBucketCommand, PutObjectCommand, S3Client, SelectObjectContentCom
 import { parse } from 'csv-parse/sync';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { scaled } from '../support/soak.js';
 import { queries, row, type Format } from './select-queries.js';
 import { MINIO } from './servers.js';

@@ -5,7 +5,8 @@ import { expect, it } from 'vitest';
 
 import { Configuration, readShown } from '../../src/shared/client/configuration/index.js';
 import { S3 } from '../../src/shared/client/s3.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder, type ServerProcess } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, type ServerProcess } from '../support/servers/server-process.js';
 import { IS_SOAK } from '../support/soak.js';
 import { startMinio, startMts } from './servers.js';
 

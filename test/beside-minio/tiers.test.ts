@@ -7,7 +7,8 @@ import { expect, it } from 'vitest';
 
 import type { S3 } from '../../src/shared/client/index.js';
 import { Session } from '../../src/cli/operations/index.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { MINIO } from './servers.js';
 
 const ENV = {

@@ -1,7 +1,8 @@
 // @module-tag exhaustive
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 import type { Fixture } from '../support/fixtures/fixture.js';
 import { clientOf, countVersions, writeTimes } from '../support/fixtures/served.js';
 import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js';

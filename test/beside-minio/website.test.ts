@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { request, type RawResponse } from '../support/clients/requester.js';
 import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { MINIO } from './servers.js';

@@ -15,7 +15,7 @@ import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { sealPayload } from '../../src/shared/encoding/index.js';
 import { metricValues } from '../support/servers/metric-values.js';
 import { RemoteLink } from '../support/doubles/remote-link.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { content, md5 } from '../support/drives/test-set.js';
 import { clientOf, crc32Header, digestOf, hostOf, SOON, versionsIn, type Endpoint } from '../support/clients/tiers.js';
 import { runMts, type Ended } from '../support/clients/mts.js';

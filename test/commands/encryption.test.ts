@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { defaultEncryption } from '../../src/shared/bucket/index.js';
 import { parseKmsKeys } from '../../src/engine/content/index.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, openApi, SECRET_KEY, type ApiFixture } from '../support/servers/api-fixture.js';
 import { runMts, type Ended } from '../support/clients/mts.js';
 

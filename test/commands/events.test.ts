@@ -3,7 +3,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
 import { reservePort } from '../support/ports.js';
 import { runMts, spawnMts, type Ended } from '../support/clients/mts.js';

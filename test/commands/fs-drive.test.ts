@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ServerProcess } from '../support/servers/server-process.js';
 import { unpackFixture } from '../support/fixtures/fixture.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';
 import { runMts, spawnMts } from '../support/clients/mts.js';

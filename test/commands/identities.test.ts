@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/shared/client/s3.js';
 import { openAdmin, type AdminFixture } from '../support/servers/admin-server.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { runMts, type Ended } from '../support/clients/mts.js';
 
 const folder = temporaryFolder('identities');

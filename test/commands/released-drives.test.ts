@@ -10,7 +10,7 @@ import type { S3 } from '../../src/shared/client/index.js';
 import { Session } from '../../src/cli/operations/index.js';
 import { startServer, type RunningServer } from '../../src/index.js';
 import { runMts } from '../support/clients/mts.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 const folder = temporaryFolder('released');
 const root = join(folder.toString(), 'released');

@@ -11,7 +11,8 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startServer, type RunningServer } from '../../src/index.js';
-import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ServerProcess } from '../support/servers/server-process.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
 import { runMts, type Ended } from '../support/clients/mts.js';
 

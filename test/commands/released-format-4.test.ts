@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import * as aws from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 import { startServer } from '../../src/index.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const Bucket = 'locked';

@@ -10,7 +10,7 @@ import { compareSites } from '../../src/shared/client/verify/site.js';
 import { silentLog } from '../../src/shared/base/index.js';
 import { openServer, type OpenServer } from '../../src/server/main/server.js';
 import { writeZip } from '../../src/shared/encoding/index.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { clientOf, hostOf, type Endpoint } from '../support/clients/tiers.js';
 import { runMts } from '../support/clients/mts.js';
 

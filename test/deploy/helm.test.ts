@@ -8,7 +8,7 @@ import { parse } from 'yaml';
 
 import { VERSION } from '../../src/server/main/version.js';
 import { NamespaceHosts } from '../support/cluster/hosts.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { one } from '../support/fixtures/test-certificates.js';
 import {
   CHART,

@@ -8,7 +8,7 @@ import { createContext, runInContext } from 'node:vm';
 import { afterAll, describe, expect, it } from 'vitest';
 
 import type * as mts from '../../src/index.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 const ROOT = join(import.meta.dirname, '../..');
 const folder = temporaryFolder('package');

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
-import { MTS, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { MTS, ServerProcess } from '../support/servers/server-process.js';
 import { reservePort } from '../support/ports.js';
 
 const root = join(import.meta.dirname, '../..');

@@ -16,7 +16,8 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vites
 import { IS_SOAK, scaled } from '../support/soak.js';
 import { driveStates } from './drive-states.js';
 import { LoopDrive } from '../support/drives/loop-drive.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const BUCKET = 'broken-drives';

@@ -22,7 +22,7 @@ import { silentLog } from '../../src/shared/base/index.js';
 import { openServer } from '../../src/server/main/server.js';
 import { emptyDrive, flipBits, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 import { one as certificate } from '../support/fixtures/test-certificates.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 interface Served extends AsyncDisposable {
   readonly s3: S3Client;

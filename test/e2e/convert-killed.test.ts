@@ -10,7 +10,8 @@ import { unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 import { clientOf, countVersions, expectEverything, writeTimes } from '../support/fixtures/served.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';
 import { IS_SOAK, scaled } from '../support/soak.js';
-import { MTS, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { MTS } from '../support/servers/server-process.js';
 
 interface Report {
   readonly versionCount: number;

@@ -26,7 +26,8 @@ import { RabbitMq } from '../support/services/rabbitmq.js';
 import { RedisServer } from '../support/services/redis-server.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
 import { scaled } from '../support/soak.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 
 const BUCKET = 'watched';
 const KEYS = Array.from({ length: 50 }, (_, index) => `late/${index}`);

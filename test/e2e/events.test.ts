@@ -13,7 +13,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../src/server/events/index.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const BUCKET = 'watched';

@@ -7,7 +7,8 @@ import { expect, it } from 'vitest';
 import { S3Connection } from '../../src/shared/client/s3-connection.js';
 import { unsealPayload } from '../../src/shared/encoding/index.js';
 import { LdapServer } from '../support/services/ldap-server.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 
 const valueOf = (xml: string, name: string): string => new RegExp(`<${name}>([^<]*)<`).exec(xml)?.[1] ?? '';
 

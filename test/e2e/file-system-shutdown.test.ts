@@ -17,7 +17,8 @@ import {
 import { expect, it, onTestFinished } from 'vitest';
 import { IS_SOAK, scaled } from '../support/soak.js';
 import { LoopDrive } from '../support/drives/loop-drive.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 
 const BUCKETS = ['plain', 'versioned'] as const;
 const CLIENTS_PER_BUCKET = 3;

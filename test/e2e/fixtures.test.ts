@@ -6,7 +6,7 @@ import { snapshotOf } from '../support/fixtures/snapshot.js';
 import { expectEverything, writeTimes } from '../support/fixtures/served.js';
 import { isHealed } from './drive-states.js';
 import { serve } from '../support/servers/serve-fixture.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { until } from '../support/wait.js';
 
 interface Shape {

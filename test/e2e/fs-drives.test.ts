@@ -31,7 +31,7 @@ import { expect, it, describe } from 'vitest';
 import { startServer } from '../../src/server/main/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../support/fixtures/fixture.js';
 import { snapshotOf } from '../support/fixtures/snapshot.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 async function serve(fixture: Fixture): Promise<{ readonly s3: S3Client; readonly url: string } & AsyncDisposable> {
   const { accessKey, secretKey } = fixture.manifest.credentials;

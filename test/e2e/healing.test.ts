@@ -8,7 +8,8 @@ import { describe, expect, it } from 'vitest';
 import { filesBelow } from '../support/drives/damage.js';
 import { content } from '../support/drives/test-set.js';
 import { isHealed } from './drive-states.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { until } from '../support/wait.js';
 
 const BUCKET = 'healing-test';

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { LoopDrive } from '../support/drives/loop-drive.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 it.runIf(process.getuid?.() === 0)('recovers a file system that another mount namespace has a copy of', async () => {
   using folder = temporaryFolder('loop');

@@ -5,7 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { temporaryFolder, workersOf } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { workersOf } from '../support/servers/server-process.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const root = join(import.meta.dirname, '../..');

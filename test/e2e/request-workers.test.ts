@@ -26,12 +26,12 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 
 import { reservePort } from '../support/ports.js';
 import { unfinishedPut } from '../support/cluster/s3.js';
+import { temporaryFolder } from '../support/folders.js';
 import {
   ACCESS_KEY,
   SECRET_KEY,
   ServerProcess,
   stagedOn,
-  temporaryFolder,
   workersOf,
   writesPartFile,
 } from '../support/servers/server-process.js';

@@ -7,7 +7,8 @@ import { ofFixture, unpackFixture } from '../support/fixtures/fixture.js';
 import { expectEverything, writeTimes } from '../support/fixtures/served.js';
 import { scrambleDrives, restoreFormats } from '../support/drives/rescue-harness.js';
 import { serve } from '../support/servers/serve-fixture.js';
-import { MTS, ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { MTS, ServerProcess } from '../support/servers/server-process.js';
 
 function runMts(...words: readonly string[]): {
   readonly code: number | null;

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { test } from 'vitest';
 import { reservePort } from '../support/ports.js';
 import { RemoteSetup } from '../support/servers/remote-server.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 import { ServiceProcess, type ServiceCommand } from '../support/services/service-process.js';
 
 const WEED = join(import.meta.dirname, '../../node_modules/.cache/test-services/seaweedfs/bin/weed');

@@ -11,7 +11,8 @@ import { startServer } from '../../src/server/main/index.js';
 import { certificate, HOST } from '../support/fixtures/proxy-certificate.js';
 import { reservePort } from '../support/ports.js';
 import { RemoteSetup, withKeys } from '../support/servers/remote-server.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY } from '../support/servers/server-process.js';
 import { ServiceProcess, UNPRIVILEGED, type ServiceCommand } from '../support/services/service-process.js';
 
 class Squid extends ServiceProcess {

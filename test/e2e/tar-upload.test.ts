@@ -9,7 +9,8 @@ import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { md5, request, sign, type RequestSpec } from '../support/clients/requester.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, stagedOn, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, stagedOn } from '../support/servers/server-process.js';
 
 const EXTRACT = { 'x-amz-meta-snowball-auto-extract': 'true' };
 let folder: string & Disposable;

@@ -9,7 +9,7 @@ import { expectEverything, writeTimes } from '../support/fixtures/served.js';
 import { FixtureDeployment, storeOver } from '../support/drives/deployment.js';
 import { body, finalizeWithMd5 } from '../support/drives/test-set.js';
 import { serve } from '../support/servers/serve-fixture.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 const TIERS = 'config/tier-config.bin';
 

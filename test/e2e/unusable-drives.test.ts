@@ -8,7 +8,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { ONE_PROCESS_IN_CI } from '../support/soak.js';
-import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ServerProcess } from '../support/servers/server-process.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const POLL = { timeout: WAIT_MS, interval: 250 };

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { mustApply, requireAllApplied } from '../../packaging/bundle/applied.js';
 import * as rewrites from '../../packaging/bundle/rewrites.js';
 import { binaryComponents, npmComponent } from '../../packaging/inventory/components.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 
 it.each<[string, (text: string) => string]>([
   ['isDevelopment()', (text) => rewrites.replaceExactly(text, 'isDev()', 'false')],

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { checkTransfers } from '../../packaging/executable/transfer-check.js';
-import { MTS, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { MTS } from '../support/servers/server-process.js';
 import { corruptRequests } from '../support/release/corruption.js';
 
 /** Checks a stand-in for the executable: this build, with `code` run first in each of its processes. */

@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 
 import { HELM, passesProbes, resourcesIn, startPod, statefulSetOf } from '../support/release/helm.js';
 import { baseImage, buildImage, Container, type Image, type RunOptions } from '../support/release/image.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { execute, MINIO_PROGRAMS, ROOT, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';
 

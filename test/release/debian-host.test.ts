@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, inject, it } from 'vitest';
 
 import { baseImage, Container } from '../support/release/image.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { ipOnly } from '../support/fixtures/test-certificates.js';
 import { MINIO_PROGRAMS, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { parse } from 'yaml';
 
 import { buildImage, Container, type Image } from '../support/release/image.js';
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
 import { unpackFixture } from '../support/fixtures/fixture.js';
 import { one } from '../support/fixtures/test-certificates.js';
 import { IS_SOAK } from '../support/soak.js';

@@ -3,7 +3,8 @@ import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 
-import { ServerProcess, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ServerProcess } from '../support/servers/server-process.js';
 import { execute, NODE, ROOT, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';
 

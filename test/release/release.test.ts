@@ -16,13 +16,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, inject, it, onTestFinished } from 'vitest';
 
 import { RELEASE_NODE_VERSION } from '../../packaging/project.js';
-import {
-  ACCESS_KEY,
-  SECRET_KEY,
-  ServerProcess,
-  temporaryFolder,
-  workersOf,
-} from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess, workersOf } from '../support/servers/server-process.js';
 import { corruptRequests } from '../support/release/corruption.js';
 import { Host } from '../support/release/host.js';
 import { testPlatform } from '../support/contracts/platform.js';

@@ -2,10 +2,12 @@
 import { join, resolve } from 'node:path';
 import type { TestProject } from 'vitest/node';
 
-import { temporaryFolder } from '../support/servers/server-process.js';
+import { ALL_STEPS, build } from '../../packaging/steps.js';
+import { temporaryFolder } from '../support/folders.js';
 import { execute, NODE, NODE_EXE, ROOT, wineEnvironment } from '../support/release/artifacts.js';
 
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
+  build(ALL_STEPS);
   await execute('bash', ['test/release/install-tools.sh'], ROOT);
   const folder = temporaryFolder('artifacts');
   const given = process.env['MTS_RELEASE'];

@@ -5,7 +5,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
-import { ACCESS_KEY, temporaryFolder } from '../support/servers/server-process.js';
+import { temporaryFolder } from '../support/folders.js';
+import { ACCESS_KEY } from '../support/servers/server-process.js';
 import type { Random } from '../support/transfers/random.js';
 import { elements, type Headers } from '../support/transfers/s3.js';
 import { encodeChunks, sha256 } from '../support/clients/requester.js';

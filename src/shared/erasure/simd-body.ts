@@ -157,6 +157,6 @@ function readKernel(): Uint8Array {
   try {
     return readFileSync(file);
   } catch (cause) {
-    throw new Error(`cannot read ${file.pathname}: build it with \`npm run build:wasm\``, { cause });
+    throw new Error(`cannot read ${file.pathname}: build it with \`npm run build\``, { cause });
   }
 }

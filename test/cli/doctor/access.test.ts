@@ -11,7 +11,7 @@ import type { Check, Finding } from '../../../src/cli/doctor/index.js';
 import { openServer, type OpenServer } from '../../../src/server/main/server.js';
 import { API_KEY, KesServer } from '../../support/doubles/kes-server.js';
 import { RemoteLink } from '../../support/doubles/remote-link.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { clientOf } from '../../support/clients/tiers.js';
 import { findingsOf, KEYS, lineOf, runFix, WAIT } from '../../support/clients/run-doctor.js';

@@ -8,7 +8,7 @@ import { afterAll, expect, it } from 'vitest';
 import { silentLog } from '../../../src/shared/base/index.js';
 import type { Finding } from '../../../src/cli/doctor/index.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
-import { temporaryFolder, wipe } from '../../support/servers/server-process.js';
+import { temporaryFolder, wipe } from '../../support/folders.js';
 import { clientOf } from '../../support/clients/tiers.js';
 import { findingsOf, isNotSlowDrive, KEYS, lineOf, runFix, WAIT } from '../../support/clients/run-doctor.js';
 

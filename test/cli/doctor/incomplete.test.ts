@@ -21,7 +21,7 @@ import { putBucketPolicy } from '../../../src/cli/operations/buckets/policy.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { readZip, writeZip } from '../../../src/shared/encoding/index.js';
 import { RemoteLink } from '../../support/doubles/remote-link.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { clientOf } from '../../support/clients/tiers.js';
 import { findingsOf, KEYS, lineOf, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
 

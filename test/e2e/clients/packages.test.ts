@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../../src/shared/base/index.js';
 import { openServer, type OpenServer } from '../../../src/server/main/server.js';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
 import { minioJsSession } from './minio-js.js';
 
 const run = promisify(execFile);

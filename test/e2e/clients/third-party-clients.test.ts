@@ -4,7 +4,8 @@ import { rmSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { readTree, writeTree } from '../../support/clients/tree.js';
 
 const run = promisify(execFile);

@@ -9,13 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
-import {
-  ACCESS_KEY,
-  SECRET_KEY,
-  temporaryFolder,
-  workersOf,
-  writesPartFile,
-} from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, workersOf, writesPartFile } from '../../support/servers/server-process.js';
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';

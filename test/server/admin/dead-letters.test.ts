@@ -9,7 +9,7 @@ import { silentLog } from '../../../src/shared/base/index.js';
 import type { DeadLetterPage } from '../../../src/shared/client/index.js';
 import { DeadLetterStore } from '../../../src/server/events/dead-letter-store.js';
 import type { CallHandler, Peer, PeerService } from '../../../src/shared/net/index.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { WebhookReceiver } from '../../support/services/webhook-receiver.js';
 import { AccessServer, ROOT } from '../../support/servers/access-fixture.js';
 

@@ -8,7 +8,8 @@ import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { parseMetrics } from '../../../src/shared/health/status/prometheus.js';
 import { chooseMetrics } from '../../../src/cli/framework/admin/prometheus.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { WebhookReceiver } from '../../support/services/webhook-receiver.js';
 
 const POLL = { timeout: 60_000, interval: 200 };

@@ -6,7 +6,8 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { WebhookReceiver } from '../../support/services/webhook-receiver.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from '../../support/clients/browser.js';
 import { keys } from '../../support/clients/input-methods.js';

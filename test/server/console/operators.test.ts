@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { confirm, logIn, openBrowser, openConsole, PHONE } from '../../support/clients/browser.js';
 import { keys, mouse } from '../../support/clients/input-methods.js';
 import { ROOT, Visitor } from '../../support/clients/visitor.js';

@@ -8,7 +8,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startServer } from '../../../src/server/main/index.js';
 import { publicUrls } from '../../../src/server/main/settings/index.js';
-import { ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ServerProcess } from '../../support/servers/server-process.js';
 import { OpenIdProvider } from '../../support/services/openid-provider.js';
 import { reservePort } from '../../support/ports.js';
 import { ONE_PROCESS_IN_CI, scaled } from '../../support/soak.js';

@@ -6,7 +6,7 @@ import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { barriers, confirm, logIn, openBrowser, openConsole } from '../../support/clients/browser.js';
 import { keys } from '../../support/clients/input-methods.js';
 import { ROOT, Visitor } from '../../support/clients/visitor.js';

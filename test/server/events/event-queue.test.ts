@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { EventQueue, type QueueRecord } from '../../../src/server/events/event-queue.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const event = (record: string): QueueRecord => ({ path: 'bucket/key', record });
 const open = (folder: string): Promise<EventQueue<QueueRecord>> =>

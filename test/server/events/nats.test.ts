@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 import type { EventTargets } from '../../../src/server/events/index.js';
 import { change, describeEventTarget, openTargets, testConnection } from '../../support/contracts/event-target.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { ipOnly, nameOnly, one } from '../../support/fixtures/test-certificates.js';
 import { NatsServer } from '../../support/services/nats-server.js';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { EventQueue } from '../../../src/server/events/event-queue.js';
 import { QueueHome } from '../../../src/server/events/queue-home.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 it('a queue that moves to another drive while it is in use keeps exactly its undelivered events', async () => {
   using folder = temporaryFolder('queue-home');

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { Log } from '../../../src/shared/base/index.js';
 import { openServer, type OpenServer } from '../../../src/server/main/server.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 
 interface Pair {

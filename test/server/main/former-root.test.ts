@@ -7,7 +7,7 @@ import { S3 } from '../../../src/shared/client/s3.js';
 import { startServer } from '../../../src/server/main/index.js';
 import { openServer, type OpenServer } from '../../../src/server/main/server.js';
 import type { Environment } from '../../../src/server/main/settings/index.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { unpackFixture } from '../../support/fixtures/fixture.js';
 import { AccessServer, keysOf } from '../../support/servers/access-fixture.js';
 

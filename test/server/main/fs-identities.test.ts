@@ -4,7 +4,7 @@ import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
 import { startServer } from '../../../src/server/main/index.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { unpackFixture } from '../../support/fixtures/fixture.js';
 
 it('existing users of a drive without erasure coding can authenticate', async () => {

@@ -16,7 +16,7 @@ import { Identities } from '../../../src/shared/client/identities/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { openServer } from '../../../src/server/main/server.js';
 import { API_KEY, KesServer } from '../../support/doubles/kes-server.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 
 const SOON = { timeout: 20_000 };

@@ -15,7 +15,7 @@ import {
 import { startServer } from '../../../src/server/main/index.js';
 import { openSource, openTarget } from '../../../src/cli/offline/convert/open-drives.js';
 import { sealPayload } from '../../../src/shared/encoding/index.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { request } from '../../support/clients/requester.js';
 import { AccessServer, ROOT, type Keys } from '../../support/servers/access-fixture.js';
 import { WAIT_MS } from '../../support/wait.js';

@@ -14,7 +14,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { silentLog } from '../../../src/shared/base/index.js';
 import { startServer, UsageError, type RunningServer } from '../../../src/index.js';
 import { openServer } from '../../../src/server/main/server.js';
-import { wipe } from '../../support/servers/server-process.js';
+import { wipe } from '../../support/folders.js';
 import { reservePort } from '../../support/ports.js';
 import { WAIT_MS } from '../../support/wait.js';
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 import { cgroupLimits, type Resources } from '../../../src/server/main/process/resources.js';
 import { defaultWorkerCount } from '../../../src/server/main/workers/worker-count.js';
-import { temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
 
 const GIB = 1024 ** 3;
 const UNLIMITED: Resources = { cores: Infinity, memoryBytes: Infinity, tasks: Infinity };

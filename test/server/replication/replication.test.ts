@@ -7,7 +7,8 @@ import { legalHoldDocument, retentionDocument } from '../../../src/shared/bucket
 import { loadAdmin, md5Header } from '../../../src/shared/client/index.js';
 import { inspectVersion } from '../../../src/server/replication/transfer/inspect.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { Link, Site, WAIT, type Disposition } from '../../support/servers/replication-site.js';
 
 const TARGET_SECRET = 'secret-of-the-target';

@@ -2,11 +2,8 @@ import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { S3 } from '../../../src/shared/client/index.js';
 import { startServer } from '../../../src/server/main/index.js';
-import {
-  ACCESS_KEY as accessKey,
-  SECRET_KEY as secretKey,
-  temporaryFolder,
-} from '../../support/servers/server-process.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { ACCESS_KEY as accessKey, SECRET_KEY as secretKey } from '../../support/servers/server-process.js';
 
 test('header values outside ASCII are signed and stored with every kind of body', async () => {
   using folder = temporaryFolder('header-values');

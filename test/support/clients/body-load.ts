@@ -10,7 +10,8 @@ import { sign } from './requester.js';
 import { s3Request, type TableRequest } from './table-requests.js';
 import { ROOT, Visitor } from './visitor.js';
 import { FORM, JSON_SHAPES, TAR, TEXT, XML, YAML, ZIP, type Shapes } from './body-shapes.js';
-import { ACCESS_KEY, SECRET_KEY, ServerProcess, temporaryFolder } from '../servers/server-process.js';
+import { temporaryFolder } from '../folders.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../servers/server-process.js';
 
 const AT_ONCE = 8;
 const BUCKET = 'vault';

@@ -8,15 +8,8 @@ import { join } from 'node:path';
 import { S3Client } from '@aws-sdk/client-s3';
 
 import { one as certificate } from '../fixtures/test-certificates.js';
-import {
-  ACCESS_KEY,
-  MTS,
-  MTS_COMMAND,
-  NO_MINIO_CONSOLE,
-  SECRET_KEY,
-  wipe,
-  workersOf,
-} from '../servers/server-process.js';
+import { wipe } from '../folders.js';
+import { ACCESS_KEY, MTS, MTS_COMMAND, NO_MINIO_CONSOLE, SECRET_KEY, workersOf } from '../servers/server-process.js';
 import { reservePort } from '../ports.js';
 import { LoopbackHosts, NamespaceHosts, type Hosts } from './hosts.js';
 import { until, WAIT_MS } from '../wait.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Chance } from '../simulation/world.js';
-import { wipe } from '../servers/server-process.js';
+import { wipe } from '../folders.js';
 import type { TestCluster, TestNode } from './harness.js';
 
 type FaultKind =

@@ -3,7 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess, temporaryFolder } from '../servers/server-process.js';
+import { temporaryFolder } from '../folders.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../servers/server-process.js';
 import { Terminal } from '../clients/terminal.js';
 import { request } from '../clients/requester.js';
 import { saveScreenshots } from './screenshot.js';

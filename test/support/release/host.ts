@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { ACCESS_KEY, SECRET_KEY, temporaryFolder } from '../servers/server-process.js';
+import { temporaryFolder } from '../folders.js';
+import { ACCESS_KEY, SECRET_KEY } from '../servers/server-process.js';
 
 export interface HostOptions {
   readonly platform: NodeJS.Platform;

@@ -1,6 +1,5 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -20,29 +19,6 @@ export const WITHOUT_ROOT_FILE_ACCESS: readonly string[] =
 
 /** MinIO picks an ephemeral port for its console and listens later, on all addresses. It exits if the port is taken. */
 export const NO_MINIO_CONSOLE = { MINIO_BROWSER: 'off' };
-
-/** A folder that is removed with the test. */
-export function temporaryFolder(name: string): string & Disposable {
-  const path = mkdtempSync(join(tmpdir(), `mts-test-${name}-`));
-  return Object.assign(Object(path) as string, {
-    [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }),
-  });
-}
-
-/**
- * As `rm -rf`, and typed again where a server that runs on the folder put something into a part of it that had just been
- * emptied.
- */
-export function wipe(folder: string): void {
-  for (let tries = 1; ; tries++) {
-    try {
-      rmSync(folder, { recursive: true, force: true });
-      return;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || tries === 100) throw error;
-    }
-  }
-}
 
 /** Process IDs of a server's request workers. */
 export function workersOf({ pid }: { readonly pid: number }): number[] {

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import ssh2, { type Client, type ConnectConfig, type FileEntryWithStats, type SFTPWrapper } from 'ssh2';
 import { onTestFinished } from 'vitest';
 
-import { temporaryFolder } from './server-process.js';
+import { temporaryFolder } from '../folders.js';
 import { AccessServer, ROOT, type Keys } from './access-fixture.js';
 import { WAIT_MS } from '../wait.js';
 

@@ -1,6 +1,6 @@
 import { createTagsFilter } from '@vitest/runner/utils';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { maySelect } from './tag-scan.js';
+import { maySelect } from './source-scan.js';
 
 /** Tests of real processes, services, browsers and simulations. */
 const SLOW = /\/test\/(e2e|simulation|deploy|cli\/doctor|server\/(sites|console|events))\//;

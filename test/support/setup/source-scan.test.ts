@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { maySelect } from './tag-scan.js';
+import { maySelect, runsProgram } from './source-scan.js';
 
 const TAG = 'long';
 
@@ -13,4 +13,12 @@ it.each([
   const path = join(import.meta.dirname, '../..', file);
   expect(maySelect(path, [TAG], (tags) => tags.includes(TAG))).toBe(withTag);
   expect(maySelect(path, [TAG], (tags) => !tags.includes(TAG))).toBe(withoutTag);
+});
+
+it.each([
+  ['commands/cp.test.ts', true],
+  ['docs/pages.test.ts', true],
+  ['engine/store/contract.test.ts', false],
+])('finds whether %s needs the bundles', (file, expected) => {
+  expect(runsProgram(join(import.meta.dirname, '../..', file))).toBe(expected);
 });

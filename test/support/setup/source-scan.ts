@@ -1,4 +1,4 @@
-/** Finds from its source text whether a tag filter can select a test of a file, so that other files are not loaded. */
+/** Finds the tags and the needs of a test file from its source text, so that nothing is loaded or built in vain. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -30,3 +30,10 @@ export function maySelect(file: string, tags: readonly string[], isSelected: (ta
     .reduce((sets, tag) => [...sets, ...sets.map((set) => [...set, tag])], [ofModule])
     .some(isSelected);
 }
+
+/** A path that leads to the program: `bin/`, the bundles, the manifest, or the package by its name. */
+const PROGRAM =
+  /bin\/(?:run|minio|require|bundles)\.js|\.\.\/bin'|dist\/bundles|oclif\.manifest|(?:from |require\(|import\()['"]mts['"]/;
+
+/** True if the file's tests may need the bundles or the manifest. */
+export const runsProgram = (file: string): boolean => withImports(file).some((one) => PROGRAM.test(textOf(one)));

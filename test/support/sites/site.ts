@@ -8,7 +8,8 @@ import { Identities } from '../../../src/shared/client/identities/index.js';
 import { isS3Error, md5Header, readText, S3 } from '../../../src/shared/client/index.js';
 import { ReplicationAdmin } from '../../../src/shared/client/replication/index.js';
 import { sealPayload } from '../../../src/shared/encoding/index.js';
-import { ServerProcess, temporaryFolder } from '../servers/server-process.js';
+import { temporaryFolder } from '../folders.js';
+import { ServerProcess } from '../servers/server-process.js';
 import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { WAIT_MS } from '../wait.js';
 

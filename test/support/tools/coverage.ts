@@ -10,7 +10,8 @@ import { createContext } from 'istanbul-lib-report';
 import reports from 'istanbul-reports';
 import ts from 'typescript';
 
-import { InstrumentedCopy, sourceFiles, type Wrap } from './instrumented.js';
+import { sourceFiles } from '../../../packaging/sources.js';
+import { InstrumentedCopy, type Wrap } from './instrumented.js';
 
 const wraps: (Wrap & { readonly range: coverage.Range })[] = [];
 

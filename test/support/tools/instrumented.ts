@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
-import { transformSync } from 'esbuild';
 
-import build from '../setup/build.js';
+import { compile } from '../../../packaging/compile.js';
+import { ALL_STEPS, build } from '../../../packaging/steps.js';
 
 /** Text to put around a range of a source file. */
 export interface Wrap {
@@ -15,12 +15,6 @@ export interface Wrap {
   readonly before: string;
   readonly after: string;
 }
-
-/** The TypeScript files that Node.js runs. */
-export const sourceFiles = (): string[] =>
-  ['src', 'commands']
-    .flatMap((top) => readdirSync(top, { recursive: true, encoding: 'utf8' }).map((file) => `${top}/${file}`))
-    .filter((file) => /(?<!\.d)\.tsx?$/.test(file) && !/\/assembly\/|^src\/server\/console\/app\//.test(file));
 
 /** Of two wraps around the same range, the first is the outer one. */
 function wrapped(text: string, wraps: readonly Wrap[]): string {
@@ -37,7 +31,7 @@ export class InstrumentedCopy {
   readonly root: string;
 
   constructor(wraps: readonly Wrap[]) {
-    build();
+    build(ALL_STEPS);
     this.root = mkdtempSync(join(tmpdir(), 'mts-instrumented-'));
     process.on('exit', () => rmSync(this.root, { recursive: true, force: true }));
     const entries = readdirSync('.').filter((entry) => !/^(\.git|coverage|data|node_modules|release)$/.test(entry));
@@ -52,7 +46,7 @@ export class InstrumentedCopy {
       const probe = `./${relative(dirname(file), 'src/probe.js')}`;
       this.#write(file, `${wrapped(readFileSync(file, 'utf8'), own)}import { $probe } from '${probe}';\n`);
     }
-    // The compiler would reject the instrumented sources.
+    // Only `bundle` may add the probes to child processes and threads.
     writeFileSync(join(this.root, 'test/support/setup/build.ts'), 'export default () => {};');
     this.reset([]);
     // Some tests run mts as another user.
@@ -61,15 +55,16 @@ export class InstrumentedCopy {
   }
 
   #write(file: string, text: string): void {
-    const loader = file.endsWith('x') ? 'tsx' : 'ts';
-    const { code } = transformSync(text, { loader, jsx: 'automatic', target: 'es2023', sourcefile: file });
     writeFileSync(join(this.root, file), text);
-    writeFileSync(join(this.root, 'dist', file.replace(/tsx?$/, 'js')), code);
+    compile([file], this.root);
   }
 
   /** Until this is called, child processes and threads run the code without probes. */
   bundle(): void {
-    execFileSync('npm', ['run', 'build:commands'], { cwd: this.root, stdio: ['ignore', 'ignore', 'inherit'] });
+    execFileSync(process.execPath, ['--import', 'tsx', 'packaging/bundle/write.ts'], {
+      cwd: this.root,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
   }
 
   /** Empties the log, and sets the mutants of the processes that start from now on. */

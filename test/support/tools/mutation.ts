@@ -7,7 +7,8 @@ import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import type { TestSpecification } from 'vitest/node';
 
-import { InstrumentedCopy, sourceFiles } from './instrumented.js';
+import { sourceFiles } from '../../../packaging/sources.js';
+import { InstrumentedCopy } from './instrumented.js';
 import { MutantRunner, type Run } from './mutant-runner.js';
 import { mutantsOf } from './mutants.js';
 import { AREAS, STAGES } from './mutation-areas.js';

@@ -1,6 +1,7 @@
 /** Runs cases concurrently against two servers that they share. */
 import { join } from 'node:path';
-import { ServerProcess, temporaryFolder } from '../servers/server-process.js';
+import { temporaryFolder } from '../folders.js';
+import { ServerProcess } from '../servers/server-process.js';
 import { describeCase, type Case } from './case.js';
 import { runCase, type Result } from './run-case.js';
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { watchFiles } from '../../../../src/cli/operations/events/folder-events.js';
-import { temporaryFolder } from '../../../support/servers/server-process.js';
+import { temporaryFolder } from '../../../support/folders.js';
 
 it('reports the files of a new directory, and a deleted file', async () => {
   using folder = temporaryFolder('folder-events');

@@ -14,7 +14,7 @@ import {
   stat,
   write,
 } from '../../../../src/cli/operations/transfer/quick-files.js';
-import { temporaryFolder } from '../../../support/servers/server-process.js';
+import { temporaryFolder } from '../../../support/folders.js';
 
 it.each([
   ['quick', 0],

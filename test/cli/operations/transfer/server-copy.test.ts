@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ServerCopy } from '../../../../src/cli/operations/transfer/sink/server-copy.js';
 import { ObjectSource } from '../../../../src/cli/operations/transfer/source/object-source.js';
 import { answer, withServer } from '../../../support/doubles/fake-server.js';
-import { temporaryFolder } from '../../../support/servers/server-process.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { contextIn } from '../../../support/clients/copy.js';
 
 const refused = answer(412);

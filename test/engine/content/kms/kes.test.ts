@@ -7,7 +7,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { kmsSettings, openKms, type Kms } from '../../../../src/engine/content/index.js';
 import { API_KEY, IDENTITY, KesServer } from '../../../support/doubles/kes-server.js';
-import { temporaryFolder } from '../../../support/servers/server-process.js';
+import { temporaryFolder } from '../../../support/folders.js';
 import { one } from '../../../support/fixtures/test-certificates.js';
 
 type Changes = Readonly<Record<string, string | undefined>>;

@@ -7,13 +7,8 @@ import { promisify } from 'node:util';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import {
-  ACCESS_KEY,
-  MTS,
-  SECRET_KEY,
-  ServerProcess,
-  temporaryFolder,
-} from '../../../support/servers/server-process.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../../../support/servers/server-process.js';
 import { reservePort } from '../../../support/ports.js';
 import { confirm, logIn, openBrowser, openConsole } from '../../../support/clients/browser.js';
 import { WAIT_MS } from '../../../support/wait.js';

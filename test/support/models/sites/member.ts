@@ -11,7 +11,8 @@ import { ReplicationAdmin } from '../../../../src/shared/client/replication/inde
 import { PeriodicTask } from '../../../../src/engine/jobs/index.js';
 import { openServer } from '../../../../src/server/main/server.js';
 import type { Argon2Request } from '../../../../src/shared/encoding/argon2.js';
-import { ServerProcess, temporaryFolder } from '../../servers/server-process.js';
+import { temporaryFolder } from '../../folders.js';
+import { ServerProcess } from '../../servers/server-process.js';
 import { reservePort } from '../../ports.js';
 import { Site } from '../../servers/replication-site.js';
 import { sealedCall, type Key } from '../../sites/site.js';

@@ -8,7 +8,7 @@ import { DriveRoot } from '../../../../../src/engine/drive/thread/files/root.js'
 import { Syncs } from '../../../../../src/engine/drive/thread/files/syncs.js';
 import { AlignedMemory } from '../../../../../src/engine/drive/thread/parts/aligned-memory.js';
 import { PartFile } from '../../../../../src/engine/drive/thread/parts/part-file.js';
-import { temporaryFolder } from '../../../../support/servers/server-process.js';
+import { temporaryFolder } from '../../../../support/folders.js';
 
 const CHUNK_BYTES = 64 * 1024;
 
