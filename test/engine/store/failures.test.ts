@@ -2,10 +2,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { StorageError, type DriveErrorCode } from '../../../src/shared/base/index.js';
+import type { DriveErrorCode } from '../../../src/shared/base/index.js';
 import { parseXlMeta } from '../../../src/shared/format/index.js';
-import type { Locker } from '../../../src/engine/cluster/index.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
 import { openObject, statObject } from '../../../src/engine/store/read/get.js';
 import { agreedVersions } from '../../../src/engine/store/read/merge-versions.js';
@@ -438,36 +436,5 @@ describe('an offline drive', () => {
     expect((await testSet.get('thin')).equals(NEW)).toBe(true);
     testSet.faulty[1]!.pretend('offline');
     await expect(testSet.get('thin')).rejects.toMatchObject({ code: 'read-quorum' });
-  });
-});
-
-describe('a change whose lock is lost before it becomes visible', () => {
-  it('is refused, and leaves the previous state', async () => {
-    await using own = await TestSet.begin(4);
-    await own.put('fenced', OLD);
-    const gone = new StorageError('write-quorum', 'the lock was lost');
-    const locker: Locker = {
-      acquire: () =>
-        Promise.resolve({
-          signal: AbortSignal.abort(gone),
-          check: () => {
-            throw gone;
-          },
-          release: () => undefined,
-        }),
-    };
-    const context = { ...own.context, locker };
-    const body = { size: NEW.length, stream: Readable.from([NEW]), digests: ['md5'] as const };
-    const put = putObject(context, BUCKET, 'fenced', body, {
-      versioning: 'unversioned',
-      metaUser: new Map(),
-      finalize: () => ({ etag: 'x' }),
-    });
-    await expect(put).rejects.toBe(gone);
-    await expect(deleteObject(context, BUCKET, 'fenced', { versioning: 'unversioned' })).rejects.toBe(gone);
-    await expect(updateMetadata(context, BUCKET, 'fenced', {}, (current) => current)).rejects.toBe(gone);
-    await own.idle();
-    expect((await own.get('fenced')).equals(OLD)).toBe(true);
-    expect(leftovers(own)).toEqual([]);
   });
 });

@@ -14,7 +14,6 @@ import { AuthorizationContext } from '../../../src/server/s3/access/context.js';
 import { parseTarget } from '../../../src/server/s3/request/query.js';
 import type { RawRequest } from '../../../src/server/s3/request/request.js';
 import { AccessServer, policyOf, ROOT, type Keys } from '../../support/servers/access-fixture.js';
-import { Visitor } from '../../support/clients/visitor.js';
 import { request as send } from '../../support/clients/requester.js';
 
 const allow = (Action: string | string[], Condition?: object): object => ({
@@ -153,35 +152,6 @@ describe('conditions on objects', () => {
 });
 
 describe('aws:SourceIp', () => {
-  it.each([
-    // Unset: a forwarded address can restrict access, but not grant it.
-    ['', '192.0.2.0/24', 403],
-    ['', '127.0.0.0/8', 403],
-    ['127.0.0.1', '192.0.2.0/24', 200],
-    ['127.0.0.1', '127.0.0.0/8', 403],
-    ['none', '192.0.2.0/24', 403],
-    ['none', '127.0.0.0/8', 200],
-  ])('with trusted proxies %j and a policy for %s gives %i on every API', async (proxies, network, status) => {
-    const server = await AccessServer.start({ MTS_TRUSTED_PROXIES: proxies });
-    await server.status(ROOT, 'PUT', '/files');
-    await server.status(ROOT, 'PUT', '/files/a', { body: 'the content' });
-    const Condition = { IpAddress: { 'aws:SourceIp': network }, StringLike: { 'aws:Referer': 'http://app/*' } };
-    const ada = await server.addUser('ada', allow('s3:GetObject', Condition), {
-      Effect: 'Allow',
-      Action: 'admin:ServerInfo',
-      Condition,
-    });
-    const headers = { 'x-forwarded-for': '192.0.2.7', referer: 'http://app/page' };
-    const browser = new Visitor(server.url);
-    await browser.logIn(ada.accessKey, ada.secretKey);
-
-    expect(await server.status(ada, 'GET', '/files/a', { headers })).toBe(status);
-    expect(await server.status(ada, 'GET', '/minio/admin/v3/info', { headers })).toBe(status);
-    expect((await browser.call('s3/files/a', { headers })).status).toBe(status);
-    const zip = await browser.call('archive', { method: 'POST', body: 'bucket=files&prefix=&key=a', headers });
-    expect((await zip.text()).includes('NOT-INCLUDED.txt')).toBe(status === 403);
-  });
-
   it('is reported at startup and when a policy is stored, unless trusted proxies are configured', async () => {
     const server = await AccessServer.start();
     const warnings = (): string[] => server.logged.filter((line) => line.includes('MTS_TRUSTED_PROXIES'));

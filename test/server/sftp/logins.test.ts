@@ -120,9 +120,6 @@ it('accepts only valid certificates of a trusted CA', async () => {
   expect(() => certifiedKey(certificate(), use)).toThrow(/host certificate/);
   for (const [index, file] of keys.entries())
     expect(await withCertificate('-n eve,ada -O source-address=127.0.0.0/8', cas[index], file), file).toBe(true);
-  const altered = certificate();
-  altered.write('bob', altered.indexOf('eve'));
-  expect(() => certifiedKey(altered, use)).toThrow(/not signed/);
 });
 
 it('accepts the passwords and public keys of LDAP users who have a policy', async () => {

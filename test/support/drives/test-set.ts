@@ -146,7 +146,7 @@ export async function readAll(
 }
 
 /** Entries of the drives' work areas: nothing may be left there. */
-export function leftovers(testSet: TestSet): string[] {
+export function leftovers(testSet: Pick<TestSet, 'paths'>): string[] {
   return testSet.paths.flatMap((path) =>
     readdirSync(join(path, '.minio.sys/tmp'))
       .filter((name) => name !== '.trash')

@@ -80,6 +80,10 @@ export class AccessServer {
     return `http://127.0.0.1:${this.port}`;
   }
 
+  get consoleUrl(): string {
+    return `http://127.0.0.1:${this.#server?.consolePort ?? this.port}`;
+  }
+
   s3({ accessKey, secretKey }: Keys = ROOT): S3Client {
     const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey };
     const client = new S3Client({ endpoint: this.url, region: 'us-east-1', forcePathStyle: true, credentials });
@@ -100,7 +104,7 @@ export class AccessServer {
   /** An admin call of the root user through the console, which takes bodies unencrypted. */
   async admin(method: string, path: string, body?: object | string): Promise<Response> {
     if (this.#operator === undefined) {
-      this.#operator = new Visitor(this.url);
+      this.#operator = new Visitor(this.consoleUrl);
       await this.#operator.logIn(this.#root.accessKey, this.#root.secretKey);
     }
     const text = typeof body === 'object' ? JSON.stringify(body) : body;

@@ -1,0 +1,157 @@
+/** A store whose locks can be lost, and the states of one key that its writers start from. */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { StorageError } from '../../../src/shared/base/index.js';
+import type { ErasureSet, LockHandle } from '../../../src/engine/cluster/index.js';
+import { objectRef, type StoreContext } from '../../../src/engine/store/context.js';
+import { healObject } from '../../../src/engine/store/heal/heal-object.js';
+import type { ObjectHealOptions } from '../../../src/engine/store/heal/heal-options.js';
+import { DriveQuarantine } from '../../../src/engine/store/heal/quarantine.js';
+import { createStore, type Store, type Tiers, type TierTarget } from '../../../src/engine/store/index.js';
+import { withWorkLock } from '../../../src/engine/store/tier/key-work.js';
+import { copyFromTier } from '../../../src/engine/store/tier/restore.js';
+import { transition } from '../../../src/engine/store/tier/transition.js';
+import type { TierContext } from '../../../src/engine/store/tier/types.js';
+import { FreshDeployment, poolOf } from '../../support/drives/deployment.js';
+import { body, BUCKET, content, contextOver, finalizeWithMd5, md5 } from '../../support/drives/test-set.js';
+
+export const KEY = 'key';
+export const REF = { ...objectRef(BUCKET, KEY), versionId: 'null' };
+export const INLINE = content(100);
+export const SHARDED = content(300_000);
+export const { signal } = new AbortController();
+
+const LIFECYCLE =
+  '<LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status><Filter></Filter>' +
+  '<Transition><Days>0</Days><StorageClass>COLD</StorageClass></Transition></Rule></LifecycleConfiguration>';
+
+/** A tier whose only object is `INLINE`. */
+const TARGET = {
+  async write({ stream }) {
+    for await (const _ of stream);
+    return '';
+  },
+  isConfigured: () => Promise.resolve(true),
+} satisfies Partial<TierTarget> as unknown as TierTarget;
+const TIERS: Tiers = {
+  read: (_, { start, length }) => body(INLINE.subarray(start, start + length)).stream,
+  configured: () => Promise.resolve(new Map([['COLD', undefined]])),
+  target: () => Promise.resolve(TARGET),
+};
+
+export class Scene implements AsyncDisposable {
+  readonly drives = new FreshDeployment(4);
+  readonly context: StoreContext;
+  readonly store: Store;
+  readonly quarantine: DriveQuarantine;
+  isLost: (lockName: string) => boolean = () => false;
+  /** Of the last `put` and `createUpload`. */
+  versionId = '';
+  uploadId = '';
+
+  constructor(hasTwoPools = false) {
+    const { deployment, drives } = this.drives;
+    const { id } = deployment;
+    const halves = [drives.slice(0, 2), drives.slice(2)].map((half, index) => poolOf([half], id, index));
+    this.context = {
+      ...contextOver(hasTwoPools ? { id, pools: halves } : deployment),
+      locker: { acquire: (names) => Promise.resolve(this.#lock(names.join())) },
+      tiers: TIERS,
+    };
+    this.store = createStore(this.context);
+    this.quarantine = new DriveQuarantine(this.context);
+  }
+
+  get sets(): ErasureSet[] {
+    return this.context.deployment.pools.flatMap(({ sets }) => sets);
+  }
+
+  /** The paths of the matching files on all drives, without temporary and preallocated ones. */
+  files(pattern: RegExp): string[] {
+    const below = (directory: string): string[] =>
+      readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+        const path = join(directory, entry.name);
+        if (['tmp', 'spare'].includes(entry.name)) return [];
+        return entry.isDirectory() ? below(path) : path;
+      });
+    return below(this.drives.root).filter((path) => pattern.test(path.slice(this.drives.root.length)));
+  }
+
+  async snapshot(pattern: RegExp): Promise<Record<string, string>> {
+    await this.idle();
+    return Object.fromEntries(this.files(pattern).map((path) => [path, md5(readFileSync(path))]));
+  }
+
+  async put(bytes = INLINE): Promise<void> {
+    const options = { metaUser: new Map(), finalize: finalizeWithMd5 };
+    this.versionId = (await this.store.put(BUCKET, KEY, body(bytes), options)).versionId;
+    await this.idle();
+  }
+
+  /** Writes the object, then damages it: one character per drive, `-` for a missing and `x` for a corrupted copy. */
+  async putDamaged(damage: string, bytes = SHARDED): Promise<void> {
+    await this.put(bytes);
+    for (const [slot, path] of this.drives.paths.entries()) {
+      if (damage[slot] === '-') rmSync(join(path, BUCKET, KEY), { recursive: true });
+      if (damage[slot] === 'x') writeFileSync(join(path, BUCKET, KEY, 'xl.meta'), 'corrupted');
+    }
+  }
+
+  async createUpload(): Promise<void> {
+    this.uploadId = (await this.store.createUpload(BUCKET, KEY, { metaUser: new Map() })).uploadId;
+    await this.putPart(1);
+  }
+
+  async putPart(number: number): Promise<void> {
+    await this.store.putPart(BUCKET, KEY, this.uploadId, number, body(SHARDED), { finalize: finalizeWithMd5 });
+    await this.idle();
+  }
+
+  heal(options: Partial<ObjectHealOptions> = {}): Promise<unknown> {
+    const subject = { context: this.context, set: this.sets[0]!, volume: BUCKET, path: KEY };
+    return healObject(subject, { isDryRun: false, scan: 'normal', isLikely: true, ...options });
+  }
+
+  healWithQuarantine(): Promise<unknown> {
+    const { quarantine } = this;
+    return this.heal({
+      onDangling: (found) => quarantine.put(found),
+      onRemnant: (found) => quarantine.putRemnant(found),
+    });
+  }
+
+  async transition(): Promise<void> {
+    const documents = new Map([['LifecycleConfigXML', Buffer.from(LIFECYCLE)]]);
+    const settings = { read: async () => ({ ...(await this.store.bucketSettings(BUCKET)), documents }) };
+    const journal = { add: () => Promise.resolve(''), remove: () => Promise.resolve() };
+    const tools = { context: this.context, settings, journal } as unknown as TierContext;
+    await withWorkLock(this.context, REF, { signal }, (workLock) =>
+      transition(tools, { ref: REF, tier: 'COLD', target: TARGET, workLock, signal }),
+    );
+  }
+
+  copyFromTier(isPermanent: boolean): Promise<unknown> {
+    return copyFromTier(this.context, REF, { isPermanent, signal });
+  }
+
+  async idle(): Promise<void> {
+    await this.store.idle();
+    await this.context.driveQueues.idle(this.drives.drives);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.idle();
+    await this.drives[Symbol.asyncDispose]();
+  }
+
+  /** Its signal is never aborted, as in a process that was paused for longer than its lease. */
+  #lock(name: string): LockHandle {
+    const check = async (): Promise<void> => {
+      await Promise.resolve();
+      if (!this.isLost(name)) return;
+      throw new StorageError('write-quorum', 'the lock was lost');
+    };
+    return { signal, check, release: () => {} };
+  }
+}

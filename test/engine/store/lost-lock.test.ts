@@ -1,0 +1,229 @@
+/** Contract: a writer that has lost its lock reports it and commits nothing, because another writer may hold the lock. */
+import { rmSync } from 'node:fs';
+import { inspect } from 'node:util';
+import { describe, expect, it, vi } from 'vitest';
+
+import { healUpload } from '../../../src/engine/store/heal/heal-upload.js';
+import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
+import type { Store } from '../../../src/engine/store/index.js';
+import { findUpload } from '../../../src/engine/store/multipart/upload.js';
+import { updatePoolList, updateRebalance } from '../../../src/engine/store/pools/pool-list.js';
+import { RemoteReferences, removeFreeVersion } from '../../../src/engine/store/tier/remote-deletion.js';
+import { dropRestore, requestRestore } from '../../../src/engine/store/tier/restore.js';
+import { moveKey } from '../../../src/engine/store/transfer/move-key.js';
+import { exportVersion } from '../../../src/engine/store/transfer/version-source.js';
+import { BUCKET, content, leftovers, md5 } from '../../support/drives/test-set.js';
+import { sourcesMatching } from '../../support/source-search.js';
+import { INLINE, KEY, REF, Scene, SHARDED, signal } from './lost-lock-scene.js';
+
+type Step = (scene: Scene) => Promise<unknown>;
+
+interface Writer {
+  readonly bucket?: Parameters<Store['makeBucket']>[1];
+  readonly hasTwoPools?: boolean;
+  /** By default, a small object is written. */
+  readonly given?: readonly Step[];
+  readonly write: Step;
+  /** By default, all locks are lost when a drive stages the change, so that an earlier check is not enough. */
+  readonly isLost?: (scene: Scene, lockName: string) => boolean;
+  /** The files that must not change. By default all. */
+  readonly files?: RegExp;
+}
+
+const VERSIONED = { versioning: 'enabled' } as const;
+const metaUser = new Map([['x-amz-meta-changed', 'yes']]);
+const MARKER = { kind: 'delete-marker', versionId: 'null', modTimeNs: 1n, metaSys: new Map(), isFree: false } as const;
+
+const always = (): boolean => true;
+/** For a writer whose write takes a second lock, which stays valid. */
+const only = (part: string) => (_: Scene, lockName: string) => lockName.includes(part);
+
+const put: Step = (scene) => scene.put();
+const damaged =
+  (damage: string, bytes?: Buffer): Step =>
+  (scene) =>
+    scene.putDamaged(damage, bytes);
+const remove: Step = ({ store }) => store.delete(BUCKET, KEY, {});
+const upload: Step = (scene) => scene.createUpload();
+const heal: Step = (scene) => scene.heal();
+const quarantine: Step = (scene) => scene.healWithQuarantine();
+const transition: Step = (scene) => scene.transition();
+const restore: Step = ({ context }) => requestRestore(context, REF, 1);
+const record =
+  (change: Parameters<Store['records']['update']>[3]): Step =>
+  ({ store }) =>
+    store.records.update(BUCKET, KEY, 'null', change);
+const move: Step = (scene) => moveKey(scene.context, REF, scene.sets[scene.files(/d1.bucket.key/).length > 0 ? 0 : 1]!);
+const losePart: Step = (scene) => Promise.resolve(scene.files(/^.d1\b.*part\.1/).forEach((path) => rmSync(path)));
+
+/** By the file in `src/engine/store` that takes the lock. */
+const WRITERS: Record<string, Record<string, Writer>> = {
+  'write/put.ts': {
+    'an inline put': { write: put },
+    'a put with shard files': { write: (scene) => scene.put(SHARDED) },
+    'a put of a new version': { bucket: VERSIONED, write: put },
+  },
+  'write/delete.ts': {
+    'a deletion': { write: remove },
+    'a delete marker': { bucket: VERSIONED, write: remove },
+    'a null delete marker': { bucket: { versioning: 'suspended' }, write: remove },
+    'a version deletion': {
+      bucket: VERSIONED,
+      write: ({ store, versionId }) => store.delete(BUCKET, KEY, { versionId }),
+    },
+  },
+  'write/update-metadata.ts': {
+    'a metadata change': {
+      write: ({ store }) => store.updateMetadata(BUCKET, KEY, {}, (now) => ({ ...now, metaUser })),
+    },
+    'a legal hold': {
+      bucket: { ...VERSIONED, objectLock: true },
+      write: ({ store }) => store.setLock(BUCKET, KEY, {}, { legalHold: 'ON' }),
+    },
+    'a replica update': {
+      bucket: VERSIONED,
+      write: ({ store, versionId }) =>
+        store.updateReplica(BUCKET, KEY, { versionId }, { metaUser, tags: 'a=b', lock: {}, changeTimesNs: {} }),
+    },
+    'a restore request': { given: [put, transition], write: restore },
+  },
+  'multipart/write-part.ts': {
+    'a part upload': { given: [upload], write: (scene) => scene.putPart(2), isLost: always },
+  },
+  'multipart/complete.ts': {
+    'a multipart completion': {
+      given: [put, upload],
+      write: ({ store, uploadId }) =>
+        store.completeUpload(BUCKET, KEY, uploadId, [{ number: 1, etag: md5(SHARDED) }], {
+          finalize: () => ({ etag: 'e-1' }),
+        }),
+    },
+  },
+  'replication/version-records.ts': {
+    'a record change': { write: record((now) => (now?.kind === 'object' ? { ...now, metaUser } : undefined)) },
+    'a record removal': { write: record(() => 'remove') },
+    'a tombstone': { write: record(() => MARKER) },
+  },
+  'heal/heal-object.ts': {
+    'a heal of inline data': { given: [damaged('-...', INLINE)], write: heal },
+    'a heal of shard files': { given: [damaged('-...')], write: heal },
+    'a rewrite of corrupted metadata': {
+      bucket: VERSIONED,
+      given: [put, damaged('x...', INLINE)],
+      write: heal,
+      isLost: always,
+    },
+    'a removal of a stale version': {
+      given: [damaged('---.')],
+      write: (scene) => scene.heal({ onDangling: removeStale }),
+    },
+    'a removal of a remnant': {
+      given: [damaged('---x')],
+      write: (scene) => scene.heal({ missedBy: new Set([3]) }),
+      isLost: always,
+    },
+    'a quarantine, before the data is moved': { given: [damaged('---.')], write: quarantine, isLost: always },
+    'a quarantine, after the data is moved': { given: [damaged('---.')], write: quarantine, files: /key.xl\.meta/ },
+    'a quarantine of a remnant, before the data is moved': {
+      given: [damaged('---x')],
+      write: quarantine,
+      isLost: (scene) => scene.files(/quarantine/).length > 0,
+      files: /bucket.key/,
+    },
+    'a quarantine of a remnant, after the data is moved': {
+      given: [damaged('---x')],
+      write: quarantine,
+      isLost: (scene) => scene.files(/quarantine.*part\.1/).length > 0,
+      files: /key.xl\.meta/,
+    },
+  },
+  'heal/quarantine.ts': {
+    'a restore from quarantine': {
+      given: [damaged('---.'), quarantine],
+      write: async (scene) => scene.quarantine.restore((await scene.quarantine.list())[0]!.id),
+    },
+  },
+  'heal/heal-upload.ts': {
+    'a heal of a part': {
+      given: [upload, losePart],
+      async write({ context, uploadId }) {
+        const { set, directory } = await findUpload(context, BUCKET, KEY, uploadId);
+        return healUpload(context, set, directory, { isDryRun: false });
+      },
+      isLost: always,
+    },
+  },
+  'transfer/import-version.ts': {
+    'an import': {
+      write: async ({ store }) =>
+        store.importVersion({ ...exportVersion(store, BUCKET, await store.stat(BUCKET, KEY, {})), key: 'copy' }),
+    },
+    'a restore from a tier': { given: [put, transition, restore], write: (scene) => scene.copyFromTier(false) },
+    'a recall from a tier': { given: [put, transition], write: (scene) => scene.copyFromTier(true) },
+  },
+  'transfer/move-key.ts': {
+    'a pool move': { hasTwoPools: true, write: move },
+    'a pool move that copies without the lock': {
+      hasTwoPools: true,
+      given: [(scene) => scene.put(content(1_100_000))],
+      write: move,
+    },
+  },
+  'tier/transition.ts': { 'a transition': { write: transition } },
+  'tier/key-work.ts': { 'a transition': { write: transition, isLost: only('tier-work') } },
+  'tier/restore.ts': {
+    'a removal of a restore': {
+      given: [put, transition, restore],
+      write: ({ context }) => dropRestore(context, REF, 'ongoing'),
+    },
+  },
+  'tier/remote-deletion.ts': {
+    'a removal of a free version': {
+      given: [put, transition, remove],
+      write: async ({ context }) =>
+        removeFreeVersion(context, REF, (await RemoteReferences.read(context, REF, signal)).freeVersions[0]!),
+    },
+  },
+  'pools/pool-list.ts': {
+    'a pool list update': {
+      write: ({ context }) => updatePoolList(context, 'every', (pools) => pools),
+      isLost: only('.lock'),
+    },
+    'a rebalance update': {
+      write: ({ context }) => updateRebalance(context, () => ({ id: 'id', stoppedNs: 0n, freeGoal: 0.5, pools: [] })),
+      isLost: only('.lock'),
+    },
+  },
+};
+
+/** These take a lock but never check it: that of a bucket or an upload, or that of a key during recovery. */
+const UNCHECKED =
+  `buckets/remove-uploads.ts heal/heal-bucket.ts heal/journal.ts multipart/abort.ts multipart/list-parts.ts
+  multipart/list-uploads.ts multipart/resume.ts store.ts tier/journal-sweep.ts transfer/move-upload.ts
+  transfer/old-upload.ts write/recovery.ts`.split(/\s+/);
+
+it('covers every file that takes a lock', () => {
+  const files = sourcesMatching('src/engine/store', /\bwith(?:Work)?Lock\(\s*(?:[\w.]*context|\{)/);
+  expect(files).toEqual([...Object.keys(WRITERS), ...UNCHECKED].sort());
+});
+
+describe.each(Object.entries(WRITERS))('%s', (_file, writers) => {
+  it.each(Object.entries(writers))('%s needs its lock', async (_name, writer) => {
+    const { bucket = {}, given = [put], write, isLost, files = /./ } = writer;
+    await using scene = new Scene(writer.hasTwoPools);
+    await scene.store.makeBucket(BUCKET, bucket);
+    for (const step of given) await step(scene).then(() => scene.idle());
+    const before = await scene.snapshot(files);
+
+    const stagings = scene.drives.drives.map((drive) => vi.spyOn(drive, 'stage'));
+    scene.isLost = (name) => isLost?.(scene, name) ?? stagings.some(({ mock }) => mock.calls.length > 0);
+    const outcome = await write(scene).catch((error: unknown) => error);
+    expect(inspect(outcome, { depth: 4 })).toContain('the lock was lost');
+    expect(await scene.snapshot(files)).toEqual(before);
+    await expect.poll(() => leftovers(scene.drives)).toEqual([]);
+
+    scene.isLost = () => false;
+    await write(scene);
+    expect(await scene.snapshot(files)).not.toEqual(before);
+  });
+});
