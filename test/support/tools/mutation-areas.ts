@@ -12,7 +12,7 @@ export const AREAS: Readonly<Record<string, Area>> = {
     sources: /^src\/server\/iam\/policy\//,
     quick:
       'server/iam/policy/conditions server/iam/policy/stored server/iam/policy/decisions server/iam/policy/narrowings server/iam/policy/containment',
-    slow: 'server/iam/policy/ server/iam/grantor cli/doctor/differences server/s3/authorization-context server/s3/access.test server/s3/handlers/public-access server/admin/delegation',
+    slow: 'server/iam/policy/ server/iam/grantor cli/doctor/differences server/s3/authorization-context server/main/client-address server/s3/access.test server/s3/handlers/public-access server/admin/delegation',
   },
   'object-lock': {
     sources:
@@ -34,12 +34,13 @@ export const AREAS: Readonly<Record<string, Area>> = {
   authorization: {
     sources: /^src\/(?:server\/s3\/access\/|server\/admin\/authorization)/,
     quick: 'server/s3/access/',
-    slow: 'server/s3/authorization-context server/s3/access.test server/s3/handlers/replica server/admin/delegation server/main/authorization-guard server/main/revocation server/main/authorization-paths server/main/access-model',
+    slow: 'server/s3/authorization-context server/main/client-address server/s3/access.test server/s3/handlers/replica server/admin/delegation server/main/authorization-guard server/main/revocation server/main/authorization-paths server/main/access-model',
     processes: 'server/admin/permissions',
   },
   commit: {
     sources: /^src\/engine\/store\/write\/(?:transaction|recovery|interrupted|revisions|only-copy|delete|remove-from)/,
-    quick: 'engine/store/write/transaction engine/store/write/interrupted engine/store/write/delete',
+    quick:
+      'engine/store/write/transaction engine/store/write/interrupted engine/store/write/delete engine/store/lost-lock',
     slow: 'engine/store/write/ engine/store/record-order engine/store/contract engine/store/failures engine/store/concurrency engine/store/successive-outages',
     processes: 'simulation/',
   },
@@ -47,14 +48,14 @@ export const AREAS: Readonly<Record<string, Area>> = {
     sources:
       /^src\/engine\/store\/heal\/(?:classify|heal-object|heal-version|object-state|remove-stale|journal|drive-heal)\./,
     quick:
-      'engine/store/heal/object-state engine/store/heal/journal-rounds engine/store/heal/drive-rebuild engine/store/heal/heal-outcomes',
+      'engine/store/heal/object-state engine/store/heal/journal-rounds engine/store/heal/drive-rebuild engine/store/heal/heal-outcomes engine/store/lost-lock',
     slow: 'engine/store/heal/heal-object engine/store/heal/journal engine/store/heal/drive-heal engine/store/heal/',
     processes: 'simulation/',
   },
   transfer: {
     sources: /^src\/cli\/operations\/(?:transfer|mirror)\//,
     quick:
-      'cli/operations/transfer/building-blocks cli/operations/transfer/objects cli/operations/transfer/downloads cli/operations/transfer/uploads cli/operations/transfer/selection cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/watch.test',
+      'cli/operations/transfer/building-blocks cli/operations/transfer/objects cli/operations/transfer/replaced-source cli/operations/transfer/downloads cli/operations/transfer/uploads cli/operations/transfer/selection cli/operations/mirror/decisions cli/operations/mirror/comparison cli/operations/mirror/watch.test',
     slow: 'cli/operations/transfer/ cli/operations/mirror/',
     processes: 'commands/cp commands/rm commands/mirror commands/verified-removal commands/safe-backups e2e/transfers/',
   },
@@ -62,5 +63,21 @@ export const AREAS: Readonly<Record<string, Area>> = {
     sources: /^src\/server\/sites\/(?:buckets|identities)\//,
     quick: 'server/sites/decisions/ server/sites/precedence',
     slow: 'server/sites/',
+  },
+  sftp: {
+    sources: /^src\/server\/sftp\//,
+    quick: 'server/sftp/login-proof server/sftp/rename-guards',
+    slow: 'server/sftp/operations server/sftp/logins server/main/client-address server/sftp/',
+  },
+  websites: {
+    sources: /^src\/(?:server\/s3\/website\/|server\/main\/settings\/website|shared\/bucket\/website)/,
+    quick: 'server/s3/website/website server/main/client-address',
+    slow: 'shared/bucket/strict-documents server/s3/website/',
+  },
+  replication: {
+    sources: /^src\/(?:server\/replication\/|engine\/store\/replication\/|shared\/bucket\/replication)/,
+    quick: 'shared/bucket/replication server/replication/backlog engine/store/lost-lock',
+    slow: 'server/replication/replication server/s3/handlers/replica',
+    processes: 'commands/replicate server/replication/convergence',
   },
 };
