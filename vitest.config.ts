@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import LongestFirst from './test/support/setup/longest-first.js';
+import { IS_SOAK } from './test/support/soak.js';
 
 /** Tests run the built program: the code that users run, with its worker threads. */
 const built = [{ find: /^(?:\.\.\/)+(src|commands)\/(.*\.js)$/, replacement: join(import.meta.dirname, 'dist/$1/$2') }];
@@ -12,7 +13,7 @@ const timed = ['test/e2e/cluster/failures.test.ts', 'test/e2e/cluster/balanced.t
 /** CPU-bound and run at the lowest priority: the only file that may run beside the timed ones. */
 const seeds = 'test/simulation/seeds.test.ts';
 
-/** Tests with fake timers or of a process's memory pools, which need a process that no other file has used. */
+/** Tests with fake timers or of memory pools and heap limits, which need a fresh process with Node.js's defaults. */
 const isolated = [
   'test/shared/base/shared-memory.test.ts',
   'test/engine/cluster/locks/lock-group.test.ts',
@@ -20,6 +21,7 @@ const isolated = [
   'test/shared/net/peer/framing/channel.test.ts',
   'test/cli/operations/mirror/watch.test.ts',
   'test/server/s3/access-log/buffer.test.ts',
+  'test/server/select/threads.test.ts',
   'test/server/main/housekeeping.test.ts',
   'test/engine/store/large-transfers.test.ts',
   'test/engine/store/read/runs.test.ts',
@@ -38,13 +40,16 @@ const withRelease = process.env['MTS_TEST_RELEASE'] !== undefined;
 /** Tests often wait for disks, processes and timers, so two extra workers keep the cores busy. */
 const maxWorkers = availableParallelism() + 2;
 
+/** A large young generation saves a sixth of the CPU time of tests that run servers in their own process. */
+const execArgv = ['--min-semi-space-size=64', '--max-semi-space-size=64'];
+
 // Tests connect only to loopback. Loading extra CA certificates would triple the startup time of every child process.
 if (withRelease && process.env['NODE_EXTRA_CA_CERTS'])
   process.env['npm_config_cafile'] ??= process.env['NODE_EXTRA_CA_CERTS'];
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
-// `mts server` runs with request workers on every machine, as it does in production. A test of one process sets 1.
-process.env['MTS_REQUEST_WORKERS'] ??= '2';
+// Each request worker takes as long to start as a server, so CI has them only in the tests that ask for them.
+process.env['MTS_REQUEST_WORKERS'] ??= IS_SOAK ? '2' : '1';
 
 // A command that is expected to fail would first wait for its server. Tests of outages set their own limit.
 process.env['MTS_OUTAGE_SECONDS'] ??= '0';
@@ -57,6 +62,7 @@ export default defineConfig({
       './test/support/setup/tmpfs-per-file.ts',
       './test/support/setup/equal-bytes.ts',
       './test/support/setup/property-seed.ts',
+      './test/support/setup/cheap-servers.ts',
     ],
     pool: 'forks',
     // Files that run in parallel slow each other down.
@@ -88,6 +94,7 @@ export default defineConfig({
           include: ['test/**/*.test.{ts,tsx}'],
           exclude: [...timed, ...isolated, seeds, besideMinio, release],
           isolate: false,
+          execArgv,
           maxWorkers,
           sequence: { groupOrder: 1 },
         },
@@ -97,7 +104,10 @@ export default defineConfig({
         test: { name: 'isolated', include: isolated, maxWorkers, sequence: { groupOrder: 1 } },
       },
       // Two files at once, in the order of the projects' names: the seeds, and beside them one timed file after the other.
-      { extends: true, test: { name: 'seeds', include: [seeds], maxWorkers: 2, sequence: { groupOrder: 2 } } },
+      {
+        extends: true,
+        test: { name: 'seeds', include: [seeds], execArgv, maxWorkers: 2, sequence: { groupOrder: 2 } },
+      },
       { extends: true, test: { name: 'timed', include: timed, maxWorkers: 2, sequence: { groupOrder: 2 } } },
       ...(withRelease
         ? [
@@ -122,6 +132,7 @@ export default defineConfig({
                 name: 'beside-minio',
                 include: [besideMinio],
                 isolate: false,
+                execArgv,
                 maxWorkers: maxWorkers - 1,
                 sequence: { groupOrder: 3 },
               },

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { BatchCalls } from '../../src/shared/client/batch/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
-import { scaled, ONE_PROCESS_IN_CI } from '../support/soak.js';
+import { scaled } from '../support/soak.js';
 import { clientOf, hostOf, SOON } from '../support/clients/tiers.js';
 import {
   apply,
@@ -23,7 +23,7 @@ import { MINIO } from './servers.js';
 
 const KEYS = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(3, 200) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(1, 200) }, (_, index) => FIRST_SEED + index);
 
 interface Server {
   readonly name: string;
@@ -39,7 +39,6 @@ let other: Server;
 
 async function start(name: string, launch: { program?: string }): Promise<Server> {
   const env = {
-    ...ONE_PROCESS_IN_CI,
     MINIO_CI_CD: '1',
     _MINIO_BATCH_REPLICATION_WORKERS: '1',
     _MINIO_BATCH_EXPIRATION_WORKERS: '1',

@@ -18,13 +18,12 @@ import {
 import { setTags, tagsOf } from '../../src/cli/operations/objects/tags.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
-import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
+import { IS_SOAK } from '../support/soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
 const [LOCKED, RULED] = ['locked', 'ruled'];
 const KEYS = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
 const ENV = {
-  ...ONE_PROCESS_IN_CI,
   MINIO_CI_CD: '1',
   MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}`,
 };

@@ -18,13 +18,12 @@ import {
 import { expect, it } from 'vitest';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
-import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
+import { IS_SOAK } from '../support/soak.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
 const MIB = 1024 * 1024;
 const Bucket = 'texts';
 const SETTINGS = {
-  ...ONE_PROCESS_IN_CI,
   MINIO_CI_CD: '1',
   MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}`,
 };

@@ -18,7 +18,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { one as certificate } from '../support/fixtures/test-certificates.js';
-import { IS_SOAK, ONE_PROCESS_IN_CI } from '../support/soak.js';
+import { IS_SOAK } from '../support/soak.js';
 import { KES, startKes } from './kes.js';
 import { lookAtObjects, MINIO } from './servers.js';
 
@@ -142,7 +142,7 @@ async function takeTurns(keys: Readonly<Record<string, string>>): Promise<void> 
   const upload = () => ({ Bucket, Key: 'shared', UploadId: begun.UploadId });
 
   for (const [turn, program] of [undefined, MINIO, undefined, MINIO].entries()) {
-    const env = { ...ONE_PROCESS_IN_CI, ...keys, MINIO_CI_CD: '1' };
+    const env = { ...keys, MINIO_CI_CD: '1' };
     await using server = await ServerProcess.start([join(root, 'd{1...4}')], env, {
       certificates,
       ...(program !== undefined && { program }),

@@ -1,3 +1,4 @@
+// @module-tag soak
 /**
  * mc and mts run generated command lines on equal trees in one MinIO, and must select the same names and leave the same
  * objects and files. MTS_TEST_PROGRAM names another build's bin/run.js, and MTS_TEST_SEEDS the number of seeds.

@@ -1,3 +1,4 @@
+// @module-tag soak
 /** Runs the commands of docs/live-migration.md against a real MinIO, while a client writes and reads without a pause. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';

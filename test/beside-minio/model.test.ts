@@ -1,5 +1,8 @@
 // @module-tag exhaustive
-/** The random steps that a bucket of mts and its model agree on (test/engine/store/model), sent to MinIO and to mts by S3. */
+/**
+ * The random steps that a bucket of mts and its model agree on (test/engine/store/model), sent to MinIO and to mts by
+ * S3.
+ */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';

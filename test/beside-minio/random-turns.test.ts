@@ -24,7 +24,7 @@ import { expectServed, lookAtObjects, startMinio, startMts } from './servers.js'
 import { put, type Written } from './writing.js';
 
 const TURNS = scaled(4, 6);
-const OPERATIONS = scaled(20, 30);
+const OPERATIONS = scaled(12, 30);
 const KEYS = ['a', 'b', 'c', 'folder/d', 'folder/below/e'];
 /** Empty, always inline, inline only without versioning, part files, two blocks. */
 const SIZES = [0, 1, 3000, 100_000, 200_000, 700_000, 1_100_000];

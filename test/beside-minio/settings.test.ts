@@ -1,3 +1,4 @@
+// @module-tag soak
 /** Settings that one server stores count under the other on the same drives, in the clear and sealed. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';

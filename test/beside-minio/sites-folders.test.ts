@@ -1,3 +1,4 @@
+// @module-tag soak
 /** MinIO does not always send a folder object that is written again, so the two sites keep it with different times. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';

@@ -1,3 +1,4 @@
+// @module-tag soak
 /** The seeded histories of test/server/sites/model.test.ts, with a real MinIO as the first of the three sites. */
 import { it } from 'vitest';
 

@@ -16,11 +16,9 @@ import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { content, md5 } from '../support/drives/test-set.js';
 import { clientOf, digestOf, hostOf, SOON, versionsIn } from '../support/clients/tiers.js';
-import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { MINIO } from './servers.js';
 
 const ENV = {
-  ...ONE_PROCESS_IN_CI,
   MINIO_CI_CD: '1',
   MINIO_KMS_SECRET_KEY: `a-key:${Buffer.alloc(32, 5).toString('base64')}`,
   MINIO_COMPRESSION_ENABLE: 'on',

@@ -3,7 +3,6 @@ import { expect, it } from 'vitest';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { request, type RawResponse } from '../support/clients/requester.js';
-import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { MINIO } from './servers.js';
 import { WAIT_MS } from '../support/wait.js';
 
@@ -13,7 +12,7 @@ const send = ({ port }: ServerProcess, method: string, target: string, more = {}
 it('MinIO serves a bucket that is a website, and the setting is still there afterwards', async () => {
   using folder = temporaryFolder('website');
   const drives = [join(folder.toString(), 'd{1...4}')];
-  await using mts = await ServerProcess.start(drives, ONE_PROCESS_IN_CI);
+  await using mts = await ServerProcess.start(drives);
   await send(mts, 'PUT', '/site');
   await send(mts, 'PUT', '/site/old', { body: 'moved', headers: { 'x-amz-website-redirect-location': '/new' } });
   await mts.mts('anonymous', 'set', 'download', 'srv/site');

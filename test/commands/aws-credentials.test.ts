@@ -1,3 +1,4 @@
+// @module-tag long
 /** Aliases whose credentials come from the AWS SDK. Every endpoint is on loopback, and instance metadata is disabled. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ended, Harness, sha256 } from '../support/clients/cp-harness.js';
 import { until } from '../support/wait.js';
+import { sampled } from '../support/soak.js';
 
 const MIB = 1024 * 1024;
 const SMALL_PARTS = { MC_UPLOAD_MULTIPART_SIZE: '5MiB', MC_UPLOAD_MULTIPART_THREADS: '2' };
@@ -42,7 +43,7 @@ describe('interrupted transfers', () => {
     expect([await h.keys('bkt', 'gone/big'), await uploads()]).toEqual([[], 0]);
   });
 
-  it.each(['SIGKILL', 'SIGINT'] as const)('an upload resumes with the missing parts after %s', async (signal) => {
+  it.each(sampled(['SIGKILL'], ['SIGINT']))('an upload resumes with the missing parts after %s', async (signal) => {
     await h.s3.delete('bkt', 'kill');
     const words = ['cp', 'big', 'loc/bkt/kill'];
     const child = h.spawn([...words, '--limit-upload', '10MiB'], SMALL_PARTS);
@@ -57,7 +58,7 @@ describe('interrupted transfers', () => {
     expect([sha256(await h.bytes('kill')), await uploads(), h.sessionLines()]).toEqual([sha256(bytes), 0, 0]);
   });
 
-  it.each(['SIGKILL', 'SIGINT'] as const)('a download resumes with the missing ranges after %s', async (signal) => {
+  it.each(sampled(['SIGINT'], ['SIGKILL']))('a download resumes with the missing ranges after %s', async (signal) => {
     rmSync(h.path('kill.down'), { force: true });
     const words = ['cp', 'loc/bkt/source', 'kill.down'];
     const child = h.spawn([...words, '--limit-download', '10MiB'], SMALL_PARTS);
@@ -73,7 +74,7 @@ describe('interrupted transfers', () => {
     expect([temporaryFiles(), h.sessionLines()]).toEqual([[], 0]);
   });
 
-  it('an upload restarts if the user may not list its parts', async () => {
+  it('an upload restarts if the user may not list its parts', { tags: ['soak'] }, async () => {
     const Statement = [
       { Effect: 'Allow', Action: ['s3:PutObject', 's3:GetObject'], Resource: 'arn:aws:s3:::bkt/*' },
       { Effect: 'Allow', Action: ['s3:ListBucket'], Resource: 'arn:aws:s3:::bkt' },

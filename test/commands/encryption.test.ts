@@ -1,3 +1,4 @@
+// @module-tag long
 /** How an operator has a server encrypt, for a whole bucket and for one copy. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 // @module-tag long
 /** Bucket notification rules and live events from the command line. */
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { temporaryFolder } from '../support/folders.js';
@@ -144,18 +144,22 @@ it('audit records and server logs are delivered as soon as a target is configure
   expect(reported().length).toBe(before);
 });
 
+function sampleFile(): string {
+  const path = join(folder.toString(), 'sample');
+  writeFileSync(path, Buffer.alloc(1536));
+  return path;
+}
+
 it('changes are shown as they happen', async () => {
   const watching = spawnMts(['watch', 'srv/photos', '--events', 'put', '--suffix', 'watch.ts'], alias());
   let shown = '';
   watching.stdout?.on('data', (chunk: Buffer) => (shown += chunk.toString()));
   const put = async (): Promise<string> => {
-    for (const name of ['events.test.ts', '../support/clients/mts.ts'])
-      await server.mts('cp', join(import.meta.dirname, name), 'srv/photos/');
-    await server.mts('cp', join(import.meta.dirname, '../support/clients/mts.ts'), 'srv/photos/watch.ts');
+    for (const name of ['mts.ts', 'watch.ts']) await server.mts('cp', sampleFile(), `srv/photos/${name}`);
     return shown;
   };
   await expect.poll(put, { timeout: 30_000 }).not.toBe('');
-  expect(shown).toMatch(/^\[20\S+Z\] 1.\d KiB s3:ObjectCreated:Put http:\S+\/photos\/watch\.ts\n/);
+  expect(shown).toMatch(/^\[20\S+Z\] 1\.5 KiB s3:ObjectCreated:Put http:\S+\/photos\/watch\.ts\n/);
   expect(shown).not.toContain('mts.ts');
   watching.kill('SIGINT');
 });
@@ -163,8 +167,7 @@ it('changes are shown as they happen', async () => {
 it.each(['prefix', 'directory'])('find --watch lists a %s, then matches new writes', async (kind) => {
   const target = kind === 'prefix' ? 'srv/photos/inbox' : join(folder.toString(), 'inbox');
   if (kind === 'directory') mkdirSync(target);
-  const write = (suffix: string): Promise<unknown> =>
-    server.mts('cp', join(import.meta.dirname, '../support/clients/mts.ts'), target + suffix);
+  const write = (suffix: string): Promise<unknown> => server.mts('cp', sampleFile(), target + suffix);
   await write('/old.log');
   const finding = spawnMts(['find', target, '--name', '*.log', '--filter', '- tmp/**', '--watch'], alias());
   onTestFinished(() => void finding.kill('SIGKILL'));

@@ -1,3 +1,4 @@
+// @module-tag long
 /** What an operator does about lifecycle rules, against a server in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/shared/client/s3.js';

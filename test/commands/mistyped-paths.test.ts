@@ -1,3 +1,4 @@
+// @module-tag long
 import { mkdirSync, readdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Harness } from '../support/clients/cp-harness.js';

@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Data in format 2 opens intact: identities, settings, bucket rules, encrypted and compressed objects, and event
  * queues. Commit f4afe39 wrote the four drives in `released-format-2.tar.gz` while its webhook was unreachable.

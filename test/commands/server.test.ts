@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { one, two } from '../support/fixtures/test-certificates.js';
-import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const BIN = join(import.meta.dirname, '../../bin');
@@ -35,7 +34,7 @@ afterEach(async () => {
 /** The environment of this process without what would configure a server. */
 function environment(more: Record<string, string> = {}): Record<string, string | undefined> {
   const clean = Object.entries(process.env).filter(([name]) => !name.startsWith('MINIO_'));
-  return { ...Object.fromEntries(clean), ...ONE_PROCESS_IN_CI, HOME: root, ...more };
+  return { ...Object.fromEntries(clean), HOME: root, ...more };
 }
 
 class Process {

@@ -1,3 +1,4 @@
+// @module-tag long
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { fixture } from '../support/clients/select-query.js';
 import { Harness } from '../support/clients/cp-harness.js';

@@ -18,7 +18,6 @@ import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server
 import { ServiceProcess, type ServiceCommand } from '../support/services/service-process.js';
 import { one } from '../support/fixtures/test-certificates.js';
 import { reservePort } from '../support/ports.js';
-import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 
 const POLL = { timeout: 100_000, interval: 250 };
 const shipped = (name: string): string => readFileSync(join(import.meta.dirname, '../../deploy', name), 'utf8');
@@ -87,7 +86,6 @@ beforeAll(async () => {
   const ports = [await reservePort(), await reservePort(), await reservePort()];
   const layout = [0, 0, 1, 2].map((node, index) => `http://127.0.0.1:${ports[node]}${drives}/d${index}`);
   const env = {
-    ...ONE_PROCESS_IN_CI,
     MINIO_CI_CD: 'on',
     MINIO_SCANNER_SPEED: 'fastest',
     MINIO_DEFAULT_BUCKETS: 'data:public,small:public',
@@ -237,7 +235,7 @@ const RECORDED = [
 ] as const;
 tested.push(...RECORDED.map(([alert]) => alert));
 
-it('the alerts about lasting faults fire for those only', () => {
+it('the alerts about lasting faults fire for those only', { tags: ['soak'] }, () => {
   const tests = RECORDED.flatMap(([alert, metric, faulty, ordinary]) =>
     [faulty, ordinary].map((values) => ({
       interval: '1m',

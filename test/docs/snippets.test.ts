@@ -103,7 +103,7 @@ const [introduction = '', ...sections] = read('guides/clients.md').split(/^## /m
 
 for (const section of sections) {
   const language = /```(\w+)/.exec(section)?.[1] ?? '';
-  // Compiling is slow, and test/e2e/clients already runs these SDKs in CI.
+  // Compiling is slow, so these examples run only in the soak suite.
   const tags = ['go', 'java'].includes(language) ? ['soak'] : [];
   it(`the example for ${section.split('\n', 1)[0]} stores a file`, { tags, timeout: 600_000 }, async () => {
     const code = blocksOf(section, language).join('\n');

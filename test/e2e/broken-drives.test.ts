@@ -196,7 +196,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
 
   it.each(IS_SOAK ? ['1', '2'] : ['2'])(
     'by hanging: writes succeed without it, and are healed when it resumes (request workers: %s)',
-    { tags: ['long'] },
+    { tags: ['soak', 'long'] },
     async (MTS_REQUEST_WORKERS) => {
       await server.end();
       using hanging = new LoopDrive(folder.toString());

@@ -354,7 +354,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
 describe('the drives of a server that encrypted everything', () => {
   it(
     'are read completely: intact, with bits flipped in all files of two drives, and with two drives emptied',
-    { tags: ['long'] },
+    { tags: ['soak', 'long'] },
     async () => {
       for (const damage of ['none', 'flips', 'emptied']) {
         using folder = temporaryFolder('sse');

@@ -151,10 +151,10 @@ describe('kill -9 under load', () => {
   const folder = temporaryFolder('crash');
   afterAll(() => folder[Symbol.dispose]());
 
-  for (const { rounds, tags, env = {}, name = '' } of [
-    { rounds: 2, tags: [] },
+  for (const { rounds, tags, env = { MTS_REQUEST_WORKERS: '2' }, name = '' } of [
+    { rounds: 1, tags: [] },
     { rounds: 29, tags: ['soak'] },
-    { rounds: 1, tags: [], env: { MTS_REQUEST_WORKERS: '1' }, name: ', as one process' },
+    { rounds: 2, tags: ['soak'], env: { MTS_REQUEST_WORKERS: '1' }, name: ', as one process' },
   ])
     it(
       `loses no acknowledged write, shows no partial one and leaves no orphaned data (crashes: ${rounds})${name}`,

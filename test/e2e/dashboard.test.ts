@@ -3,7 +3,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { TestCluster } from '../support/cluster/harness.js';
 import { head, makeBucket, put } from '../support/cluster/s3.js';
 import { ACCESS_KEY, MTS, SECRET_KEY } from '../support/servers/server-process.js';
@@ -27,7 +26,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start({
     nodes: 3,
     drivesPerNode: 2,
-    env: { ...ONE_PROCESS_IN_CI, MINIO_SCANNER_CYCLE: '15s' },
+    env: { MINIO_SCANNER_CYCLE: '15s' },
   });
   await Promise.all(cluster.nodes.map((node) => node.seesOthers()));
   await makeBucket(cluster.node(1), 'photos');
@@ -100,7 +99,7 @@ describe('the dashboard', () => {
       expect(cluster.node(3).has(2, join('photos', `holiday/${key}.jpg`, 'xl.meta'))).toBe(true);
   });
 
-  it('reports a lost connection, and resumes when the server returns', { tags: ['long'] }, async () => {
+  it('reports a lost connection, and resumes when the server returns', { tags: ['soak', 'long'] }, async () => {
     using terminal = open(80, 24, { machine: 3 });
     await terminal.shows(/6 drives online, 0 drives offline/);
     await cluster.node(3).kill();

@@ -41,7 +41,16 @@ const SHAPES: readonly Shape[] = [
 ];
 
 /** Other fixtures have their formats and layouts. */
-const SERVED_IN_SOAK = ['2017-xl6', '2017-xl16', '2018-xl8-sets', 'life-xl4', '2025-sets'];
+const SERVED_IN_SOAK = [
+  '2017-xl6',
+  '2017-xl16',
+  '2018-xl8-sets',
+  '2020-xl4',
+  '2025-xl16',
+  '2018-xl4',
+  'life-xl4',
+  '2025-sets',
+];
 const HEALED_IN_CI = ['2017-xl4', '2025-xl4'];
 
 async function expectUploads(s3: S3Client, { manifest }: Fixture): Promise<void> {

@@ -1,3 +1,4 @@
+// @module-tag soak
 // @module-tag long
 /**
  * A deployment in full use, taken over from a MinIO: users, groups, access keys, temporary credentials and the policies of

@@ -1,3 +1,4 @@
+// @module-tag soak
 // @module-tag long
 /** With a heap of 256 MB, every route survives its largest permitted body in each shape, eight at once. */
 import { expect, it } from 'vitest';

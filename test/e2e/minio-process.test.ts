@@ -1,3 +1,4 @@
+// @module-tag long
 /** The `minio` command as operators, init systems and test harnesses see it. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -291,7 +291,7 @@ it('recovers from a shortage of file descriptors, and starts no worker from the 
 });
 
 describe('a request worker that is killed', { tags: ['long'] }, () => {
-  it('loses no acknowledged write, and leaves no staged data or lock', async () => {
+  it('loses no acknowledged write, and leaves no staged data or lock', { tags: ['soak'] }, async () => {
     using folder = temporaryFolder('killed-worker');
     await using server = await ServerProcess.start(
       [1, 2, 3, 4].map((n) => join(folder.toString(), `d${n}`)),

@@ -1,3 +1,4 @@
+// @module-tag soak
 /** Outgoing requests through Squid, which requires a password and, as by default, opens tunnels only to the TLS port. */
 import { once } from 'node:events';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';

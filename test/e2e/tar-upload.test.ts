@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { md5, request, sign, type RequestSpec } from '../support/clients/requester.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess, stagedOn } from '../support/servers/server-process.js';
+import { scaled } from '../support/soak.js';
 
 const EXTRACT = { 'x-amz-meta-snowball-auto-extract': 'true' };
 let folder: string & Disposable;
@@ -51,7 +52,10 @@ const spooledFiles = (): Buffer[] =>
 
 it('extracts a large archive, in which the last entry of each name wins, and removes the archive', async () => {
   const sizeOf = (index: number): number => (index % 199 === 0 ? 12_000_000 : [100_000, 0, 3000][index % 3]!);
-  const files = Array.from({ length: 1000 }, (_, index) => [`${index >> 1}`, randomBytes(sizeOf(index))] as const);
+  const files = Array.from(
+    { length: scaled(200, 1000) },
+    (_, index) => [`${index >> 1}`, randomBytes(sizeOf(index))] as const,
+  );
   const body = gzipSync(await archiveOf(files), { level: 0 });
   await send('PUT', '/large');
   expect((await send('PUT', '/large/a.tar', { headers: EXTRACT, body })).status).toBe(200);

@@ -7,14 +7,12 @@ import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../support/soak.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ServerProcess } from '../support/servers/server-process.js';
 import { WAIT_MS } from '../support/wait.js';
 
 const POLL = { timeout: WAIT_MS, interval: 250 };
 const ENV = {
-  ...ONE_PROCESS_IN_CI,
   MINIO_PROMETHEUS_AUTH_TYPE: 'public',
   MINIO_DEFAULT_BUCKETS: 'data:public',
   MINIO_ERASURE_SET_DRIVE_COUNT: '4',

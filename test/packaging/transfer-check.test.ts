@@ -17,7 +17,7 @@ async function check(code: string): Promise<void> {
   await checkTransfers(executable, String(folder));
 }
 
-it("accepts a correct executable, and hides the user's environment from it", async () => {
+it("accepts a correct executable, and hides the user's environment from it", { tags: ['soak'] }, async () => {
   vi.stubEnv('USER_SETTING', '1');
   onTestFinished(() => void vi.unstubAllEnvs());
   await expect(check('if (process.env.USER_SETTING) process.exit(1);')).resolves.toBeUndefined();

@@ -1,3 +1,4 @@
+// @module-tag soak
 /** Deployments of MinIO that move to the container image, which holds the release's executable. See deploy/image.ts. */
 import { mkdirSync, mkdtempSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

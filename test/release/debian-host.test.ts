@@ -118,7 +118,7 @@ it('a MinIO host moves to the package and back', async () => {
   expect((await host.run('mc ls --versions app/files')).trim().split('\n')).toHaveLength(4);
 });
 
-it('the package keeps configuration and data through an upgrade and a removal', async () => {
+it('the package keeps configuration and data through an upgrade and a removal', { tags: ['soak'] }, async () => {
   await using host = await startHost();
   const sh = (script: string): Promise<string> => host.run(script);
   await sh(`dpkg-deb --raw-extract release/*.deb older && sed -i 's/^Version: .*/Version: 0.0.1/' older/DEBIAN/control

@@ -124,7 +124,7 @@ it('runs the container command and the provisioning job of a Helm release as an 
   expect(await container.stop()).toBe(0);
 });
 
-it('forms a cluster when the names of its nodes resolve only later', async () => {
+it('forms a cluster when the names of its nodes resolve only later', { tags: ['soak'] }, async () => {
   const drives = ['http://store-0.svc:9000/export-0', 'http://store-1.svc:9001/export-1'];
   const env = { ...CREDENTIALS, MINIO_DEFAULT_BUCKETS: 'assets:download', MINIO_CI_CD: 'on' };
   await using container = new Container(image, { command: ['minio', 'server', ...drives], env });

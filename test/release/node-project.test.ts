@@ -1,3 +1,4 @@
+// @module-tag soak
 /** A Node.js project that installs the npm package and tests against it, as the manual describes. */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +8,7 @@ import { temporaryFolder } from '../support/folders.js';
 import { ServerProcess } from '../support/servers/server-process.js';
 import { execute, NODE, ROOT, version } from '../support/release/artifacts.js';
 import { codeBlocks } from './manual.js';
+import { sampled } from '../support/soak.js';
 
 const PAGE = 'guides/test-server.md';
 const [install = '', example = ''] = codeBlocks(PAGE, 'Test server', 2);
@@ -40,23 +42,25 @@ beforeAll(async () => {
   await sh(install.replace(/^.*npm pack.*\n/m, ''), { npm_config_ignore_scripts: 'true' });
 });
 
-it.each([
-  ['this Node.js', process.execPath],
-  ['Node.js 24', NODE],
-])("passes the manual's test on %s: in a VM context, with fake timers and in jsdom", async (_, node) => {
-  writeFileSync(at('s3.test.ts'), example);
-  writeFileSync(at('fake-timers.js'), "import { vi } from 'vitest';\nvi.useFakeTimers();\n");
-  const projects = [
-    { name: 'own context', pool: 'vmThreads' },
-    { name: 'fake timers', setupFiles: ['./fake-timers.js'] },
-    { name: 'jsdom', environment: 'jsdom', pool: 'threads' },
-  ].map((test) => ({ test: { ...test, include: ['s3.test.ts'], testTimeout: 100_000 } }));
-  writeFileSync(at('vitest.config.js'), `export default ${JSON.stringify({ test: { projects } })};`);
-  const { stdout, stderr } = await execute(node, ['node_modules/vitest/vitest.mjs', 'run'], at(''), { NO_COLOR: '1' });
-  expect(stdout).toMatch(/Tests +3 passed \(3\)/);
-  // The AWS SDK announces the end of its support for old versions of Node.js.
-  expect(stderr.match(/^\(node:\d+\) (?!.*NodeVersionSupportWarning).*/gm)).toBeNull();
-});
+it.each(sampled<[string, string]>([['this Node.js', process.execPath]], [['Node.js 24', NODE]]))(
+  "passes the manual's test on %s: in a VM context, with fake timers and in jsdom",
+  async (_, node) => {
+    writeFileSync(at('s3.test.ts'), example);
+    writeFileSync(at('fake-timers.js'), "import { vi } from 'vitest';\nvi.useFakeTimers();\n");
+    const projects = [
+      { name: 'own context', pool: 'vmThreads' },
+      { name: 'fake timers', setupFiles: ['./fake-timers.js'] },
+      { name: 'jsdom', environment: 'jsdom', pool: 'threads' },
+    ].map((test) => ({ test: { ...test, include: ['s3.test.ts'], testTimeout: 100_000 } }));
+    writeFileSync(at('vitest.config.js'), `export default ${JSON.stringify({ test: { projects } })};`);
+    const { stdout, stderr } = await execute(node, ['node_modules/vitest/vitest.mjs', 'run'], at(''), {
+      NO_COLOR: '1',
+    });
+    expect(stdout).toMatch(/Tests +3 passed \(3\)/);
+    // The AWS SDK announces the end of its support for old versions of Node.js.
+    expect(stderr.match(/^\(node:\d+\) (?!.*NodeVersionSupportWarning).*/gm)).toBeNull();
+  },
+);
 
 it('has a minio command, also without install scripts', async () => {
   const [linked = '', unlinked = ''] = codeBlocks(PAGE, 'The minio executable', 2);

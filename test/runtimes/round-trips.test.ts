@@ -23,9 +23,13 @@ const POLL = { timeout: DEADLINE_MS };
 
 const LAYOUTS = [
   { name: 'request workers', nodes: 1, workers: 2 },
-  { name: 'one process', nodes: 1, workers: 0 },
   { name: 'a cluster', nodes: 3, workers: 0 },
-  ...(IS_SOAK ? [{ name: 'a cluster with request workers', nodes: 3, workers: 2 }] : []),
+  ...(IS_SOAK
+    ? [
+        { name: 'one process', nodes: 1, workers: 0 },
+        { name: 'a cluster with request workers', nodes: 3, workers: 2 },
+      ]
+    : []),
 ];
 
 /** The seed selects one layout for TLS. The soak suite runs every layout with and without it. */
@@ -35,7 +39,9 @@ const DEPLOYMENTS = LAYOUTS.flatMap(({ name, ...layout }, turn) =>
   ),
 );
 
-const FIRST_TURN = new Random(String(SEED)).between(1, LAYOUTS.length);
+/** As many as the soak suite has layouts. In CI, successive even series of Node.js take opposite halves. */
+const TURNS = 4;
+const FIRST_TURN = new Random(String(SEED)).between(1, TURNS) + parseInt(process.versions.node);
 
 /** Reports the first difference, because Vitest would print megabytes. */
 function expectBytes(actual: Buffer, expected: Buffer, subject: string): void {
@@ -53,8 +59,8 @@ describe.each(DEPLOYMENTS)(`seed ${SEED}, %s`, (name, { nodes, workers, isTls, t
   const nearBoundary = (): Buffer => random.bytes(random.pick([MIB / 2, MIB]) + random.between(-1, 1));
   const medium = (): Buffer => random.bytes(random.between(2 * MIB, 4 * MIB));
   const large = (): Buffer => random.bytes(random.between(20_000_000, 24_000_000));
-  /** The layouts take turns, so that each kind of transfer is large on one of them. */
-  const largeInTurn = (index: number): Buffer => ((FIRST_TURN + index) % LAYOUTS.length === turn ? large() : medium());
+  /** The layouts take turns, so that each kind of transfer is large on at most one of them. */
+  const largeInTurn = (index: number): Buffer => ((FIRST_TURN + index) % TURNS === turn ? large() : medium());
   const staged = (): string[] => stagedOn(cluster.nodes.flatMap(({ drives }) => drives));
 
   async function expectStored(key: string, content: Buffer, client = random.pick(clients)): Promise<void> {

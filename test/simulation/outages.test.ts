@@ -1,3 +1,4 @@
+// @module-tag long
 /** How long requests take during an outage, in virtual time. */
 import { expect, it } from 'vitest';
 

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { beforeAll, expect, it } from 'vitest';
 
-import { scaled } from '../support/soak.js';
+import { IS_SOAK, sampled, scaled } from '../support/soak.js';
 import { drill, DRILL_SEEDS } from '../support/simulation/drill.js';
 import { LAYOUT_COUNT } from '../support/simulation/layouts.js';
 import { simulate } from '../support/simulation/simulation.js';
@@ -15,11 +15,13 @@ beforeAll(() => {
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
-const FIXED = [33, 83, 93, 124, 149, 170, 554, 654, 7708833, 9022992, 9151024];
+const FIXED = sampled([93, 124, 554, 654, 9151024], [33, 83, 149, 170, 7708833, 9022992]);
 const FIXED_DRILLS = [3961902];
-const SEEDS = [
-  ...new Set([...Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index), ...FIXED]),
-];
+/** CI runs every second layout, which includes the one with two pools. */
+const GENERATED = Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index).filter(
+  (seed) => IS_SOAK || seed % 2 === 0,
+);
+const SEEDS = [...new Set([...GENERATED, ...FIXED])];
 
 it.each(SEEDS)(
   'a simulated cluster gives no wrong response, loses nothing acknowledged and heals all its drives (seed %i)',
@@ -27,12 +29,12 @@ it.each(SEEDS)(
   async (seed) => {
     const { findings, traceHash } = await simulate(seed);
     expect(findings.join('\n'), `see it with: npx tsx test/support/simulation/run.ts ${seed} 1`).toBe('');
-    if (seed === SEEDS[0])
+    if (seed === SEEDS[1])
       expect((await simulate(seed)).traceHash, 'a seed gives the same trace again').toBe(traceHash);
   },
 );
 
-it.each([...Array.from({ length: scaled(1, 10) * DRILL_SEEDS }, (_, index) => FIRST_SEED + index), ...FIXED_DRILLS])(
+it.each([...Array.from({ length: scaled(2, 10 * DRILL_SEEDS) }, (_, index) => FIRST_SEED + index), ...FIXED_DRILLS])(
   'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await drill(seed)).toEqual([]),

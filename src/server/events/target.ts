@@ -1,4 +1,6 @@
-/** A notification target. Each kind is a file in `targets/` and is tested by `test/support/contracts/event-target.ts`. */
+/**
+ * A notification target. Each kind is a file in `targets/` and is tested by `test/support/contracts/event-target.ts`.
+ */
 import type { SettingName, Settings } from '../../shared/config/index.js';
 import type { Receiver } from './receiver.js';
 import type { SentEvent } from './record.js';

@@ -31,8 +31,10 @@ export class UnsealError extends Error {
   override readonly name = 'UnsealError';
 }
 
+/** The kind that senders with AES instructions choose. Tests replace it with one whose keys are quicker to derive. */
+export const sealDefaults: { kind: SealKind } = { kind: 'argon2id-aes' };
+
 interface SealOptions {
-  /** Default `argon2id-aes`, as senders with AES instructions choose. */
   readonly kind?: SealKind;
   /** For tests; random by default. */
   readonly salt?: Uint8Array;
@@ -40,7 +42,7 @@ interface SealOptions {
 }
 
 export async function sealPayload(secret: string, plain: Uint8Array, options: SealOptions = {}): Promise<Buffer> {
-  const { kind = 'argon2id-aes', salt = randomBytes(SALT_SIZE), nonce = randomBytes(NONCE_SIZE) } = options;
+  const { kind = sealDefaults.kind, salt = randomBytes(SALT_SIZE), nonce = randomBytes(NONCE_SIZE) } = options;
   const cipher = new ChunkCipher(kind, await deriveKey(kind, secret, salt), nonce);
   return Buffer.concat([salt, Uint8Array.of(KINDS.indexOf(kind)), nonce, ...sealAll(cipher, plain)]);
 }

@@ -1,6 +1,6 @@
 /**
  * The undici agent for webhooks, Elasticsearch, KES and OpenID: keep-alive connections with the proxies and CAs of
- * `outbound`.
+ * `http`.
  *
  * The S3 client (`client/transport.ts`) uses `node:http` instead. Measured on Node.js 24: undici sends a POST of 1 kB,
  * such as an event, in about 95 µs of CPU time against 170 µs, but takes about 90 ms of CPU time to import, which every

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { TestCluster } from '../../support/cluster/harness.js';
 import { faultyLine } from '../../support/doubles/faulty-line.js';
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { doctor, findingsOf, lineOf, mtsOn, runFix, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 
 /** The temporary directory may be on a disk that is nearly full. */
@@ -47,7 +46,6 @@ it('finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed 
   await using cluster = await TestCluster.start({
     nodes: 4,
     drivesPerNode: 1,
-    env: ONE_PROCESS_IN_CI,
     startLimitMs: START_MS,
   });
   const first = cluster.node(1);
@@ -86,7 +84,6 @@ it('reports a set that would not survive the loss of a node', async () => {
   await using cluster = await TestCluster.start({
     nodes: 2,
     drivesPerNode: 2,
-    env: ONE_PROCESS_IN_CI,
     startLimitMs: START_MS,
   });
   await expect
@@ -105,7 +102,7 @@ it(
   'reports a server that waits for nodes, a slow node, a clock that is a little off and too little parity',
   { tags: ['soak'], timeout: 600_000 },
   async () => {
-    await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
+    await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2 });
     const [slow, behind, queried] = [cluster.node(1), cluster.node(2), cluster.node(3)];
     const ignored = ['space', 'inodes', 'shared-disk', 'jobs'] as const;
     const lines = async (): Promise<string[]> => (await findingsOf(queried, { ignored })).map(lineOf);

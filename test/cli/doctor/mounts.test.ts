@@ -13,7 +13,6 @@ import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { wipe } from '../../support/folders.js';
 import { WITHOUT_ROOT_FILE_ACCESS } from '../../support/servers/server-process.js';
 import { clientOf } from '../../support/clients/tiers.js';
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { findingsOf, isNotSlowDrive, KEYS, lineOf, runFix, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 
 const NOBODY = 65_534;
@@ -28,7 +27,7 @@ const findingsFor = async (drive: string): Promise<Finding[]> =>
 const linesFor = async (drive: string): Promise<string[]> => (await findingsFor(drive)).map(lineOf);
 
 beforeAll(async () => {
-  cluster = await TestCluster.prepare({ nodes: 1, drivesPerNode: 6, env: { ...ONE_PROCESS_IN_CI, MINIO_CI_CD: '' } });
+  cluster = await TestCluster.prepare({ nodes: 1, drivesPerNode: 6, env: { MINIO_CI_CD: '' } });
   node = cluster.node(1);
   for (const drive of node.drives) {
     mkdirSync(drive, { recursive: true });

@@ -23,7 +23,6 @@ import { ServerProcess } from '../../support/servers/server-process.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { clientOf, hostOf } from '../../support/clients/tiers.js';
 import { reservePort } from '../../support/ports.js';
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { doctor, findingsOf, lineOf, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
 
 const folder = temporaryFolder('doctor');
@@ -51,7 +50,6 @@ beforeAll(async () => {
   loop = new LoopDrive(root);
   mkdirSync(join(loop.path, 'data'));
   server = await ServerProcess.start([drive(1), drive(2), drive(3), join(loop.path, 'data')], {
-    ...ONE_PROCESS_IN_CI,
     MINIO_CI_CD: '',
   });
   await server.mts('mb', 'srv/files');
@@ -218,7 +216,6 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
   );
   await new Promise<void>((resolve) => rejecting.listen(hookPort, '127.0.0.1', resolve));
   await using own = await ServerProcess.start([join(root, 'services')], {
-    ...ONE_PROCESS_IN_CI,
     MINIO_KMS_KES_ENDPOINT: kes.url,
     MINIO_KMS_KES_KEY_NAME: 'main',
     MINIO_KMS_KES_API_KEY: API_KEY,

@@ -18,7 +18,7 @@ import { openServerTarget } from '../../../src/cli/offline/convert/server-target
 import { etagOf } from '../../../src/engine/store/index.js';
 import { ofFixture, unpackFixture, type Fixture } from '../../support/fixtures/fixture.js';
 import { snapshotOf } from '../../support/fixtures/snapshot.js';
-import { IS_SOAK } from '../../support/soak.js';
+import { IS_SOAK, sampled } from '../../support/soak.js';
 import { contentKeys } from '../../support/fixtures/content-keys.js';
 import { convertListener } from '../../support/doubles/convert-listener.js';
 
@@ -163,7 +163,7 @@ for (const { name, unknownParts } of [
 it('versions and delete markers are copied in order, even if a run stopped between two versions', async () => {
   const fixture = unpackFixture('2021-xl4', root);
   const total = (await run(fixture, { isDryRun: true })).versionCount;
-  for (const stopAt of [3, 8]) {
+  for (const stopAt of sampled([3], [8])) {
     let count = 0;
     const onVersion = (): void => {
       if (++count >= stopAt) throw new Error('killed');

@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Random damage against an oracle that knows every original byte: it counts, for each stretch of each version, the different
  * shards that are left on any drive whose record of them can be read.

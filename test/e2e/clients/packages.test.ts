@@ -60,12 +60,12 @@ describe('client libraries, over HTTP and over TLS with virtual-hosted-style req
     for (const url of urls()) await minioJsSession(new URL(url), ACCESS_KEY, SECRET_KEY, readFileSync(certificate));
   });
 
-  it('minio for Python', async () => {
+  it('minio for Python', { tags: ['soak'] }, async () => {
     await expectSessions(PYTHON, [join(import.meta.dirname, 'minio-session.py')]);
   });
 
   // Their first run compiles the packages.
-  it.runIf(has('go'))('minio-go', { tags: ['long'], timeout: 600_000 }, async () => {
+  it.runIf(has('go'))('minio-go', { tags: ['soak'], timeout: 600_000 }, async () => {
     await expectSessions('go', ['run', './minio-go'], join(import.meta.dirname, 'go'));
   });
 

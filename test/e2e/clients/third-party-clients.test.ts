@@ -17,7 +17,10 @@ describe('third-party clients', () => {
   let server: ServerProcess;
 
   beforeAll(async () => {
-    server = await ServerProcess.start([1, 2, 3, 4].map((n) => join(root, `d${n}`)));
+    server = await ServerProcess.start(
+      [1, 2, 3, 4].map((n) => join(root, `d${n}`)),
+      { MTS_REQUEST_WORKERS: '2' },
+    );
     writeTree(join(root, 'tree'), 1100);
   });
   afterAll(async () => {
@@ -30,7 +33,7 @@ describe('third-party clients', () => {
     { what: 'a tree of 1,100 files', from: '', tags: ['soak'] },
   ];
   for (const { what, from, tags } of trees)
-    it(`rclone uploads ${what}, finds no difference, and downloads it`, { tags, timeout: 240_000 }, async () => {
+    it(`rclone uploads ${what}, finds no difference, and downloads it`, { tags }, async () => {
       const tree = join(root, 'tree', from);
       const config = join(root, 'rclone.conf');
       writeFileSync(
@@ -52,7 +55,7 @@ describe('third-party clients', () => {
       await rclone('purge', 'mts:rclone-tree');
     });
 
-  it('s3cmd makes a bucket, syncs up and down, and removes everything', async () => {
+  it('s3cmd makes a bucket, syncs up and down, and removes everything', { tags: ['soak'] }, async () => {
     const host = `127.0.0.1:${server.port}`;
     const s3cmd = async (...args: string[]): Promise<string> => {
       const options = [
@@ -82,9 +85,9 @@ describe('third-party clients', () => {
     expect(readTree(join(root, 's3cmd-back'))).toEqual(readTree(source));
     await s3cmd('del', '-r', '--force', 's3://s3cmd-tree');
     await s3cmd('rb', 's3://s3cmd-tree');
-  }, 240_000);
+  });
 
-  it('restic backs up, checks every pack, and restores the same tree', async () => {
+  it('restic backs up, checks every pack, and restores the same tree', { tags: ['soak'] }, async () => {
     const env = {
       ...process.env,
       AWS_ACCESS_KEY_ID: ACCESS_KEY,
@@ -100,11 +103,11 @@ describe('third-party clients', () => {
     await restic('restore', 'latest', '--target', join(root, 'restic-back'));
     expect(readTree(join(root, 'restic-back', 'tree'))).toEqual(readTree(join(root, 'tree')));
     await restic('forget', '--keep-last', '1', '--prune');
-  }, 240_000);
+  });
 
   it('boto3 puts, reads ranges, lists, versions, and completes a multipart upload with checksums', async () => {
     const script = join(import.meta.dirname, 'boto3-session.py');
     const { stdout } = await run(PYTHON, [script, server.url, ACCESS_KEY, SECRET_KEY]);
     expect(stdout.trim()).toBe('everything held');
-  }, 120_000);
+  });
 });

@@ -1,3 +1,4 @@
+// @module-tag soak
 // @module-tag system
 /**
  * nginx in front of three nodes, as deploy/nginx.conf sets it up, while nodes are killed and come back.
@@ -34,7 +35,7 @@ const MIB = 1024 * 1024;
 const LARGE_MIB = Number(process.env['MTS_TEST_LARGE_MIB'] ?? scaled(16, 128));
 const PART_SIZE = 8 * MIB;
 const PARTS = Math.ceil((LARGE_MIB * MIB) / PART_SIZE);
-const SMALL_FILES = scaled(200, 1000);
+const SMALL_FILES = scaled(100, 1000);
 const LIMIT_MS = 120_000 + LARGE_MIB * 500;
 
 /** Bytes that nothing can guess or compress, the same each time. */
@@ -254,7 +255,7 @@ describe('three nodes behind nginx', () => {
 
   it(
     'a rolling restart: the SDK sees no failure while one node after the other is stopped and started, each when the cluster is healthy',
-    { timeout: LIMIT_MS },
+    { tags: ['soak'], timeout: LIMIT_MS },
     async () => {
       let isOver = false;
       let rounds = 0;

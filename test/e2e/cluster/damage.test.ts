@@ -25,7 +25,6 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { ACCESS_KEY, MTS, SECRET_KEY, WITHOUT_ROOT_FILE_ACCESS } from '../../support/servers/server-process.js';
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
 import { LARGE, get, head, keys, makeBucket, put, remove } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
@@ -38,7 +37,7 @@ let folders: (key: string) => string[];
 const node = (machine: number): TestNode => cluster.node(machine);
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 3, env: ONE_PROCESS_IN_CI, isTls: true });
+  cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 3, isTls: true });
   folders = (key) => cluster.nodes.flatMap((one) => one.drives.map((drive) => join(drive, 'test1', key)));
   await makeBucket(node(1), 'test1');
 });

@@ -1,3 +1,4 @@
+// @module-tag soak
 /**
  * What an operator of 2017 did to three machines with two drives each, one after another, and wrote down. The same here,
  * in one run of one cluster.
@@ -7,7 +8,6 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove, text } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
@@ -18,7 +18,7 @@ let m2: TestNode;
 let m3: TestNode;
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
+  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
   [m1, m2, m3] = cluster.nodes as [TestNode, TestNode, TestNode];
 });
 afterAll(() => cluster[Symbol.asyncDispose]());

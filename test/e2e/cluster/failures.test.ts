@@ -118,36 +118,42 @@ describe('a cluster of three machines with two drives each', () => {
     },
   );
 
-  it("all nodes killed at once under load: after the restart, every node has each key's last acknowledged state or a newer one", async () => {
-    const sent = Array.from({ length: 9 }, () => 0);
-    const acknowledged = [...sent];
-    let isOver = false;
-    const bodyOf = (key: number, round: number): string =>
-      `${key} ${round} `.padEnd(key % 3 === 0 ? 400_000 : 500, 'x');
-    const writers = sent.map(async (_, key) => {
-      while (!isOver) {
-        const round = ++sent[key]!;
-        if ((await outcomeOf(put(node((key % 3) + 1), `power-${key}`, bodyOf(key, round)))).status === 200)
-          acknowledged[key] = round;
+  it(
+    "all nodes killed at once under load: after the restart, every node has each key's last acknowledged state or a newer one",
+    { tags: ['soak'] },
+    async () => {
+      const sent = Array.from({ length: 9 }, () => 0);
+      const acknowledged = [...sent];
+      let isOver = false;
+      const bodyOf = (key: number, round: number): string =>
+        `${key} ${round} `.padEnd(key % 3 === 0 ? 400_000 : 500, 'x');
+      const writers = sent.map(async (_, key) => {
+        while (!isOver) {
+          const round = ++sent[key]!;
+          if ((await outcomeOf(put(node((key % 3) + 1), `power-${key}`, bodyOf(key, round)))).status === 200)
+            acknowledged[key] = round;
+        }
+      });
+      await until(() => acknowledged.every((round) => round > 2), 'all have written', {
+        details: () => cluster.output,
+      });
+      await Promise.all(cluster.nodes.map((one) => one.kill()));
+      isOver = true;
+      await Promise.all(writers);
+      await cluster.startAll();
+      for (const one of cluster.nodes) {
+        for (const [key, round] of acknowledged.entries()) {
+          const found = await text(one, `power-${key}`);
+          const foundRound = Number(found.split(' ')[1]);
+          // What was under way may have come to its end.
+          expect(foundRound, `power-${key} through node ${one.machine}`).toBeGreaterThanOrEqual(round);
+          expect(found === bodyOf(key, foundRound), `power-${key} through node ${one.machine} is whole`).toBe(true);
+        }
       }
-    });
-    await until(() => acknowledged.every((round) => round > 2), 'all have written', { details: () => cluster.output });
-    await Promise.all(cluster.nodes.map((one) => one.kill()));
-    isOver = true;
-    await Promise.all(writers);
-    await cluster.startAll();
-    for (const one of cluster.nodes) {
-      for (const [key, round] of acknowledged.entries()) {
-        const found = await text(one, `power-${key}`);
-        const foundRound = Number(found.split(' ')[1]);
-        // What was under way may have come to its end.
-        expect(foundRound, `power-${key} through node ${one.machine}`).toBeGreaterThanOrEqual(round);
-        expect(found === bodyOf(key, foundRound), `power-${key} through node ${one.machine} is whole`).toBe(true);
-      }
-    }
-  });
+    },
+  );
 
-  it('all nodes restart on a request to one, and each logs it', async () => {
+  it('all nodes restart on a request to one, and each logs it', { tags: ['soak'] }, async () => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [MTS, 'admin', 'service', 'restart', '--json', 'local'],
@@ -241,7 +247,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await text(node(3), 'locked')).toBe('new');
   });
 
-  it('a graceful shutdown lets a download run to its end', async () => {
+  it('a graceful shutdown lets a download run to its end', { tags: ['soak'] }, async () => {
     const bytes = Buffer.alloc(12_000_000, 7);
     await put(node(1), 'download', bytes);
     const { Body } = await node(2).client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'download' }));

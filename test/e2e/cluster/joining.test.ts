@@ -4,7 +4,6 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket, put, text } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
@@ -19,7 +18,7 @@ function clockAhead(ms: number): Record<string, string> {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: ONE_PROCESS_IN_CI });
+  cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2 });
   await makeBucket(node(1), 'test1');
   await put(node(1), 'kept', 'hello');
   await node(3).stop();
@@ -54,18 +53,22 @@ describe('an incompatible node', () => {
     await node(3).stop();
   });
 
-  it('with a clock skew of a few seconds joins with a warning, and the last write wins', async () => {
-    node(3).launch({ env: clockAhead(5000) });
-    await node(3).ready();
-    await node(1).waitForOutput(/the clock of node \S+ is \d\.\d s ahead of this node's/);
-    for (let round = 0; round < 3; round++) {
-      for (const machine of [3, 1, 2]) {
-        await put(node(machine), 'clocks', `${machine} in round ${round}`);
-        for (const reader of cluster.nodes) expect(await text(reader, 'clocks')).toBe(`${machine} in round ${round}`);
+  it(
+    'with a clock skew of a few seconds joins with a warning, and the last write wins',
+    { tags: ['soak'] },
+    async () => {
+      node(3).launch({ env: clockAhead(5000) });
+      await node(3).ready();
+      await node(1).waitForOutput(/the clock of node \S+ is \d\.\d s ahead of this node's/);
+      for (let round = 0; round < 3; round++) {
+        for (const machine of [3, 1, 2]) {
+          await put(node(machine), 'clocks', `${machine} in round ${round}`);
+          for (const reader of cluster.nodes) expect(await text(reader, 'clocks')).toBe(`${machine} in round ${round}`);
+        }
       }
-    }
-    await node(3).stop();
-  });
+      await node(3).stop();
+    },
+  );
 
   it('joins once it is compatible', async () => {
     await node(3).start();

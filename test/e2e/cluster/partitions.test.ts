@@ -7,7 +7,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/harness.js';
 import { LARGE, buckets, get, keys, makeBucket, put, remove } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
@@ -20,7 +19,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   const node = (machine: number): TestNode => cluster.node(machine);
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1, env: ONE_PROCESS_IN_CI, network: 'namespaces' });
+    cluster = await TestCluster.start({ nodes: 4, drivesPerNode: 1, network: 'namespaces' });
     await makeBucket(node(1), 'test1');
     await put(node(1), 'before', LARGE);
   });

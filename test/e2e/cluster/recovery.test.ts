@@ -7,14 +7,12 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { mtsOn, START_MS, WAIT } from '../../support/clients/run-doctor.js';
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { TestCluster } from '../../support/cluster/harness.js';
 
 it('shows only root what a waiting node waits for, and rebuilds format.json of the lost nodes from it', async () => {
   await using cluster = await TestCluster.start({
     nodes: 3,
     drivesPerNode: 2,
-    env: ONE_PROCESS_IN_CI,
     startLimitMs: START_MS,
   });
   const survivor = cluster.node(1);

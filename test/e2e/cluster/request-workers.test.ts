@@ -1,3 +1,4 @@
+// @module-tag soak
 /**
  * Nodes whose requests are served by several processes each.
  * @module-tag long

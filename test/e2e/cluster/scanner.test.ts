@@ -6,7 +6,6 @@ import { expect, it } from 'vitest';
 import { Admin, JobsClient, type JobDetails } from '../../../src/shared/client/admin/index.js';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js';
-import { ONE_PROCESS_IN_CI } from '../../support/soak.js';
 import { TestCluster } from '../../support/cluster/harness.js';
 import { makeBucket, put } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
@@ -21,7 +20,7 @@ it('shares a scan between nodes, and continues it after kill -9', { timeout: 300
   await using cluster = await TestCluster.prepare({
     nodes: 3,
     drivesPerNode: 2,
-    env: { ...ONE_PROCESS_IN_CI, MINIO_ERASURE_SET_DRIVE_COUNT: '3' },
+    env: { MINIO_ERASURE_SET_DRIVE_COUNT: '3' },
   });
   const args = [0, 2, 4, 1, 3, 5].map((index) => cluster.args[index]!);
   const restart = async (machines: readonly number[], env: Record<string, string> = {}): Promise<void> => {

@@ -1,3 +1,4 @@
+// @module-tag soak
 /**
  * The first of the schedules that `schedules.ts` runs by the hundred.
  * @module-tag long

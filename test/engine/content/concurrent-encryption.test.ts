@@ -1,3 +1,4 @@
+// @module-tag long
 /** Many encrypted uploads that pause, fail or are abandoned. The oracle is a DARE decoder on `node:crypto`. */
 import { createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';

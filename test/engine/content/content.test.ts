@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { clientSize, Content, isTransformed } from '../../../src/engine/content/index.js';
 import { dataChunk, S2_BEGIN, chunk, seal, streamOf } from './sealing.js';
+import { scaled } from '../../support/soak.js';
 
 const NAME = { bucket: 'bucket', key: 'folder/key' };
 const PREFIX = 'X-Minio-Internal-Server-Side-Encryption-';
@@ -105,7 +106,7 @@ describe.each(KINDS)('an object stored with $isEncrypted encryption and $isCompr
           if (!kind.isCompressed) expect(storedBytes).toBeLessThan(range.length + 4 * 65_568);
         },
       ),
-      { numRuns: 40 },
+      { numRuns: scaled(12, 40) },
     );
   });
 

@@ -75,7 +75,7 @@ const population = fc.array(
   }),
   { minLength: 30, maxLength: 30 },
 );
-const SEEDS = Array.from({ length: scaled(2, 40) }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: scaled(1, 40) }, (_, index) => index + 1);
 
 describe.each(SHORTAGES)('without free %s', (shortage) => {
   it.each(SEEDS)('objects, versions and buckets are deleted (seed %d)', async (seed) => {

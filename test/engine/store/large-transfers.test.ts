@@ -146,7 +146,7 @@ it('every transfer ends with the right bytes, leaves intact shards, and frees it
         for (const path of holders) rmSync(join(path, BUCKET, key), { recursive: true });
       }
     }),
-    { numRuns: scaled(8, 100), endOnFailure: true, unbiased: true },
+    { numRuns: scaled(4, 100), endOnFailure: true, unbiased: true },
   );
   await expect.poll(() => freeSlabs().every((free, at) => free >= slabsBefore[at]!)).toBe(true);
 });

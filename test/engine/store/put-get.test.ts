@@ -18,6 +18,7 @@ import {
   md5,
   readAll,
 } from '../../support/drives/test-set.js';
+import { scaled } from '../../support/soak.js';
 
 describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
   let testSet: TestSet;
@@ -121,7 +122,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
         const got = await testSet.get(isSmall ? 'range/small' : 'range/large', { range: { start, length } });
         expect(got.equals(bytes.subarray(start, start + length))).toBe(true);
       }),
-      { numRuns: 25 },
+      { numRuns: scaled(10, 25) },
     );
     await expect(testSet.get('range/large', { range: { start: 2_600_000, length: 4 } })).rejects.toMatchObject({
       code: 'range-invalid',

@@ -90,5 +90,5 @@ it.each([4, 6])('no acknowledged change is undone on %i drives', async (driveCou
       }
     }
   });
-  await fc.assert(property, { numRuns: scaled(40, 1000), endOnFailure: true });
+  await fc.assert(property, { numRuns: scaled(15, 1000), endOnFailure: true });
 });

@@ -1,3 +1,4 @@
+// @module-tag long
 /** The values of the metrics. test/deploy/monitoring.test.ts covers a cluster, with Prometheus. */
 import { request } from 'node:http';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -12,7 +12,7 @@ import { temporaryFolder } from '../../support/folders.js';
 import { ServerProcess } from '../../support/servers/server-process.js';
 import { OpenIdProvider } from '../../support/services/openid-provider.js';
 import { reservePort } from '../../support/ports.js';
-import { ONE_PROCESS_IN_CI, scaled } from '../../support/soak.js';
+import { scaled } from '../../support/soak.js';
 import { openBrowser } from '../../support/clients/browser.js';
 import { Nginx } from '../../support/services/nginx.js';
 import { Visitor } from '../../support/clients/visitor.js';
@@ -102,7 +102,6 @@ it.each(Object.entries(SET_UPS).slice(0, scaled(1, Infinity)))(
     using folder = temporaryFolder('console-proxy');
     await using provider = await OpenIdProvider.start({ ada: { policy: 'readwrite', groups } }, ['app'], callback);
     const settings = {
-      ...ONE_PROCESS_IN_CI,
       ...env,
       MINIO_DEFAULT_BUCKETS: 'papers',
       MINIO_IDENTITY_OPENID_CONFIG_URL: provider.settingsUrl,

@@ -188,46 +188,50 @@ it('offers each control under typical policies if and only if its requests succe
   await scene.page.context().close();
 });
 
-it('leads the member of an LDAP group to the home folder, and observes a Deny of the bucket', async () => {
-  await using ldap = await LdapServer.start();
-  const settings = Object.entries(ldap.settings).map(([key, value]) => [
-    `MINIO_IDENTITY_LDAP_${key.toUpperCase()}`,
-    value,
-  ]);
-  const server = await AccessServer.start(Object.fromEntries(settings) as Record<string, string>);
-  const statements = TYPICAL_POLICIES['home folder without a view of the bucket']!;
-  await server.admin('PUT', 'add-canned-policy?name=home', policyOf(...statements));
-  await server.admin('POST', 'idp/ldap/policy/attach', {
-    policies: ['home'],
-    group: 'cn=readers,ou=groups,dc=example,dc=org',
-  });
-  const scene = await Scene.open(server);
-  const denial = {
-    Effect: 'Deny',
-    Principal: { AWS: 'ada' },
-    Action: 's3:DeleteObject',
-    Resource: 'arn:aws:s3:::files/*',
-  };
-  expect(await server.status(ROOT, 'PUT', '/files?policy', { body: JSON.stringify(policyOf(denial)) })).toBe(204);
-  expect((await scene.check('LDAP group'))[0]).toMatchObject({ 'folder upload': true, 'folder delete': false });
+it(
+  'leads the member of an LDAP group to the home folder, and observes a Deny of the bucket',
+  { tags: ['soak'] },
+  async () => {
+    await using ldap = await LdapServer.start();
+    const settings = Object.entries(ldap.settings).map(([key, value]) => [
+      `MINIO_IDENTITY_LDAP_${key.toUpperCase()}`,
+      value,
+    ]);
+    const server = await AccessServer.start(Object.fromEntries(settings) as Record<string, string>);
+    const statements = TYPICAL_POLICIES['home folder without a view of the bucket']!;
+    await server.admin('PUT', 'add-canned-policy?name=home', policyOf(...statements));
+    await server.admin('POST', 'idp/ldap/policy/attach', {
+      policies: ['home'],
+      group: 'cn=readers,ou=groups,dc=example,dc=org',
+    });
+    const scene = await Scene.open(server);
+    const denial = {
+      Effect: 'Deny',
+      Principal: { AWS: 'ada' },
+      Action: 's3:DeleteObject',
+      Resource: 'arn:aws:s3:::files/*',
+    };
+    expect(await server.status(ROOT, 'PUT', '/files?policy', { body: JSON.stringify(policyOf(denial)) })).toBe(204);
+    expect((await scene.check('LDAP group'))[0]).toMatchObject({ 'folder upload': true, 'folder delete': false });
 
-  const { page } = scene;
-  await page.getByRole('link', { name: 'files', exact: true }).click();
-  await page.getByRole('link', { name: 'ada/' }).click();
-  await page
-    .locator('input[type=file]:not([webkitdirectory])')
-    .setInputFiles({ name: 'new.txt', mimeType: 'text/plain', buffer: Buffer.from('new') });
-  await page.getByLabel('Select new.txt').waitFor();
-  await page.context().close();
+    const { page } = scene;
+    await page.getByRole('link', { name: 'files', exact: true }).click();
+    await page.getByRole('link', { name: 'ada/' }).click();
+    await page
+      .locator('input[type=file]:not([webkitdirectory])')
+      .setInputFiles({ name: 'new.txt', mimeType: 'text/plain', buffer: Buffer.from('new') });
+    await page.getByLabel('Select new.txt').waitFor();
+    await page.context().close();
 
-  const admin = await openConsole(browser, server.url);
-  await logIn(admin, ROOT);
-  await admin.goto(`${server.url}${CONSOLE}access/simulator`);
-  await admin.getByLabel('Name').fill('ada');
-  await admin.getByLabel('Action').fill('s3:DeleteObject');
-  await admin.getByLabel('Resource').fill('files/ada/new.txt');
-  await admin.getByRole('button', { name: 'Simulate' }).click();
-  await admin.getByText('is denied by Statement[0] of the policy of the bucket "files"').waitFor();
-  expect(await barriers(admin)).toEqual([]);
-  await admin.context().close();
-});
+    const admin = await openConsole(browser, server.url);
+    await logIn(admin, ROOT);
+    await admin.goto(`${server.url}${CONSOLE}access/simulator`);
+    await admin.getByLabel('Name').fill('ada');
+    await admin.getByLabel('Action').fill('s3:DeleteObject');
+    await admin.getByLabel('Resource').fill('files/ada/new.txt');
+    await admin.getByRole('button', { name: 'Simulate' }).click();
+    await admin.getByText('is denied by Statement[0] of the policy of the bucket "files"').waitFor();
+    expect(await barriers(admin)).toEqual([]);
+    await admin.context().close();
+  },
+);

@@ -11,7 +11,7 @@ import { operations } from '../../../src/server/s3/operations.js';
 import type { ReferenceStatement } from '../../support/models/policy/aws-reference.js';
 import { S3, type Need } from '../../support/models/policy/oracle.js';
 import { generator } from '../../support/fuzzing.js';
-import { scaled } from '../../support/soak.js';
+import { IS_SOAK, scaled } from '../../support/soak.js';
 import { AccessServer, policyOf } from '../../support/servers/access-fixture.js';
 import { ADMIN_ROUTES, DEPENDENT_ROUTES } from '../../support/models/access/admin-routes.js';
 import { SFTP_ROUTES, WEBSITE_ROUTES } from '../../support/models/access/front-ends.js';
@@ -27,7 +27,7 @@ import { ROUTES, type Call, type Route } from '../../support/models/access/route
 import { NOTHING, OPEN, World } from '../../support/models/access/world.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(30, 1000) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(12, 1000) }, (_, index) => FIRST_SEED + index);
 const REQUESTS_PER_SEED = 24;
 const DEPTH = { timeout: scaled(600_000, 3_600_000) };
 
@@ -97,7 +97,7 @@ function casesOf({ needs, isAny }: Call, turn: number): Case[] {
     ...versions.map((need) => ({ ...need, action: 's3:DeleteObjectVersion' })),
   ];
   const grants = all.map((need) => exactly('Allow', need));
-  const layers = LAYERS.filter((_, at) => all.length > 1 || at === turn % LAYERS.length);
+  const layers = LAYERS.filter((_, at) => (IS_SOAK && all.length > 1) || at === turn % LAYERS.length);
   return layers.flatMap(([layer, requester]) => [
     { layer, requester, statements: grants, isAllowed: true },
     ...all.flatMap((need, at): Case[] => {

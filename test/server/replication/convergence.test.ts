@@ -1,3 +1,4 @@
+// @module-tag soak
 /** Two servers that replicate to each other, under seeded writes on both sides, outages, lost responses and kills. */
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -6,7 +7,7 @@ import { startServer } from '../../../src/server/main/index.js';
 import { temporaryFolder, wipe } from '../../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { reservePort } from '../../support/ports.js';
-import { ONE_PROCESS_IN_CI, scaled } from '../../support/soak.js';
+import { scaled } from '../../support/soak.js';
 import { Link, Site, WAIT } from '../../support/servers/replication-site.js';
 
 const bucket = 'papers';
@@ -27,7 +28,7 @@ it(
     using folder = temporaryFolder('convergence');
     const root = folder.toString();
     await using first = await ServerProcess.start([join(root, 'a{1...4}')], { MTS_REQUEST_WORKERS: '2' });
-    await using second = await ServerProcess.start([join(root, 'b')], ONE_PROCESS_IN_CI);
+    await using second = await ServerProcess.start([join(root, 'b')]);
     const servers = [first, second] as const;
     const sites = servers.map(({ url }) => new Site({ url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY })) as [
       Site,

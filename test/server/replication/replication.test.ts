@@ -1,6 +1,5 @@
 // @module-tag long
 /** Bucket replication between two servers in this process. Each test has its own bucket and its own link to the target. */
-import { execFile } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { legalHoldDocument, retentionDocument } from '../../../src/shared/bucket/index.js';
@@ -8,8 +7,9 @@ import { loadAdmin, md5Header } from '../../../src/shared/client/index.js';
 import { inspectVersion } from '../../../src/server/replication/transfer/inspect.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { temporaryFolder } from '../../support/folders.js';
-import { ACCESS_KEY, MTS, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
+import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../../support/servers/server-process.js';
 import { Link, Site, WAIT, type Disposition } from '../../support/servers/replication-site.js';
+import { runMts } from '../../support/clients/mts.js';
 
 const TARGET_SECRET = 'secret-of-the-target';
 const logged: string[] = [];
@@ -64,19 +64,11 @@ async function metric(endpoint: 'bucket' | 'node', name: string, label = ''): Pr
   return Number(line?.split(' ').at(-1));
 }
 
-function mts(...words: string[]): Promise<{ code: number; lines: Record<string, unknown>[] }> {
+async function mts(...words: string[]): Promise<{ code: number | null; lines: readonly Record<string, unknown>[] }> {
   const urlOf = ({ address }: Site): string =>
     address.url.replace('//', `//${address.accessKey}:${address.secretKey}@`);
-  const env = { ...process.env, MC_HOST_a: urlOf(a), MC_HOST_b: urlOf(b) };
-  return new Promise((resolve) =>
-    execFile(process.execPath, [MTS, ...words, '--json'], { env }, (error, stdout) => {
-      const lines = stdout.split('\n').filter(Boolean);
-      resolve({
-        code: Number(error?.code ?? 0),
-        lines: lines.map((line) => JSON.parse(line) as Record<string, unknown>),
-      });
-    }),
-  );
+  const { code, objects } = await runMts([...words, '--json'], { MC_HOST_a: urlOf(a), MC_HOST_b: urlOf(b) });
+  return { code, lines: objects };
 }
 
 describe('a rule', () => {

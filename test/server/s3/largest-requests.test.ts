@@ -18,7 +18,7 @@ async function start(): Promise<
   return [server, send];
 }
 
-it('parses the largest XML documents, with indentation', async () => {
+it('parses the largest XML documents, with indentation', { tags: ['long'] }, async () => {
   const [, send] = await start();
   const [, uploadId] = /<UploadId>(.*)<\/UploadId>/.exec((await send('POST', '/data/table?uploads')).body) ?? [];
   const parts = many(10_000, (index) =>
@@ -62,7 +62,7 @@ it('parses the largest XML documents, with indentation', async () => {
   expect((await send('PUT', '/data?acl', acl)).body).not.toMatch(/limit|longer than/);
 });
 
-it('deletes 1,000 keys under the largest bucket policy and a policy for 600 folders', async () => {
+it('deletes 1,000 keys under the largest bucket policy and a policy for 600 folders', { tags: ['long'] }, async () => {
   const [server, send] = await start();
   const folder = (index: number): string => `warehouse/customer-exports/region-europe/tenant-${1000 + index}`;
   const statement = (Effect: string, count: number, offset: number): object => ({

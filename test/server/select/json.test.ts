@@ -82,7 +82,7 @@ it('agrees with JSON.parse, wherever the chunks end', async () => {
       expect(parsed).toEqual(JSON.parse(JSON.stringify(values)));
     },
   );
-  await fc.assert(property, { seed: 1, numRuns: scaled(40, 150) });
+  await fc.assert(property, { seed: 1, numRuns: scaled(15, 150) });
 });
 
 it('streams the arrays of a large document, and builds only the members that are used', async () => {

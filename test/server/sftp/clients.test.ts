@@ -101,7 +101,7 @@ it('sftp copies a tree to one node and from the other, across key exchanges', as
     expect((await first.sftp([command])).output, command).toMatch(/Permission denied|not found/);
 });
 
-it('scp copies a tree, and replaces a file with a shorter one', async () => {
+it('scp copies a tree, and replaces a file with a shorter one', { tags: ['soak'] }, async () => {
   await succeeds(first.scp('-r', local('tree'), `:${HOME}/scp`));
   await succeeds(first.scp(local('host.pub'), `:${HOME}/scp/empty`));
   await succeeds(first.scp('-p', local('tree/empty'), `:${HOME}/scp`));
@@ -113,7 +113,7 @@ it('scp copies a tree, and replaces a file with a shorter one', async () => {
   });
 });
 
-it('rclone copies, moves and purges a tree', async () => {
+it('rclone copies, moves and purges a tree', { tags: ['soak'] }, async () => {
   const env = {
     HOME: cluster.root,
     RCLONE_SFTP_HOST: '127.0.0.1',
@@ -130,7 +130,7 @@ it('rclone copies, moves and purges a tree', async () => {
   expect(await countOf('rclone')).toBe(0);
 });
 
-it('paramiko copies a tree through temporary names', async () => {
+it('paramiko copies a tree through temporary names', { tags: ['soak'] }, async () => {
   const args = [String(ports[0]), ADA.accessKey, ADA.secretKey, local('tree'), `${HOME}/paramiko`, local('paramiko')];
   expect(await succeeds(runClient(PYTHON, [join(import.meta.dirname, 'paramiko-session.py'), ...args]))).toContain(
     'denied',
@@ -149,7 +149,7 @@ it('a killed client leaves no object', async () => {
   expect(await countOf('large')).toBe(0);
 });
 
-it('lists a directory of more than one page', async () => {
+it('lists a directory of more than one page', { tags: ['soak'] }, async () => {
   const session = await Session.open({ sftpPort: ports[0] }, ADA);
   await session.call('writeFile', `${HOME}/one`, 'x');
   const names = Array.from({ length: 1051 }, (_, index) => `file ${index}`).sort();

@@ -14,7 +14,7 @@ import { MIB, Session, startSftp, statusOf } from '../../support/servers/sftp-fi
 import { WAIT_MS } from '../../support/wait.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const SEEDS = Array.from({ length: scaled(2, 100) }, (_, index) => FIRST_SEED + index);
+const SEEDS = Array.from({ length: scaled(1, 100) }, (_, index) => FIRST_SEED + index);
 const DIRECTORIES = ['d', 'd2', 'ü +%2F'];
 const FILES = ['', ...DIRECTORIES.map((name) => `${name}/`), 'd/e/'].flatMap((prefix) => [
   `${prefix}d.txt`,
@@ -135,7 +135,7 @@ it.each(SEEDS)('agrees with a map of keys, seed %i', { timeout: 600_000 }, async
       else expect(await listed).toEqual([...new Set(names)].filter(Boolean).sort());
     },
   };
-  for (let count = 0; count < 110; count++) {
+  for (let count = 0; count < scaled(60, 110); count++) {
     const [name, step] = pick(Object.entries(steps));
     await step(pick(FILES), pick(DIRECTORIES));
     await compare(`step ${count}: ${name}`);

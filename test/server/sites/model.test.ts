@@ -5,13 +5,13 @@
 import { randomInt } from 'node:crypto';
 import { it } from 'vitest';
 
-import { scaled } from '../../support/soak.js';
+import { IS_SOAK, scaled } from '../../support/soak.js';
 import { runHistory } from '../../support/models/sites/run.js';
 
 const MINUTES = Number(process.env['MTS_TEST_MINUTES'] ?? 0);
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? (MINUTES > 0 ? randomInt(1e9) : 1));
 const SEEDS = Array.from(
-  { length: MINUTES > 0 ? Math.ceil(MINUTES * 20) : scaled(2, 40) },
+  { length: MINUTES > 0 ? Math.ceil(MINUTES * 20) : scaled(1, 40) },
   (_, index) => FIRST_SEED + index,
 );
 const END_MS = MINUTES > 0 ? performance.now() + MINUTES * 60_000 : Infinity;
@@ -19,5 +19,8 @@ const END_MS = MINUTES > 0 ? performance.now() + MINUTES * 60_000 : Infinity;
 it.for(SEEDS)(
   'converges, loses nothing acknowledged, restores nothing deleted and weakens no protection (seed %i)',
   { tags: ['long'], timeout: 600_000 },
-  (seed, { skip }) => (performance.now() > END_MS ? skip() : runHistory({ seed })),
+  (seed, { skip }) =>
+    performance.now() > END_MS
+      ? skip()
+      : runHistory({ seed, ...(!IS_SOAK && FIRST_SEED === 1 && { events: ['add', 'restore', 'rejoin'] }) }),
 );

@@ -19,19 +19,13 @@ import {
 } from '../../../src/shared/format/index.js';
 import { createFileHash } from '../../../src/shared/hash/index.js';
 import { filesOf, singleFile } from './fixture-files.js';
+import { sampled } from '../../support/soak.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
-const FIXTURES = [
-  '2017-xl4',
-  '2017-xl6',
-  '2017-xl16',
-  '2018-xl4',
-  '2018-xl8-sets',
-  '2020-xl4',
-  '2020-sets',
-  'life-xl4',
-  'life-xl6',
-];
+const FIXTURES = sampled(
+  ['2017-xl4', '2018-xl4', '2020-xl4', 'life-xl6'],
+  ['2017-xl6', '2017-xl16', '2018-xl8-sets', '2020-sets', 'life-xl4'],
+);
 
 /** The legacy version that an xl.json is read as. */
 function versionOf(bytes: Uint8Array): ObjectVersion {

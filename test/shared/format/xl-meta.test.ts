@@ -28,6 +28,7 @@ import { MsgpackWriter } from '../../../src/shared/format/msgpack/writer.js';
 import { legacySignature } from '../../../src/shared/format/xl-meta/legacy-record.js';
 import { xxh64Low32 } from '../../../src/shared/hash/index.js';
 import { filesOf, singleFile } from './fixture-files.js';
+import { scaled } from '../../support/soak.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
@@ -210,7 +211,7 @@ describe('encoding a version', () => {
         expect(entryShardIndex(parsed!)).toBe(shardIndex);
         expect(entryDataDir(parsed!)).toBe(version.dataDir);
       }),
-      { numRuns: 200 },
+      { numRuns: scaled(60, 200) },
     );
   });
 

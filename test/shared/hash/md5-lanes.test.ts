@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { MD5_LANES_MAX, Md5Kernel } from '../../../src/shared/hash/md5-kernel.js';
 import { Md5Lanes } from '../../../src/shared/hash/md5-lanes.js';
 import { Md5Stream } from '../../../src/shared/hash/md5-stream.js';
+import { scaled } from '../../support/soak.js';
 
 const kernel = Md5Kernel.open()!;
 const source = randomFillSync(Buffer.from(new SharedArrayBuffer(1024 * 1024)));
@@ -68,7 +69,7 @@ describe('MD5 in SIMD lanes', () => {
     },
   );
 
-  it('counts the length in more bits than 32', () => {
+  it('counts the length in more bits than 32', { tags: ['long'] }, () => {
     const chunk = bytes(1024 * 1024);
     const stream = new Md5Stream(kernel);
     const hash = createHash('md5');
@@ -126,7 +127,7 @@ describe('MD5 in SIMD lanes', () => {
           if (!isDropped) expect(Buffer.from(stream.finish()).toString('hex')).toBe(hash.digest('hex'));
         }
       }),
-      { numRuns: 150 },
+      { numRuns: scaled(50, 150) },
     );
   });
 

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { S3 } from '../../../src/shared/client/s3.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { until } from '../wait.js';
+import { runInProcess, type CommandOutput } from './in-process.js';
 
 const MTS = join(import.meta.dirname, '../../../bin/run.js');
 
@@ -51,22 +52,24 @@ export class Harness implements AsyncDisposable {
     return harness;
   }
 
+  get #aliases(): Record<string, string> {
+    const host = this.server.url.replace('://', `://${this.server.accessKey}:${this.server.secretKey}@`);
+    return { MC_HOST_loc: host, MC_HOST_far: host, MTS_CONFIG_DIR: this.configDir };
+  }
+
   spawn(
     words: readonly string[],
     env: Readonly<Record<string, string>> = {},
     stdin: 'pipe' | 'ignore' = 'ignore',
     stdout: 'pipe' | number = 'pipe',
   ): ChildProcess {
-    const host = this.server.url.replace('://', `://${this.server.accessKey}:${this.server.secretKey}@`);
     return spawn(process.execPath, [MTS, ...words], {
       cwd: this.folder,
       env: {
         PATH: process.env['PATH'],
         MTS_OUTAGE_SECONDS: process.env['MTS_OUTAGE_SECONDS'],
         HOME: this.folder,
-        MC_HOST_loc: host,
-        MC_HOST_far: host,
-        MTS_CONFIG_DIR: this.configDir,
+        ...this.#aliases,
         ...env,
       },
       stdio: [stdin, stdout, 'pipe'],
@@ -74,7 +77,8 @@ export class Harness implements AsyncDisposable {
   }
 
   async run(...words: string[]): Promise<Ended> {
-    return ended(this.spawn(words));
+    const output = await runInProcess(words, this.#aliases, { home: this.folder, cwd: this.folder });
+    return output === undefined ? ended(this.spawn(words)) : withObjects(output);
   }
 
   /** A file of random bytes in the working folder. */
@@ -128,11 +132,15 @@ export async function ended(child: ChildProcess): Promise<Ended> {
   child.stdout?.on('data', (chunk: Buffer) => (texts.stdout += chunk.toString()));
   child.stderr?.on('data', (chunk: Buffer) => (texts.stderr += chunk.toString()));
   const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
-  const objects = texts.stdout
+  return withObjects({ code, ...texts });
+}
+
+function withObjects(output: CommandOutput): Ended {
+  const objects = output.stdout
     .split('\n')
     .filter((line) => line.startsWith('{'))
     .map((line) => JSON.parse(line) as Record<string, unknown>);
-  return { code, ...texts, objects };
+  return { ...output, objects };
 }
 
 export const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

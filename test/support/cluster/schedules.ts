@@ -1,6 +1,6 @@
 /**
- * Many fault schedules on real processes by hand: `npx tsx test/support/cluster/schedules.ts FIRST COUNT`, after `npm run build`. Says
- * which seeds fail and why, and a summary.
+ * Many fault schedules on real processes by hand: `npx tsx test/support/cluster/schedules.ts FIRST COUNT`, after `npm
+ * run build`. Says which seeds fail and why, and a summary.
  */
 import { TestCluster } from './harness.js';
 import { runSchedule } from './schedule.js';

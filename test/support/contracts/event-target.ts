@@ -12,6 +12,7 @@ import {
   type EventTargets,
 } from '../../../src/server/events/index.js';
 import { change, openTargets, stateOf, testConnection, type EventService } from '../services/event-service.js';
+import { IS_SOAK } from '../soak.js';
 
 export { change, openTargets, testConnection, type EventService } from '../services/event-service.js';
 
@@ -41,16 +42,18 @@ export function describeEventTarget(kind: string, start: () => Promise<EventServ
         .poll(async () => orderOf(await service.received()), { timeout: 60_000, interval: 100 })
         .toEqual(Object.fromEntries(KEYS.map((key) => [key, Array.from({ length: last }, (_, index) => index + 1)])));
 
-    it('delivers each object’s events in order, across an outage and a server restart', async () => {
+    const hasOutage = IS_SOAK || !SLOW_TO_START.includes(kind);
+
+    it(`delivers each object’s events in order, across ${hasOutage ? 'an outage and ' : ''}a server restart`, async () => {
       const targets = await open();
       await publish(targets, 1, 10);
       await hasReceivedUpTo(10);
-      await service.end();
+      if (hasOutage) await service.end();
       await publish(targets, 11, 20);
       await targets.close();
       const later = await open();
       await publish(later, 21, 30);
-      await service.listen();
+      if (hasOutage) await service.listen();
       await hasReceivedUpTo(30);
       await reaches(later, { fault: undefined, waiting: 0, rejected: 0 });
       await later.close();

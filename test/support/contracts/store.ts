@@ -1,6 +1,6 @@
 /**
- * What every ObjectStore must do, whatever lies behind it, by the comments of src/engine/store/types.ts. `describeReads` is for all, also
- * those that refuse changes; `describeStore` for those that take them.
+ * What every ObjectStore must do, whatever lies behind it, by the comments of src/engine/store/types.ts.
+ * `describeReads` is for all, also those that refuse changes; `describeStore` for those that take them.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 

@@ -1,14 +1,23 @@
-/** Drives as a server has them on one disk, on two threads that outlive them: to start one takes longer than most tests. */
+/** Two drive threads that outlive their drives, because starting one takes longer than most tests. */
 import { arenaMemory } from '../../../src/shared/erasure/index.js';
 import { DriveThreads } from '../../../src/engine/drive/local/drive-threads.js';
 import { LocalDrive } from '../../../src/engine/drive/index.js';
 
 const THREADS = 2;
 
-const threads = new DriveThreads(THREADS);
-// A thread ends with the last drive it answers for.
-for (let i = 0; i < THREADS; i++)
-  threads.start({ root: '/nonexistent', arena: arenaMemory(), isReadOnly: true }).unref();
+/** The product's method, which the test setup replaces. */
+export const startOnOwnThread: DriveThreads['start'] = Reflect.get(DriveThreads.prototype, 'start');
 
-export const driveAt = (path: string): LocalDrive =>
-  new LocalDrive(path, { startThread: (data) => threads.start(data) });
+let threads: DriveThreads | undefined;
+
+export const startOnKeptThread: DriveThreads['start'] = (data) => {
+  if (threads === undefined) {
+    threads = new DriveThreads(THREADS);
+    // A thread ends with its last drive.
+    for (let i = 0; i < THREADS; i++)
+      startOnOwnThread.call(threads, { root: '/nonexistent', arena: arenaMemory(), isReadOnly: true }).unref();
+  }
+  return startOnOwnThread.call(threads, data);
+};
+
+export const driveAt = (path: string): LocalDrive => new LocalDrive(path, { startThread: startOnKeptThread });

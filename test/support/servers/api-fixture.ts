@@ -58,7 +58,10 @@ export function openApi(
 
 type Backend = 'memory' | 'drives';
 
-/** The same tests before the store in memory and, as `long` ones, before real drives: test/support/contracts/store.ts holds both to the same. */
+/**
+ * The same tests before the store in memory and, as `long` ones, before real drives: test/support/contracts/store.ts
+ * holds both to the same.
+ */
 export function onEachStore(tests: (backend: Backend) => void): void {
   describe('on memory:', () => tests('memory'));
   describe('on drives:', { tags: ['long'] }, () => tests('drives'));

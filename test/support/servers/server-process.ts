@@ -1,10 +1,10 @@
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { reservePort } from '../ports.js';
 import { WAIT_MS } from '../wait.js';
+import { runMts } from '../clients/mts.js';
 
 export const ACCESS_KEY = 'test-operator';
 export const SECRET_KEY = 'test-operator-secret';
@@ -128,8 +128,11 @@ export class ServerProcess implements AsyncDisposable {
 
   /** Runs a command for which this server is `srv`. Throws where it fails. */
   async mts(...words: readonly string[]): Promise<void> {
-    const env = { ...process.env, MC_HOST_srv: this.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
-    await promisify(execFile)(process.execPath, [MTS, ...words], { env });
+    const { code, stdout, stderr } = await runMts(words, {
+      MC_HOST_srv: this.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`),
+    });
+    if (code !== 0)
+      throw Object.assign(new Error(`mts ${words.join(' ')} failed:\n${stdout}${stderr}`), { code, stdout, stderr });
   }
 
   /** Ends it with a signal and waits until it is gone; gives its exit code. */

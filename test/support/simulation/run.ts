@@ -1,6 +1,6 @@
 /**
- * Many simulations by hand: `npx tsx test/support/simulation/run.ts FIRST COUNT [STEP]`. Says which seeds fail and why, and a summary. With one
- * seed it prints the run's last events too. A step of 10 keeps to one layout.
+ * Many simulations by hand: `npx tsx test/support/simulation/run.ts FIRST COUNT [STEP]`. Says which seeds fail and why,
+ * and a summary. With one seed it prints the run's last events too. A step of 10 keeps to one layout.
  */
 import { simulate } from './simulation.js';
 

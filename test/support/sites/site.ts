@@ -10,7 +10,6 @@ import { ReplicationAdmin } from '../../../src/shared/client/replication/index.j
 import { sealPayload } from '../../../src/shared/encoding/index.js';
 import { temporaryFolder } from '../folders.js';
 import { ServerProcess } from '../servers/server-process.js';
-import { ONE_PROCESS_IN_CI } from '../soak.js';
 import { WAIT_MS } from '../wait.js';
 
 export const WAIT = { timeout: WAIT_MS, interval: 200 };
@@ -78,7 +77,6 @@ export class TestSite implements AsyncDisposable {
     const folder = temporaryFolder('site');
     const { accessKey, secretKey } = keyOf(`root-of-${name}`);
     const settings = {
-      ...ONE_PROCESS_IN_CI,
       MINIO_CI_CD: '1',
       MINIO_BROWSER: 'off',
       MINIO_ROOT_USER: accessKey,

@@ -1,6 +1,6 @@
 /**
- * Instrumented code calls `$probe`; test/support/tools/instrumented.ts adds this file to src/ of its copy. A probe is logged when
- * it is first reached, so the log covers every thread and process, even one that is killed.
+ * Instrumented code calls `$probe`; test/support/tools/instrumented.ts adds this file to src/ of its copy. A probe is
+ * logged when it is first reached, so the log covers every thread and process, even one that is killed.
  */
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 

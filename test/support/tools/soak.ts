@@ -25,10 +25,11 @@ const seeded = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .sort();
 
 function commandsOf(seed: number): string[] {
-  const runner = (file: string): string =>
-    file.includes('/beside-minio/')
-      ? "npm run test:minio -- --all --tags-filter='!calibration && !soak'"
-      : "npx vitest run --tags-filter='!soak'";
+  const runner = (file: string): string => {
+    // A file with only soak tests would otherwise run nothing.
+    const tags = /@module-tag soak/.test(readFileSync(file, 'utf8')) ? '!calibration' : '!calibration && !soak';
+    return `${file.includes('/beside-minio/') ? 'npm run test:minio -- --all' : 'npx vitest run'} --tags-filter='${tags}'`;
+  };
   return [
     `npx tsx test/support/simulation/run.ts ${seed} 100`,
     `npx tsx test/support/transfers/run.ts ${seed} 200`,

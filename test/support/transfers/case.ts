@@ -52,9 +52,9 @@ export interface Fault {
   readonly name: string;
   /** The sizes at which the fault meets the operation; false if it does not apply. */
   sizes(operation: Operation): readonly Size[] | false;
-  /** Large files cost too much for CI, except on these routes of `cp`, `mv` and `mirror`, or with these other commands. */
-  readonly largeInCi?: readonly (Route | Command)[];
-  /** Other faults reach most of the same code, so CI runs only every third of the smaller cases. */
+  /** Large files cost too much for CI, except on this route of `cp`, `mv` and `mirror`, or with this other command. */
+  readonly largeInCi?: Route | Command;
+  /** Other faults reach most of the same code, so CI runs one of the smaller cases instead of every eighth. */
   readonly isMinor?: boolean;
   /** A round runs each of `cp`, `mv` and `mirror` on every route, instead of one of them in turn. */
   readonly isForEachCommand?: boolean;

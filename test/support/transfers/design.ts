@@ -57,8 +57,9 @@ function roundOf(round: number): { cells: Cell[]; ciCount: number } {
   const shuffled = new Random(`round ${round}`).shuffled(cells);
   const isInCi = (cell: Cell): boolean => {
     const { fault, route, command } = cell;
-    if (isLarge(cell)) return fault.largeInCi?.includes(copies(cell) ? route : command) ?? false;
-    return !fault.isMinor || shuffled.filter((each) => each.fault === fault && !isLarge(each)).indexOf(cell) % 3 === 0;
+    if (isLarge(cell)) return cell.size === 'large' && fault.largeInCi === (copies(cell) ? route : command);
+    const index = shuffled.filter((each) => each.fault === fault && !isLarge(each)).indexOf(cell);
+    return fault.isMinor ? index === 0 : index % 8 === 0;
   };
   return {
     cells: [...shuffled.filter(isInCi), ...shuffled.filter((cell) => !isInCi(cell))],

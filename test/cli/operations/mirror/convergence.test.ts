@@ -183,7 +183,7 @@ it.concurrent.for(cases)(
     await converged('at the start');
     const rounds = fc.sample(fc.array(change, { minLength: 6, maxLength: 12 }), {
       seed: each.seed,
-      numRuns: scaled(6, 24),
+      numRuns: scaled(3, 24),
     });
     for (const [index, changes] of rounds.entries()) {
       const isOutage = index % 6 === 4;

@@ -12,6 +12,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { chunksOf, Transport } from '../../../../src/shared/client/index.js';
 import { RangeReader } from '../../../../src/cli/operations/transfer/range-reader.js';
 import type { Source } from '../../../../src/cli/operations/transfer/source/source.js';
+import { scaled } from '../../../support/soak.js';
 
 const MIB = 1024 * 1024;
 const DATA = randomBytes(21 * MIB);
@@ -115,5 +116,5 @@ it('writes and hashes the bytes that were sent, reports each failure, and leaves
     maxLength: 16,
     size: 'max',
   });
-  await fc.assert(fc.asyncProperty(sequences, checkAll), { numRuns: 8, endOnFailure: true });
+  await fc.assert(fc.asyncProperty(sequences, checkAll), { numRuns: scaled(4, 40), endOnFailure: true });
 });

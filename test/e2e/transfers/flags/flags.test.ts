@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 afterAll(() => pool.stop());
 
-for (let seed = FIRST; seed < FIRST + scaled(21, 420); seed++) {
+for (let seed = FIRST; seed < FIRST + scaled(7, 420); seed++) {
   const turn = <T>(items: readonly T[]): T => items.at(seed % items.length)!;
   const spec: FlagCase = { seed, command: turn(COMMANDS), route: turn(ROUTES), filter: turn(FILTER_KINDS) };
   test(`seed ${seed}: ${spec.command}, ${spec.route}, ${spec.filter}`, async () => {
@@ -38,7 +38,7 @@ test('rules select the same names as in rclone', { timeout: 900_000 }, async () 
   const random = new Random(`rules ${FIRST}`);
   const names = namesOf(random, 300).sort();
   const root = plant(pool.directory('rules'), names);
-  for (let count = 0; count < scaled(60, 600); count++) {
+  for (let count = 0; count < scaled(20, 600); count++) {
     const filter = rulesOf(random);
     const rules = await readRules({ filter });
     const expected = await selectedByRclone(

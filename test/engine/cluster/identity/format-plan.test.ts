@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { UsageError } from '../../../../src/shared/base/index.js';
 import { planPool, type PoolPlan } from '../../../../src/engine/cluster/identity/format-plan.js';
 import type { FormatResponse, PoolFormat } from '../../../../src/engine/cluster/identity/pool-format.js';
+import { scaled } from '../../../support/soak.js';
 
 const id = (name: string) => `00000000-0000-4000-8000-${Buffer.from(name).toString('hex').padStart(12, '0')}`;
 const format = (setCount: number, setSize: number, deployment = 'dep'): PoolFormat => ({
@@ -258,7 +259,7 @@ describe('any combination of drives', () => {
         });
         expect(drives.filter(({ condition }) => condition === 'ok').length).toBeGreaterThanOrEqual(1);
       }),
-      { numRuns: 3000 },
+      { numRuns: scaled(600, 3000) },
     );
   });
 });

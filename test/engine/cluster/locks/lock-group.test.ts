@@ -5,6 +5,7 @@ import { systemRandom, type StorageError } from '../../../../src/shared/base/ind
 import type { LockHandle, LockMode } from '../../../../src/engine/cluster/index.js';
 import { lockQuorum } from '../../../../src/engine/cluster/locks/lock-group.js';
 import { LockNet } from '../../../support/doubles/lock-net.js';
+import { scaled } from '../../../support/soak.js';
 
 const THREE = ['a', 'b', 'c'];
 let net: LockNet;
@@ -367,7 +368,7 @@ describe('under random faults', () => {
           expect(tables.map(({ size }) => size)).toEqual([0, 0, 0]);
         },
       ),
-      { numRuns: 60 },
+      { numRuns: scaled(20, 60) },
     );
   });
 });

@@ -29,7 +29,8 @@ import {
 } from '../../../../src/engine/cluster/index.js';
 import { LocalDrive, type Drive } from '../../../../src/engine/drive/index.js';
 import { systemHosts } from '../../../../src/shared/net/index.js';
-import { driveAt } from '../../../support/doubles/kept-threads.js';
+import { driveAt, startOnOwnThread } from '../../../support/doubles/kept-threads.js';
+import { DriveThreads } from '../../../../src/engine/drive/local/drive-threads.js';
 
 let root: string;
 const opened: OpenedDeployment[] = [];
@@ -468,7 +469,10 @@ describe('a drive that hangs', () => {
 
   const drivesWithThreads = (openedPaths: string[]) => (endpoint: DriveEndpoint) => {
     openedPaths.push(endpoint.path);
-    return new LocalDrive(endpoint.path, { deadlineMs: 1000 });
+    return new LocalDrive(endpoint.path, {
+      deadlineMs: 1000,
+      startThread: (data) => startOnOwnThread.call(new DriveThreads(1), data),
+    });
   };
 
   it('is not reopened repeatedly, and does not block the return of other drives', async () => {

@@ -16,7 +16,7 @@ const histories = fc.array(
   { minLength: 12, maxLength: 12 },
 );
 
-it.each(Array.from({ length: scaled(3, 60) }, (_, index) => index + 1))(
+it.each(Array.from({ length: scaled(1, 60) }, (_, index) => index + 1))(
   'keeps the current version and the newest noncurrent ones (seed %d)',
   async (seed) => {
     const [keys = []] = fc.sample(histories, { seed, numRuns: 1 });

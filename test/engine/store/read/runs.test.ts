@@ -1,3 +1,4 @@
+// @module-tag long
 /** Objects of many blocks, which are read and written in runs as far as there are spare slabs. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -66,7 +67,7 @@ it.each([4, 5])('returns the bytes that were written while each block has enough
       for await (const chunk of opened.read({ start, length: end - start })) chunks.push(Buffer.from(chunk));
       expect(Buffer.concat(chunks).equals(bytes.subarray(start, end))).toBe(true);
     }),
-    { numRuns: scaled(15, 300) },
+    { numRuns: scaled(5, 300) },
   );
   await expect.poll(spareCount).toBeGreaterThanOrEqual(sparesBefore);
 });

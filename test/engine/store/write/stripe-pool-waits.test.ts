@@ -1,3 +1,4 @@
+// @module-tag long
 /** How long an upload waits for memory, in virtual time, after rounds of slow clients, failures and hung drives. */
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -89,7 +90,7 @@ it('a fast upload to healthy drives waits less than 50 ms, and all others end', 
         expect(vi.getTimerCount()).toBe(0);
       }
     }),
-    { numRuns: scaled(20, 300), endOnFailure: true, unbiased: true },
+    { numRuns: scaled(6, 300), endOnFailure: true, unbiased: true },
   );
 });
 

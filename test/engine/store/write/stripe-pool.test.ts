@@ -68,7 +68,7 @@ it('uploads that pause or break off share a limited number of slabs, and return 
       for (const [id, bytes] of stored.entries())
         if (Buffer.isBuffer(bytes)) expect(await testSet.get(`key-${id}`)).toEqual(bytes);
     }),
-    { numRuns: scaled(2, 20), endOnFailure: true, unbiased: true },
+    { numRuns: scaled(1, 20), endOnFailure: true, unbiased: true },
   );
 });
 

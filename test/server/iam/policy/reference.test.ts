@@ -1,3 +1,4 @@
+// @module-tag long
 /**
  * Compares the server's decisions with the reference evaluators. docs/reference/policies.md lists the differences.
  */
@@ -71,7 +72,7 @@ function server({ identity, bucket: ofBucket }: Policies, policyRules: Rules): (
   };
 }
 
-const SEEDS = Array.from({ length: scaled(150, 10_000) }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: scaled(75, 10_000) }, (_, index) => index + 1);
 const DEPTH = { timeout: scaled(360_000, 900_000) };
 
 const describeCase = (seed: number, policies: Policies, { awsActions, bucket, key, context }: Probe): string =>

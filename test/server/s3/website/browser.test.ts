@@ -90,7 +90,7 @@ async function publish(directory: string, bucket: string, errorKey: string): Pro
   return `http://${bucket}.localhost:${port}`;
 }
 
-it('a single-page application loads on any route, without the cookies of the console', async () => {
+it('a single-page application loads on any route, without the cookies of the console', { tags: ['soak'] }, async () => {
   await run(process.execPath, join(MODULES, 'vite/bin/vite.js'), 'build', 'app');
   const site = await publish('app/dist', 'app', 'index.html');
   for (const [index, route] of ['/', '/minio/console/users/7'].entries()) {
@@ -101,7 +101,7 @@ it('a single-page application loads on any route, without the cookies of the con
   expect(await page.evaluate("getComputedStyle(document.querySelector('h1')).color")).toBe('rgb(1, 2, 3)');
 });
 
-it('a documentation site has working links, assets and an error page', async () => {
+it('a documentation site has working links, assets and an error page', { tags: ['soak'] }, async () => {
   await run(PYTHON, '-m', 'mkdocs', 'build', '--quiet');
   const site = await publish('site', 'manual', '404.html');
   const failures: string[] = [];

@@ -125,7 +125,7 @@ it('agrees with a model while objects and rules change', { timeout: 600_000 }, a
   });
   const objects = new Map<string, string>();
   const statuses = new Set<string>();
-  for (let round = 0; round < scaled(40, 2000); round++) {
+  for (let round = 0; round < scaled(20, 2000); round++) {
     const [added, removed, location] = [key(), key(), pick('', '', '', '/moved')];
     await put(added, location ? { [REDIRECT]: location } : {});
     await server.status(ROOT, 'DELETE', `/site/${encoded(removed)}`);

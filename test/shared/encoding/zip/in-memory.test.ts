@@ -35,7 +35,7 @@ describe('a zip archive', () => {
     await expect(readZip(archive.subarray(archive.length - 22))).rejects.toThrow('damaged');
   });
 
-  it('may hold more entries than its end record can count', async () => {
+  it('may hold more entries than its end record can count', { tags: ['long'] }, async () => {
     const many = Array.from({ length: 70_000 }, (_, index) => ({ name: `${index}`, bytes: Buffer.of(index % 256) }));
     const read = await readZip(writeZip(many));
     expect([read.length, read.at(-1)]).toEqual([many.length, many.at(-1)]);

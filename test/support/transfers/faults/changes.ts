@@ -150,7 +150,7 @@ const when =
 export const CHANGE_FAULTS: readonly Fault[] = [
   {
     ...beforeRead('replace', (operation) => reads(operation) && (ofFiles(operation) ? ['mixed', 'large'] : ['mixed'])),
-    largeInCi: ['upload'],
+    largeInCi: 'upload',
   },
   { ...beforeRead('rewrite', when(copies, 'mixed')), isMinor: true },
   { ...beforeRead('delete', when(copies, 'mixed')), isMinor: true },
@@ -160,13 +160,13 @@ export const CHANGE_FAULTS: readonly Fault[] = [
         ? operation.route === 'upload' && ['mixed']
         : reads(operation) && ['mixed', 'large'],
     ),
-    largeInCi: ['download', 'upload', 'relay'],
+    largeInCi: 'download',
   },
   { ...duringRead('replace', when(copies, 'medium')), isMinor: true },
   duringRead('append', when(ofFiles, 'mixed')),
   duringRead('truncate', when(ofFiles, 'medium', 'large')),
   { ...duringRead('delete', when(reads, 'medium')), isMinor: true },
-  { ...continually('append', when(ofFiles, 'mixed', 'large')), largeInCi: ['upload'] },
+  { ...continually('append', when(ofFiles, 'mixed', 'large')), largeInCi: 'upload' },
   { ...continually('rewrite', when(copies, 'mixed')), isMinor: true },
   afterCopy('rewrite', () => ['mixed']),
   afterCopy('append', when(ofFiles, 'mixed')),

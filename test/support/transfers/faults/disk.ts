@@ -53,7 +53,7 @@ function unreadable(what: 'directory' | 'file'): Fault {
 export const DISK_FAULTS: readonly Fault[] = [
   {
     name: 'the disk fills',
-    largeInCi: ['download'],
+    largeInCi: 'download',
     sizes: (operation) =>
       !hasRemoteTarget(operation) &&
       (copies(operation) ? ['tiny', 'medium', 'large'] : operation.command === 'pipe' && ['tiny', 'medium']),

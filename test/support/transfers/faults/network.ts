@@ -98,7 +98,7 @@ function denied(kinds: readonly Kind[], name: string, sizes: Fault['sizes']): Fa
 export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'every request fails once',
-    largeInCi: ['upload'],
+    largeInCi: 'upload',
     sizes: (operation) =>
       (usesServer(operation) || ['upload', 'download'].includes(operation.route)) && bothSizes(operation),
     mustSucceed: true,
@@ -122,7 +122,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'the response to every write is lost once',
-    largeInCi: ['upload'],
+    largeInCi: 'upload',
     sizes: (operation) => (writesObjects(operation) || removesObjects(operation)) && bothSizes(operation),
     options: (cell, random) =>
       copies(cell) && random.chance(0.4) ? { flags: ['--no-overwrite'], hasOldTarget: false } : {},
@@ -138,7 +138,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'a write fails after status 200',
-    largeInCi: ['upload'],
+    largeInCi: 'upload',
     sizes: (operation) =>
       writesObjects(operation) &&
       operation.route !== 'relay' &&
@@ -154,7 +154,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'a download is cut twice',
-    largeInCi: ['download'],
+    largeInCi: 'download',
     sizes: (operation) =>
       (receives(operation) || (usesServer(operation) && operation.command === 'head')) && bothSizes(operation),
     mustSucceed: true,
@@ -168,7 +168,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'an upload is cut',
-    largeInCi: ['relay'],
+    largeInCi: 'relay',
     sizes: (operation) => sends(operation) && ['mixed', 'large'],
     mustSucceed: true,
     arm: (scene) => {
@@ -192,8 +192,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
       });
     },
   },
-  { ...corruptDownload('single', ['tiny', 'medium', 'large']), largeInCi: ['download', 'relay'] },
-  { ...corruptDownload('equal-parts', ['large']), largeInCi: ['download', 'relay', 'cat'] },
+  { ...corruptDownload('single', ['tiny', 'medium', 'large']), largeInCi: 'download' },
+  { ...corruptDownload('equal-parts', ['large']), largeInCi: 'relay' },
   corruptDownload('checksum', ['medium']),
   {
     // Without TLS, `mv` reads an object that has no digest twice.
@@ -217,7 +217,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'an upload is corrupted',
-    largeInCi: ['upload', 'pipe'],
+    largeInCi: 'upload',
     sizes: (operation) => sends(operation) && ['tiny', 'medium', 'large'],
     options: () => ({ isTls: true, flags: [] }),
     mustSucceed: false,
@@ -243,7 +243,7 @@ export const NETWORK_FAULTS: readonly Fault[] = [
       'writing',
       (operation) => writesObjects(operation) && (operation.route === 'upload' ? ['mixed', 'large'] : ['mixed']),
     ),
-    largeInCi: ['upload'],
+    largeInCi: 'upload',
   },
   denied(
     ['delete', 'bulk-delete'],

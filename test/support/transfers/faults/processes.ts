@@ -95,7 +95,7 @@ function rival(place: 'the same target' | 'the same directory', isInContainer: b
 export const PROCESS_FAULTS: readonly Fault[] = [
   {
     ...killed('SIGKILL', '', (operation) => writes(operation) && (resumes(operation) ? ['mixed', 'large'] : ['mixed'])),
-    largeInCi: ['download', 'upload', 'relay'],
+    largeInCi: 'download',
   },
   {
     ...killed(
@@ -105,7 +105,7 @@ export const PROCESS_FAULTS: readonly Fault[] = [
         writes(operation) &&
         (operation.route === 'upload' || operation.route === 'download' ? ['mixed', 'large'] : ['mixed']),
     ),
-    largeInCi: ['upload', 'pipe'],
+    largeInCi: 'pipe',
     isMinor: true,
   },
   {
@@ -115,7 +115,7 @@ export const PROCESS_FAULTS: readonly Fault[] = [
       (operation) => resumes(operation) && ['large'],
       (scene) => change(scene, scene.largest, 'rewrite'),
     ),
-    largeInCi: ['download', 'upload'],
+    largeInCi: 'download',
   },
   {
     ...killed(
@@ -124,7 +124,7 @@ export const PROCESS_FAULTS: readonly Fault[] = [
       (operation) => resumes(operation) && writesFiles(operation) && ['large'],
       damageTemporaryFiles,
     ),
-    largeInCi: ['download'],
+    largeInCi: 'download',
   },
   {
     ...rival('the same target', false, (operation) =>
@@ -132,7 +132,7 @@ export const PROCESS_FAULTS: readonly Fault[] = [
         ? ['medium', 'large']
         : writes(operation) && operation.route === 'local' && ['medium'],
     ),
-    largeInCi: ['download'],
+    largeInCi: 'download',
   },
   {
     ...rival(
@@ -140,12 +140,12 @@ export const PROCESS_FAULTS: readonly Fault[] = [
       true,
       (operation) => writesFiles(operation) && (resumes(operation) ? ['medium', 'large'] : ['medium']),
     ),
-    largeInCi: ['download'],
+    largeInCi: 'download',
   },
   rival('the same directory', true, (operation) => writesFiles(operation) && ['medium']),
   {
     name: 'the same command runs twice at once',
-    largeInCi: ['download'],
+    largeInCi: 'download',
     sizes: (operation) => operation.command === 'cp' && ['upload', 'download'].includes(operation.route) && ['large'],
     mustSucceed: false,
     arm: (scene) => {

@@ -58,7 +58,7 @@ export const RESPONSE_FAULTS: readonly Fault[] = [
   { ...withoutHeader('Last-Modified', (operation) => receives(operation) && ['medium']), isMinor: true },
   {
     ...wrongRange('Range is ignored', { editRequest: (_, headers) => delete headers['range'] }, ['medium', 'large']),
-    largeInCi: ['download'],
+    largeInCi: 'download',
   },
   wrongRange(
     'a range starts earlier than requested',
@@ -72,7 +72,7 @@ export const RESPONSE_FAULTS: readonly Fault[] = [
   ),
   {
     name: 'a download without Content-Length ends early',
-    largeInCi: ['download'],
+    largeInCi: 'download',
     // `cat` need not know the size in advance, so its object has a digest.
     sizes: (operation) => receives(operation) && (copies(operation) ? ['mixed', 'large'] : ['mixed']),
     options: (cell) => ({ layout: copies(cell) ? 'encrypted' : 'single', isPartial: false }),

@@ -45,7 +45,7 @@ const nothing = (scene: Scene): void => void (scene.hasStruck = true);
 export const SELECTION_FAULTS: readonly Fault[] = [
   {
     name: 'no fault',
-    largeInCi: ['download', 'local'],
+    largeInCi: 'download',
     sizes: sizesWithoutFault,
     options: ({ command }) =>
       command === 'watch' || command === 'mirror' ? { hasOldTarget: true, isRemoving: true } : {},

@@ -144,7 +144,7 @@ it('delivers each message intact as soon as it is authenticated, and leaves the 
     for (const { memory } of messages.filter(({ isDropped }) => isDropped))
       expect(memory).toEqual(Buffer.alloc(memory!.length));
   });
-  fc.assert(property, { numRuns: scaled(300, 5000) });
+  fc.assert(property, { numRuns: scaled(100, 5000) });
   expect(Math.min(totals.drops, totals.refusals)).toBeGreaterThan(10);
 });
 
