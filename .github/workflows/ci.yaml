@@ -13,9 +13,38 @@ permissions:
   contents: read
 
 jobs:
+  # The suites of .ci/run, in parallel.
   test:
+    name: ${{ matrix.suite }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - suite: lint
+            run: git diff --exit-code oclif.manifest.json && npm run lint
+          - suite: quick
+            run: npm test
+          - suite: rest
+            tools: true
+            run: npm run test:rest
+            nightly: MTS_TEST_SOAK=1 npx vitest run --tags-filter='(long || system || soak) && !runtimes'
+          - suite: node24
+            tools: true
+            run: npm run test:node24 -- --tags-filter=node24
+            nightly: MTS_TEST_SOAK=1 npm run test:node24
+          - suite: runtimes
+            run: npm run test:runtimes
+            nightly: MTS_TEST_SOAK=1 npm run test:runtimes
+          - suite: minio
+            tools: true
+            run: npm run test:minio
+            nightly: MTS_TEST_SOAK=1 npm run test:minio -- --all --tags-filter='!exhaustive' && npm run test:soak -- --minutes 60
+          - suite: release
+            tools: true
+            run: npm run test:release
+            nightly: MTS_TEST_SOAK=1 MTS_TEST_RELEASE=1 npx vitest run --project release
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: ${{ github.event_name == 'schedule' && 350 || 30 }}
     # The system tests install Debian packages, and create namespaces and mounts as root. Their overlay mounts need a /tmp
     # that is not itself on an overlay.
     container:
@@ -25,24 +54,27 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v5
+      - if: matrix.tools
+        uses: actions/setup-go@v5
         with:
           go-version: stable
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - if: matrix.tools
+        uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: chmod 1777 /tmp && apt-get update && apt-get install -y --no-install-recommends maven
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
-      - if: github.event_name == 'schedule'
+      - run: chmod 1777 /tmp && git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci --ignore-scripts && npm run build
+      - if: matrix.tools
         run: |
-          npm run test:node24
-          MTS_TEST_SOAK=1 npm run test:runtimes
-          npx vitest run --tags-filter=soak
-          MTS_TEST_SOAK=1 MTS_TEST_RELEASE=1 npx vitest run --project release
-          npm run test:soak -- --minutes 60
+          apt-get update && apt-get install -y --no-install-recommends maven
+          bash test/support/setup/install-tools.sh
+      - run: ${{ matrix.run }}
+        env:
+          MTS_TEST_NO_SKIPS: '1'
+      - if: github.event_name == 'schedule' && matrix.nightly
+        run: ${{ matrix.nightly }}
 
   build:
     strategy:
@@ -71,29 +103,30 @@ jobs:
       - name: Check that the tag names the package's version
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
-      - run: npm ci
+      - run: npm ci --ignore-scripts
       - if: matrix.arch == 'x64'
         run: npm run release -- --windows "$RUNNER_TEMP/node-windows/node.exe"
       - if: matrix.arch != 'x64'
         run: npm run release
       - name: Build the image
-        if: github.ref_type == 'tag'
-        run: |
-          version=${GITHUB_REF_NAME#v}
-          docker build --file deploy/Dockerfile --tag "mts:$version" .
-          docker save "mts:$version" | gzip > "release/mts-image-$version-$ARCH.tar.gz"
+        run: docker build --file deploy/Dockerfile --tag mts .
       - name: Copy a file with the executable to a server in the image
-        if: github.ref_type == 'tag'
         timeout-minutes: 5
         env:
           MC_HOST_image: http://minioadmin:minioadmin@127.0.0.1:9000
         run: |
-          docker run --detach --publish 127.0.0.1:9000:9000 "mts:${GITHUB_REF_NAME#v}"
+          docker run --detach --publish 127.0.0.1:9000:9000 mts
           mts=release/mts-linux-$ARCH
           "$mts" ready image
           "$mts" mb image/files
           "$mts" cp "$mts" image/files/mts
           "$mts" cat image/files/mts | cmp - "$mts"
+      - name: Add the image to the release
+        if: github.ref_type == 'tag'
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          docker tag mts "mts:$version"
+          docker save "mts:$version" | gzip > "release/mts-image-$version-$ARCH.tar.gz"
       - uses: actions/upload-artifact@v4
         with:
           name: release-${{ matrix.arch }}
@@ -116,7 +149,7 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version-file: .node-version
-      - run: npm ci
+      - run: npm ci --ignore-scripts && npm run build
       - run: npm run test:platform
       - if: runner.os == 'Windows'
         uses: actions/download-artifact@v4

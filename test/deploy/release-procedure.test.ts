@@ -25,6 +25,17 @@ it('the image and the workflow use the exact version of Node.js in .node-version
   expect(workflow).not.toMatch(/node-version:|nodejs\.org\/dist\/(?!.*\.node-version)/);
 });
 
+it('the workflow has a job for each suite of .ci/run', () => {
+  const commands =
+    readFileSync(join(root, '.ci/run'), 'utf8').match(
+      /(?<=^(?:step|start) [\w -]*)npm (?:test|run (?:lint|test:)).*/gm,
+    ) ?? [];
+  const workflow = readFileSync(join(root, '.github/workflows/ci.yaml'), 'utf8');
+  const jobs = workflow.match(/(?<=^ {12}run: .*)npm .*/gm) ?? [];
+  expect(jobs).toContain('npm test');
+  expect(jobs.toSorted()).toEqual(commands.toSorted());
+});
+
 it('the GitHub workflow passes actionlint', { tags: ['system'] }, () => {
   const actionlint = join(root, 'node_modules/.cache/test-linters/bin/actionlint');
   const { status, stdout, error } = spawnSync(actionlint, ['.github/workflows/ci.yaml'], {
