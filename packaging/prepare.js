@@ -43,7 +43,10 @@ if (basename(process.cwd()).startsWith('git-clone')) {
     // An installation needs no compiled modules, and oclif.manifest.json is committed.
     npm('run', 'build:package');
   }
-} else if (env.npm_config_ignore_scripts !== 'true' && !(env.npm_command === 'exec' && existsSync('dist/bundles'))) {
+} else if (
+  env.npm_config_ignore_scripts !== 'true' &&
+  !(env.npm_command === 'exec' && existsSync('dist/bundles/main.js'))
+) {
   // npm 10 runs this script even with --ignore-scripts, and `npx mts` runs it every time.
   npm('run', 'build');
 }

@@ -63,10 +63,10 @@ const isCurrent = (name: StepName, stamp: string = stampOf(name)): boolean =>
   [stampFile(name), ...STEPS[name].outputs].every((path) => existsSync(path)) &&
   readFileSync(stampFile(name), 'utf8') === stamp;
 
-/** The files of threads load their bundles. If those are out of date, the compiled modules take their place. */
+/** The files of threads load their bundles. Outdated bundles are removed, and the compiled modules take their place. */
 function compileModules(): void {
   const hasBundles = isCurrent('bundles');
-  if (!hasBundles) rmSync(stampFile('bundles'), { force: true });
+  if (!hasBundles) rmSync('dist/bundles', { recursive: true, force: true });
   const sources = sourceFiles();
   compile(sources.filter((file) => !(hasBundles && isStarted(file))));
   writeBinaries();
